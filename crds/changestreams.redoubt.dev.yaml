@@ -4,7 +4,7 @@ metadata:
   name: changestreams.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "3"
+    redoubt.dev/revision: "4"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -86,7 +86,9 @@ spec:
                   description: Name of the DatabaseCluster, in the same namespace. Immutable.
                   type: string
                   maxLength: 40
-                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                      message: write the name of a DatabaseCluster, in lower-case letters, digits and dashes
                 database:
                   description: Name of the database. Defaults to the cluster's spec.database.name. Immutable.
                   type: string
@@ -137,6 +139,9 @@ spec:
                   description: The Kafka cluster that gets the events and keeps the stream's position.
                   type: object
                   required: [brokers]
+                  x-kubernetes-validations:
+                    - rule: "has(self.tls) || !has(self.sasl) || self.sasl.mechanism != 'PLAIN'"
+                      message: SASL PLAIN without TLS would send the password in clear text; write spec.kafka.tls, or use SCRAM-SHA-512
                   properties:
                     brokers:
                       description: Bootstrap servers, each HOST:PORT. They can change to other addresses of the same Kafka cluster.
@@ -162,27 +167,33 @@ spec:
                           description: Secret with the CAs of the brokers' certificates.
                           type: string
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          x-kubernetes-validations:
+                            - &objectForm
+                              rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: write the name of an object, in lower-case letters, digits, dashes and dots
                         caKey:
                           description: Key of the CAs in that Secret. Defaults to ca.crt.
                           type: string
                           maxLength: 253
-                          pattern: ^[-._a-zA-Z0-9]+$
+                          x-kubernetes-validations:
+                            - &keyForm
+                              rule: self.matches(r'^[-._a-zA-Z0-9]+$')
+                              message: write a key of the Secret, in letters, digits, dashes, dots and underscores
                         clientSecretName:
                           description: Secret with the client certificate and its private key, for mutual TLS.
                           type: string
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          x-kubernetes-validations: [*objectForm]
                         certificateKey:
                           description: Key of the certificate in that Secret. Defaults to tls.crt; Strimzi's is user.crt.
                           type: string
                           maxLength: 253
-                          pattern: ^[-._a-zA-Z0-9]+$
+                          x-kubernetes-validations: [*keyForm]
                         privateKeyKey:
                           description: Key of the private key in that Secret. Defaults to tls.key; Strimzi's is user.key.
                           type: string
                           maxLength: 253
-                          pattern: ^[-._a-zA-Z0-9]+$
+                          x-kubernetes-validations: [*keyForm]
                     sasl:
                       description: Logs in with a user name and a password.
                       type: object
@@ -199,7 +210,7 @@ spec:
                           description: Secret with the password, and with the user's name unless username is set.
                           type: string
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          x-kubernetes-validations: [*objectForm]
                         username:
                           description: The user's name, for a Secret without it, such as that of a Strimzi KafkaUser.
                           type: string
@@ -209,12 +220,12 @@ spec:
                           description: Key of the user's name in the Secret. Defaults to username.
                           type: string
                           maxLength: 253
-                          pattern: ^[-._a-zA-Z0-9]+$
+                          x-kubernetes-validations: [*keyForm]
                         passwordKey:
                           description: Key of the password in the Secret. Defaults to password.
                           type: string
                           maxLength: 253
-                          pattern: ^[-._a-zA-Z0-9]+$
+                          x-kubernetes-validations: [*keyForm]
                     partitions:
                       description: Partitions of each topic that the stream creates. Defaults to the broker's num.partitions. Set it to a topic's new number to use partitions that were added, which moves keys.
                       type: integer
@@ -228,7 +239,7 @@ spec:
                       minimum: 1
                       maximum: 32767
                     maxEventBytes:
-                      description: Size of the largest event. A larger one holds its table, or with skipTruncates stops the stream. Defaults to 1 MiB. The stream sets the max.message.bytes of its topics to fit.
+                      description: Size of the largest event. A larger one stops the stream. Defaults to 1 MiB. The stream sets the max.message.bytes of its topics to fit.
                       type: integer
                       format: int32
                       minimum: 1024
@@ -242,7 +253,7 @@ spec:
                       description: Name of your PersistentVolumeClaim, in the same namespace. The operator neither creates nor deletes it.
                       type: string
                       maxLength: 253
-                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      x-kubernetes-validations: [*objectForm]
                     path:
                       description: The folder, relative to the volume's root. Defaults to the stream's name.
                       type: string
@@ -261,6 +272,10 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - &memoryForm
+                          rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
+                          message: write memory as a quantity such as 512Mi or 4Gi
                     limits:
                       description: Resource limits of the container.
                       type: object
@@ -268,6 +283,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations: [*memoryForm]
                 reader:
                   description: The container whose PostgreSQL decodes the WAL and serves snapshots, in place of the primary.
                   type: object
@@ -284,6 +300,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -291,13 +308,15 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                     cacheSize:
-                      description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize. Below a quarter of that, SlotAtRisk warns earlier than it must.
+                      description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize.
                       type: string
                       maxLength: 24
-                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                       x-kubernetes-validations:
-                        - rule: quantity(self).compareTo(quantity('256Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                        - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                          message: write a quantity such as 10Gi or 500Mi
+                        - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('256Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
                           message: spec.reader.cacheSize is out of range; write a size from 256Mi to 1Pi
             status:
               description: State of the stream, as last observed by the operator. Position and lag are refreshed at most every 10 s.

@@ -22,7 +22,6 @@ spec:
   script:
     sql: |
       UPDATE users SET email = 'user' || id || '@example.com';
-      ANALYZE;
   compute:
     resources:
       requests: {cpu: 100m, memory: 512Mi}

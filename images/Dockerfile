@@ -3,7 +3,7 @@
 
 # The stages sdk and build are the same in both Dockerfiles, so the builder's cache compiles once for all images.
 # For another processor, images/build.sh has them run on the builder's own.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS sdk
 
 # Native programs and the shim need the C library that they were linked against, so they are built on the base that runs them.
 FROM docker.io/library/debian:bookworm-slim AS build
@@ -35,7 +35,7 @@ RUN cp /usr/share/dotnet/ThirdPartyNotices.txt /doc/THIRD-PARTY-NOTICES-DOTNET.t
  && chmod 644 /doc/* && chmod 755 /compute/*.sh
 
 # The operator and the stream run on this .NET runtime.
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS runtime
 
 FROM docker.io/library/debian:bookworm-slim
 # libssl3: the operator speaks TLS with the API server. libstdc++6: RocksDB and the .NET runtime.

@@ -24,7 +24,9 @@ prefixes='^([][[:alnum:].:_-]+/([[:lower:][:digit:]._-]+/)*)?$' tags='^[[:alnum:
 [[ $prefix =~ $prefixes ]] || fail "'$1' is no prefix of an image's name; write one such as registry.example.com/redoubt/" 2
 [[ $tag =~ $tags ]] || fail "'$tag' is no tag of an image; use letters, digits, dots, dashes and underscores." 2
 majors=${MAJORS:-17 18}
-docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || true)}
+# shellcheck source=images/engine.sh
+. images/engine.sh
+docker=${DOCKER:-$(installed_engine)}
 [ -n "$docker" ] || fail "None of docker, podman and buildah is installed; install one, or name it in DOCKER."
 command -v "$docker" >/dev/null || fail "DOCKER names $docker, which is not installed; name docker, podman or buildah."
 for major in $majors; do
@@ -63,7 +65,8 @@ built=
 build() { # build DOCKERFILE NAME [OPTION...]
   local file=$1 name=$2
   shift 2
-  set -- "$@" --label "org.opencontainers.image.version=$version" -t "$name" .
+  # A cached base image may be too old: some versions of .NET 10 crash on Apple's M4.
+  set -- "$@" --pull --label "org.opencontainers.image.version=$version" -t "$name" .
   if [ -n "${PLATFORMS:-}" ]; then
     "$docker" buildx build --platform "$PLATFORMS" --sbom=true --provenance=true --push -f - "$@" <<<"$(cross_compiling "$file")"
   elif [ -n "${TARGETARCH:-}" ]; then

@@ -4,7 +4,10 @@ set -euo pipefail
 CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.."
 version=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' charts/redoubt/Chart.yaml)
 tag=${1:-$version}
-docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || echo docker)}
+# shellcheck source=images/engine.sh
+. images/engine.sh
+docker=${DOCKER:-$(installed_engine)}
+docker=${docker:-docker}
 images=("redoubt:$tag")
 for major in ${MAJORS:-17 18}; do images+=("redoubt-compute:$tag-pg$major"); done
 [ "${docker##*/}" != docker ] || exec kind load docker-image --name "${2:-redoubt}" "${images[@]}"

@@ -51,7 +51,7 @@ base() { # base ROOT: what debian:bookworm-slim and useradd give
 
 runtime() { # runtime ROOT: the shared .NET runtime, as in the aspnet image
   local root=$1/usr/share/dotnet version
-  version=$(ls "$dotnet_root/shared/Microsoft.AspNetCore.App" | grep '^10\.' | sort -V | tail -1)
+  version=$(ls "$dotnet_root/shared/Microsoft.AspNetCore.App" | grep '^11\.' | sort -V | tail -1)
   mkdir -p "$root/host/fxr" "$root/shared/Microsoft.NETCore.App" "$root/shared/Microsoft.AspNetCore.App"
   cp -a "$dotnet_root/host/fxr/$version" "$root/host/fxr/"
   cp -a "$dotnet_root/shared/Microsoft.NETCore.App/$version" "$root/shared/Microsoft.NETCore.App/"

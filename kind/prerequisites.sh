@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What ./redoubt kind needs of the machine.
 
+# shellcheck source=images/engine.sh
+. images/engine.sh
+
 has() { type -P "$1" >/dev/null; }
 
 # at_least MAJOR MINOR TEXT: whether the first version in the text is that or newer.
@@ -41,7 +44,7 @@ lacks() {
 # require PROGRAM...: chooses the container engine, the same for the build and for kind, and fails with all that is missing.
 require() {
   local missing engine=docker
-  if ! has docker && has podman; then engine=podman; fi
+  if [ "$(installed_engine)" = podman ]; then engine=podman; fi
   export DOCKER=${DOCKER:-${KIND_EXPERIMENTAL_PROVIDER:-$engine}}
   unset KIND_EXPERIMENTAL_PROVIDER
   [ "${DOCKER##*/}" = docker ] || export KIND_EXPERIMENTAL_PROVIDER=podman

@@ -2,7 +2,7 @@
 # The steps of ./redoubt kind up. Each can be repeated, so a run that has failed is continued by the next.
 
 up() {
-  local steps=5 step=0 majors tag
+  local steps=5 step=0 definition majors tag
   [ -z "$monitoring" ] || steps=6
   warn_of_limits
   begin "Starting the kind cluster $name"
@@ -15,7 +15,8 @@ up() {
   begin "Installing the operator"
   # Helm refuses every upgrade while it has the record of a revision that was killed halfway.
   kubectl delete secrets --selector 'owner=helm,name=redoubt,status in (pending-install,pending-upgrade)' >/dev/null
-  helm --kube-context "kind-$name" --namespace default upgrade --install redoubt charts/redoubt \
+  # Helm 4 does not skip definitions that exist, and they are the operator's to upgrade.
+  helm --kube-context "kind-$name" --namespace default upgrade --install redoubt charts/redoubt ${definition:+--skip-crds} \
     --reset-then-reuse-values --set-string "image.tag=$tag,computeImage.tag=$tag" >/dev/null
   wait_for "the operator" is_rolled_out default redoubt app.kubernetes.io/name=redoubt-operator
   begin "Starting the database demo"
@@ -70,7 +71,7 @@ nodes_are_ready() {
 
 # The operator gives every database the new images, so each version that one of them has or wants needs an image.
 choose_majors() {
-  local definition used='' current='' versions='{.spec.postgres.version} {.spec.postgresVersion} {.status.postgresVersion}'
+  local used='' current='' versions='{.spec.postgres.version} {.spec.postgresVersion} {.status.postgresVersion}'
   definition=$(get crd databasebranches.redoubt.dev --ignore-not-found -o name)
   if [ -n "$definition" ]; then
     current=$(get dbc demo --ignore-not-found -o 'jsonpath={.spec.postgres.version}')

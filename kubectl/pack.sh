@@ -8,7 +8,7 @@ fail() { echo "$1" >&2; exit "${2:-1}"; }
 [ $# = 2 ] || fail "$(sed -n '2,4s/^# //p' "$0")" 2
 read -ra platforms <<<"${PLATFORMS:-linux-amd64 linux-arm64 darwin-amd64 darwin-arm64}"
 PATH=$PATH:${HOME:-}/.dotnet
-command -v dotnet >/dev/null || fail "The .NET SDK 10 is not installed; install it: https://dot.net/download"
+command -v dotnet >/dev/null || fail "The .NET SDK 11 is not installed; install it: https://dot.net/download"
 mkdir -p "$1"
 archive=$1/kubectl-redoubt.tar.gz work=$(mktemp -d)
 build=${WORK:-$work/build} # a folder that stays makes the next build short

@@ -49,6 +49,11 @@ DotNetStats.Register(registry);
 var metrics = new OperatorMetrics(registry);
 using var client = new Kubernetes(config);
 builder.Services.AddSingleton(options).AddSingleton(metrics).AddSingleton(client).AddSingleton(new KubeApi(client, metrics)).AddSingleton(TimeProvider.System);
+if (KubernetesClientConfiguration.IsInCluster())
+{
+    builder.Services.AddSingleton<DnsLookup>(System.Net.Dns.GetHostAddressesAsync);
+}
+
 builder.Services.AddSingleton<ClusterController>();
 builder.Services.AddSingleton(s => new LeaderGuard(client, options, metrics, s.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Operator")));
 builder.Services.AddHostedService<OperatorService>();

@@ -47,16 +47,16 @@ write_build_id() {
 pack_tool() {
   local tool=$work/tool
   write_build_id
-  mkdir -p "$tool/tools/net10.0"
-  cp -Rl "$lib" "$tool/tools/net10.0/any"
-  cp "$root/packaging/DotnetToolSettings.xml" "$tool/tools/net10.0/any/"
+  mkdir -p "$tool/tools/net11.0"
+  cp -Rl "$lib" "$tool/tools/net11.0/any"
+  cp "$root/packaging/DotnetToolSettings.xml" "$tool/tools/net11.0/any/"
   cp "$top"/{LICENSE,*.txt} "$root/packaging/redoubt.nuspec" "$tool/"
   (cd "$root" && dotnet pack "$tool/redoubt.nuspec" --output "$files" --property "version=$version" --property "machine=$machine") \
     >"$work/log" 2>&1 </dev/null || fail "dotnet pack failed: $(tail -n 1 "$work/log")"
 }
 
-# newest FOLDER: the subfolder of the highest version 10.
-newest() { (cd "$runtime" && printf '%s\n' "$1"/10.* | sort -V | tail -n 1); }
+# newest FOLDER: the subfolder of the highest version 11.
+newest() { (cd "$runtime" && printf '%s\n' "$1"/11.* | sort -V | tail -n 1); }
 
 pack_tarball() {
   local parts=(dotnet "$(newest host/fxr)") framework

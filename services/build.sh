@@ -40,7 +40,7 @@ build() {
   local sdk
   sdk=$(cd "$root" && dotnet --version 2>/dev/null) || sdk=
   [[ $sdk =~ ^[1-9][0-9]+\. ]] ||
-    fail "The .NET SDK 10 is needed and dotnet --version says '${sdk:-nothing that fits global.json}'; install it: https://dot.net/download"
+    fail "The .NET SDK 11 is needed and dotnet --version says '${sdk:-nothing that fits global.json}'; install it: https://dot.net/download"
   case $(uname -m) in
     x86_64) rid=linux-x64 ;;
     aarch64) rid=linux-arm64 ;;

@@ -36,7 +36,7 @@ finish() {
 trap finish EXIT
 
 port=$((12000 + $$ % 290 * 10))
-export PGHOST=127.0.0.1 PGUSER=postgres PGDATABASE=postgres PGSSLMODE=disable
+export PGHOST=127.0.0.1 PGUSER=postgres PGDATABASE=postgres PGSSLMODE=disable REDOUBT_AUTH=trust
 "${as[@]}" openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=stock -keyout tls.key -out tls.crt 2>/dev/null
 "${as[@]}" initdb -D s0 -U postgres -A trust -E UTF8 --locale=C >/dev/null
 cat >>s0/postgresql.conf <<CONF

@@ -27,7 +27,7 @@ if [ -n "${CACHE:-}" ]; then
   mount -t tmpfs -o "size=$CACHE,huge=never" redoubt-regress "$scratch/disk"
   ln -s "$scratch/disk" "$home/$name/compute"
 fi
-./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
+./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --auth trust --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
 redoubt=$(grep -o 'postgresql://[^ /]*' "$scratch/up" | head -1)
 bin=$(./redoubt bindir --postgres "$major")
 PATH=$bin:$PATH

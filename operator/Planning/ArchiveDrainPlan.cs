@@ -1,11 +1,18 @@
-using Redoubt.Control.Resources;
+using k8s.Models;
+using Redoubt.Orchestration.Kept;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A cluster that is deleted with its volumes keeps its storage until the archive has all their WAL.</summary>
+/// <summary>A cluster that is deleted with its volumes keeps them, and runs their storage, until the archive has all their WAL.</summary>
 internal static class ArchiveDrainPlan
 {
+    /// <summary>While a cluster has this finalizer, the garbage collector deletes all that it owns, also what is created anew.</summary>
+    private const string Foreground = "foregroundDeletion";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly ArchiveBacklog OtherArchive =
+        new("storage does not write to spec.objectStore yet", IsStalled: false, Progress: 0);
 
     /// <param name="draft">The plan of a cluster that is being deleted.</param>
     /// <param name="hasWriter">PostgreSQL still runs, so nothing is final.</param>
@@ -17,11 +24,8 @@ internal static class ArchiveDrainPlan
             return false;
         }
 
-        // The pods may be gone before the next plan, so a stall is carried from status to status.
-        bool wasStalled = draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Degraded, Reason: KeptClaims.NotArchived }
-            or { Type: ConditionTypes.Archiving, Reason: ArchivePlan.Behind or ArchivePlan.Mismatch }) == true;
         var kept = draft.KeptVolumes;
-        bool waits = false;
+        var unconfirmed = new List<PlanDraft>();
         foreach (var volume in draft.HasHadDatabase ? kept.Append(draft) : kept)
         {
             var claims = new KeptClaims(draft, volume);
@@ -30,35 +34,71 @@ internal static class ArchiveDrainPlan
                 continue;
             }
 
-            string what = $"volume {volume.VolumeId}";
-            var backlog = claims.Backlog;
-            if (backlog is not null && (backlog.IsStalled || wasStalled || (volume != draft && claims.Pods.Count == 0)))
+            if ((volume == draft && Outdated(draft).Any(copy => copy.Answers) ? OtherArchive : claims.Backlog) is not { } backlog)
             {
-                waits = true;
+                if (!hasWriter)
+                {
+                    claims.RecordArchived();
+                }
+
+                continue;
+            }
+
+            unconfirmed.Add(volume);
+            string what = $"WAL of volume {volume.VolumeId} ({backlog.Reason})";
+            if (backlog.IsStalled)
+            {
                 draft.Problems.Add(new Problem(
                     KeptClaims.NotArchived,
-                    $"The archive may lack WAL of {what} ({backlog.Reason}): fix the object store, set spec.deletionPolicy to Retain, "
+                    $"The archive may lack {what}: fix that, set spec.deletionPolicy to Retain, "
                     + $"or give that WAL up with {claims.DiscardCommand}"));
-            }
-            else if (!hasWriter && backlog is not null && claims.Pods.Count > 0)
-            {
-                waits = true;
-                draft.Activities.Add(
-                    $"Deleting: archiving the last WAL of {what} ({backlog.Reason}); to give it up, run {claims.DiscardCommand}");
             }
             else if (!hasWriter)
             {
-                // A foreground deletion has stopped the pods of a sound archive, and no pod can be created for the cluster any more.
-                if (backlog is not null)
-                {
-                    draft.Event(
-                        KeptClaims.NotArchived, $"The storage of {what} has stopped before the archive confirmed its last WAL", true);
-                }
-
-                claims.RecordArchived();
+                draft.Activities.Add($"Deleting: archiving the last {what}; to give it up, run {claims.DiscardCommand}");
             }
         }
 
-        return waits && draft.Waits(PollInterval);
+        if (unconfirmed.Count > 0 && !hasWriter)
+        {
+            KeepStorage(draft, unconfirmed);
+        }
+
+        return unconfirmed.Count > 0 && draft.Waits(PollInterval);
+    }
+
+    /// <summary>The copies whose pods began before the archive was added or changed. What they report is not about it.</summary>
+    private static IEnumerable<CopyState> Outdated(PlanDraft draft) => draft.Copies
+        .Where(copy => copy.Pod is { } pod && DefaultHistory.PodOf(draft, copy) is var wanted
+            && !PlanDraft.IsCurrent(pod, wanted) && KeptClaims.ArchiveOf(pod) != KeptClaims.ArchiveOf(wanted));
+
+    private static void KeepStorage(PlanDraft draft, List<PlanDraft> volumes)
+    {
+        if (draft.Cluster.Finalizers().Contains(Foreground))
+        {
+            // One on a lost node would keep that finalizer in place.
+            foreach (var pod in draft.Snapshot.Pods.Where(pod => pod.IsStorage() && pod.IsTerminating()))
+            {
+                DeletionPlan.Remove(draft, pod);
+            }
+
+            return;
+        }
+
+        draft.Problems.AddRange(draft.Snapshot.Refusals.Where(r => r.IsTold).Select(r => r.ToProblem(draft.Spec)));
+        UpkeepPlan.Plan(draft);
+        if (draft.OldStatus.Restore is not null)
+        {
+            // The pods mount its ConfigMap.
+            RestorePlan.Plan(draft);
+        }
+
+        // No rollout runs any more.
+        foreach (var copy in volumes.Contains(draft) ? Outdated(draft) : [])
+        {
+            draft.DeletePod(copy.Pod!, "spec.objectStore has changed");
+        }
+
+        draft.Problems.AddRange(volumes.SelectMany(volume => StoragePlan.Restart(draft, volume.Cluster)));
     }
 }

@@ -3,6 +3,7 @@ using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Origins;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Planning.Streams;
@@ -22,7 +23,7 @@ public static class ClusterPlanner
 
     private static ClusterPlan PlanCluster(ClusterSnapshot snapshot)
     {
-        snapshot = VolumeView.Of(snapshot);
+        snapshot = VolumeView.Of(OriginPlan.WithoutStaleStatus(snapshot));
         var draft = new PlanDraft(snapshot);
         if (snapshot.Cluster.Metadata.DeletionTimestamp is not null)
         {
@@ -42,7 +43,7 @@ public static class ClusterPlanner
             return PausePlan.Plan(draft);
         }
 
-        if (ClusterAdoption.IsOvertaken(draft) || RetainedVolumesPlan.Refuses(draft))
+        if (ClusterAdoption.IsOvertaken(draft) || OriginPlan.Refuses(draft) || RetainedVolumesPlan.Refuses(draft))
         {
             return StatusPlan.Finish(draft);
         }
@@ -54,6 +55,11 @@ public static class ClusterPlanner
         }
 
         UpkeepPlan.Plan(draft);
+        if (StartOverPlan.Waits(draft))
+        {
+            return StatusPlan.Finish(draft);
+        }
+
         GatewayPlan.Plan(draft);
         BranchHostPlan.Plan(draft);
         StreamHostPlan.Plan(draft);

@@ -60,6 +60,9 @@ public sealed record ClusterSnapshot
     /// <summary>Whether it has what leads to copies in a pool.</summary>
     public bool HadPool { get; init; }
 
+    /// <summary>Whether DNS would lead to its copies in a pool; null: that is being checked.</summary>
+    public bool? ResolvesPooledCopies { get; init; } = true;
+
     /// <summary>Whether what streams share was ever made for the cluster.</summary>
     public bool HadStreams { get; init; }
 

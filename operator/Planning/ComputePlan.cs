@@ -90,7 +90,7 @@ internal static class ComputePlan
     public static V1Pod Build(PlanDraft draft, long generation, ComputeImages images, int attempt = 0, int silences = 0, bool isReplica = false)
     {
         var pod = ComputePodBuilder.Build(draft.Cluster, draft.Snapshot.Options.RunAsUser, generation, draft.VolumeId, images, isReplica, draft.ServerCertificate);
-        if (draft.HasHadDatabase)
+        if (OriginRecord.HasDatabase(draft.Cluster, draft.VolumeId, draft.Claims))
         {
             // After the pod's hash is taken: the pod that made the database is not replaced for lacking it.
             pod.Spec.Containers[0].Env.Add(PodParts.Env("REDOUBT_VOLUME_EXISTS", "1"));
@@ -118,8 +118,9 @@ internal static class ComputePlan
 
     private static void StartNext(PlanDraft draft, ComputeImages images)
     {
-        // Behind gateways a primary is deleted before its successor comes, and that it has ended then is no failure.
-        var ended = draft.ComputePods.LastOrDefault(p => p.IsTerminal() && !(p.IsTerminating() && draft.Spec.GatewayInForce() is not null));
+        // A primary with gateways or unlogged tables is deleted before its successor comes, and that it has ended then is no failure.
+        var ended = draft.ComputePods.LastOrDefault(
+            p => p.IsTerminal() && !(p.IsTerminating() && (draft.Spec.GatewayInForce() is not null || p.Ended()?.ExitCode == 0)));
         if (draft.ComputePods.Count == 0 && !MayStartFirst(draft))
         {
             return;

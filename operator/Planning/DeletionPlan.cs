@@ -29,7 +29,9 @@ internal static class DeletionPlan
         draft.ChosenComputeImages = draft.OldComputeImages;
         var storagePods = draft.Snapshot.Pods.Where(p => p.IsStorage()).ToList();
         List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas, .. PointInTimePlan.Pods(draft)];
-        computePods.AddRange(draft.Snapshot.Pods.Where(p => p.Role() is Names.Upgrade or Names.Reserve));
+        var checks = draft.Snapshot.Pods.Where(p => VolumeReserve.CheckedBy(p) is not null).ToList();
+        computePods.AddRange(draft.Snapshot.Pods.Except(checks).Where(p => p.Role() is Names.Upgrade or Names.Reserve));
+        storagePods.AddRange(checks);
         if (draft.Import.Order is not null)
         {
             // Only the agent can drop the slot on the other server.
@@ -56,14 +58,22 @@ internal static class DeletionPlan
             Remove(draft, pod);
         }
 
-        // While storage can still tell whether they are empty.
-        VolumeReserve.DeleteClaims(draft);
+        // While storage can still rule a switch out.
+        bool isChecking = draft.Spec.DeletionPolicy != "Delete" && VolumeReserve.DeleteClaims(draft);
 
         // What a silent node holds back is waited for beside the rest, not before it.
         bool hasWriter = computePods.Any(p => draft.NodeTrouble(p) is null), isArchiving = ArchiveDrainPlan.Waits(draft, hasWriter);
         if (hasWriter || isArchiving)
         {
             draft.Activities.Add(hasWriter ? "Deleting: stopping PostgreSQL" : "Deleting: waiting for the archive");
+        }
+        else if (draft.Snapshot.CopiedByOthers.Any(r => draft.Snapshot.Claims.Any(c => c.GetLabel(Names.VolumeLabel) == r.VolumeId)))
+        {
+            draft.Activities.Add("Deleting: waiting until each cluster that is cloned from a snapshot has all pages, or is deleted");
+        }
+        else if (isChecking)
+        {
+            draft.Activities.Add("Deleting: checking that the volumes of an unfinished upgrade are empty");
         }
         else if (storagePods.Count > 0 || computePods.Count > 0)
         {
@@ -105,10 +115,9 @@ internal static class DeletionPlan
         && draft.Copies.Any(c => c.Pod?.IsLiving() == true && (!c.Answers || c.View(draft.Groups).IsHydrating));
 
     /// <summary>
-    /// Deletes a pod; one that is overdue on a node that does not answer, by force: nobody is left to confirm its end, and nothing will be
-    /// started in its place.
+    /// Deletes a pod; one that is overdue on a node that does not answer, by force: nobody is left to confirm its end.
     /// </summary>
-    private static void Remove(PlanDraft draft, V1Pod pod)
+    public static void Remove(PlanDraft draft, V1Pod pod)
     {
         draft.DeletePod(pod, "the cluster is deleted");
         if (!pod.IsTerminating() || draft.NodeTrouble(pod) is not { } trouble)

@@ -25,16 +25,32 @@ internal static class FinderPlan
             draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage, blocks ? null : Proof(draft, pod));
         draft.Activities.Add("Looking for the recovery target in the archive");
         string end = $"The operator keeps retrying; fix the object store or {field}";
+        var found = Ask(draft, new Search(wanted, field, RestorePlan.Failed, Begin, end, blocks), LocatedTarget.TryParse);
+        if (found?.Warning is { } warning && (blocks || !draft.IsFollowing))
+        {
+            draft.Event("BackupUnverified", $"Check the restored rows: {warning}", warning: true);
+        }
+
+        return found;
+    }
+
+    /// <summary>Runs a search until its pod ends with a message that <paramref name="parse"/> takes.</summary>
+    /// <returns>Null while there is no answer; the plan says why.</returns>
+    public static T? Ask<T>(PlanDraft draft, Search search, Func<string?, T?> parse)
+        where T : class
+    {
+        var (wanted, field, reason, begin, end, blocks) = search;
+        var pod = draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore && p.Name() == wanted.Name());
         if (pod?.IsTerminal() != true && draft.OldStatus.ObservedGeneration == draft.Cluster.Metadata.Generation
-            && draft.OldStatus.Conditions?.Select(c => Before(c.Message, end)).FirstOrDefault(m => m is not null) is { } before)
+            && draft.OldStatus.Conditions?.Select(c => Before(c.Message, begin, end)).FirstOrDefault(m => m is not null) is { } before)
         {
             // Until the next answer the last one holds.
-            draft.Problems.Add(new Problem(RestorePlan.Failed, before, blocks));
+            draft.Problems.Add(new Problem(reason, before, blocks));
         }
 
         if (pod is null)
         {
-            draft.Create(wanted, "it searches for the recovery target");
+            draft.Create(wanted, "it searches the archive");
         }
         else if (pod.IsTerminating())
         {
@@ -48,22 +64,17 @@ internal static class FinderPlan
         {
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message, blocks));
         }
-        else if (pod.Ended() is { ExitCode: 0 } answer && LocatedTarget.TryParse(answer.Message) is { } found)
+        else if (pod.Ended() is { ExitCode: 0 } answer && parse(answer.Message) is { } found)
         {
-            if (found.Warning is { } warning && (blocks || !draft.IsFollowing))
-            {
-                draft.Event("BackupUnverified", $"Check the restored rows: {warning}", warning: true);
-            }
-
             return found;
         }
         else if (pod.IsTerminal())
         {
             string why = Endings.LastSentence(pod.Ended()?.Message) ?? pod.Status?.Message ?? $"pod {pod.Metadata.Name} terminated without a result";
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"{Begin}: {why.TrimEnd('.')}. {end}", blocks));
+            draft.Problems.Add(new Problem(reason, $"{begin}: {why.TrimEnd('.')}. {end}", blocks));
             if (!draft.Waits((pod.Ended()?.FinishedAt ?? draft.Snapshot.Now) + AgainAfter - draft.Snapshot.Now))
             {
-                draft.DeletePod(pod, "the search for the recovery target is retried");
+                draft.DeletePod(pod, "the search of the archive is retried");
             }
         }
 
@@ -79,6 +90,9 @@ internal static class FinderPlan
         : pod?.Container(Names.Restore).Env?.FirstOrDefault(e => e.Name == Variables.RestoreProve)?.Value ?? draft.OldStatus.Vdl ?? "0/0";
 
     /// <summary>The sentence of before out of a condition, which may hold others too.</summary>
-    private static string? Before(string? message, string end) =>
-        message?.IndexOf(Begin, StringComparison.Ordinal) is { } from and >= 0 && message.IndexOf(end, from, StringComparison.Ordinal) is var to and > 0 ? message[from..(to + end.Length)] : null;
+    private static string? Before(string? message, string begin, string end) =>
+        message?.IndexOf(begin, StringComparison.Ordinal) is { } from and >= 0 && message.IndexOf(end, from, StringComparison.Ordinal) is var to and > 0 ? message[from..(to + end.Length)] : null;
+
+    /// <summary>A pod that reads an archive, the field that it follows, and the reason and the two ends of its failure's message.</summary>
+    public sealed record Search(V1Pod Wanted, string Field, string Reason, string Begin, string End, bool Blocks);
 }

@@ -73,6 +73,14 @@ internal static class InPlacePlan
             return true;
         }
 
+        if (wanted is not null && FinishedRequests.IsSkipped(draft, wanted.Id))
+        {
+            draft.Problems.Add(new Problem(
+                RestorePlan.Failed,
+                $"The in-place restore {wanted.Id} is not carried out, because it came with the manifest that has adopted volume "
+                + $"{draft.VolumeId}. To carry it out, give spec.restoreTo another id. To keep the data as it is, remove spec.restoreTo"));
+        }
+
         if (wanted is null || wanted.Id == draft.RestoredTo)
         {
             return true;
@@ -129,13 +137,33 @@ internal static class InPlacePlan
     {
         // The new volume's copies hold all pages, on claims of the present size.
         string? divided = draft.OldStatus.PageLayout is null ? null : "every copy must hold all pages first; see status.pageLayout";
-        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? ArchivePlan.AgainstNewVolume(draft) ?? VolumeChange.TooFewNodes(draft)) is { } why)
+        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? divided ?? Hindrance(draft) ?? ArchivePlan.AgainstNewVolume(draft) ?? VolumeChange.TooFewNodes(draft)
+            ?? Readers(draft)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;
         }
 
         Decide(draft, new RestoreStatus { Id = $"groups-{groups}", Groups = groups, VolumeId = draft.VolumeId, Cluster = draft.Name, StorageGeneration = draft.StorageGeneration });
+    }
+
+    /// <summary>What reads the present volume's WAL, and would lose its place; null: nothing does.</summary>
+    private static string? Readers(PlanDraft draft)
+    {
+        if (Upgrades.UpgradeChecks.Primary(draft)?.Slots is not { } slots)
+        {
+            return IsUnused(draft) ? null : "its primary must serve first, to list the replication slots";
+        }
+
+        string[] readers =
+        [
+            .. draft.Snapshot.Streams.Select(stream => $"ChangeStream {stream.Metadata.Name}"),
+            .. slots.Where(slot => !slot.StartsWith(Control.Streams.StreamDefinition.SlotPrefix, StringComparison.Ordinal))
+                .Select(slot => $"replication slot {slot}"),
+            .. draft.Snapshot.Standbys.Select(standby => $"standby cluster {standby}"),
+        ];
+        return readers.Length == 0 ? null
+            : $"{string.Join(", ", readers)} cannot follow to the new volume; delete that first, and create it again afterwards";
     }
 
     private static void Decide(PlanDraft draft, RestoreStatus moment)

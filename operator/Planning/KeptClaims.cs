@@ -38,9 +38,8 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public bool IsArchived => IsWalDiscarded || All.Any(claim => claim.Metadata.Annotation(Archived) == ArchivedMark);
 
     /// <summary>What the archive lacks; null: nothing, or the volume has no archive.</summary>
-    public ArchiveBacklog? Backlog =>
-        present.Spec.ObjectStore is null || (Pods.Count == volume.Shape.Copies && !Pods.Any(HasArchive)) ? null
-        : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState, awaitsDisks: volume.VolumeId != present.VolumeId);
+    public ArchiveBacklog? Backlog => present.Spec.ObjectStore is null || IsKeptWithoutArchive ? null
+        : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState, awaitsDisks: true);
 
     /// <summary>How a user gives that WAL up.</summary>
     public string DiscardCommand =>
@@ -59,6 +58,9 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public DateTime? RestoredAt => All
         .Where(claim => claim.Metadata.Annotation(Checked)?.Split(' ') is [var uid, _, ..] && uid != claim.Uid())
         .Max(claim => claim.Metadata.CreationTimestamp);
+
+    private bool IsKeptWithoutArchive =>
+        volume.VolumeId != present.VolumeId && Pods.Count == volume.Shape.Copies && Pods.All(pod => ArchiveOf(pod) is null);
 
     /// <summary>A new one may mean that a node has lost a device, with a kept volume on it.</summary>
     private IEnumerable<string> PresentDisks => present.Copies.Select(copy => copy.Segment(0)?.Disk).OfType<string>();
@@ -80,6 +82,10 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public static bool IsOfVolume(string annotation) =>
         annotation is Archived or Scrubbed or DiscardWal or Adoption.VolumeLedger.SnapshotsAnnotation;
 
+    /// <summary>Where a storage pod archives to; null: nowhere.</summary>
+    public static string? ArchiveOf(V1Pod pod) =>
+        pod.Spec.Containers.SelectMany(c => c.Env ?? []).FirstOrDefault(e => e.Name == Variables.Archive)?.Value;
+
     public void RecordArchived() => Annotate(Archived, _ => ArchivedMark, "no archive waits for its WAL");
 
     public void RecordScrub() =>
@@ -89,8 +95,6 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
         Annotate(Checked, claim => string.Join(' ', [claim.Uid(), present.VolumeId, .. PresentDisks]), "every copy of its volume is whole");
 
     public void RecordDoubt() => Annotate(Checked, _ => "", "its volume is incomplete");
-
-    private static bool HasArchive(V1Pod pod) => pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.Archive) == true);
 
     private void Annotate(string key, Func<V1PersistentVolumeClaim, string> value, string why) => present.Steps.AddRange(
         All.Where(claim => claim.Metadata.Annotation(key) != value(claim)).Select(claim =>

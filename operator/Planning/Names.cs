@@ -47,9 +47,8 @@ public static class Names
     /// <summary>Hash of the configuration that a compute pod was started with.</summary>
     public const string StartConfigAnnotation = "redoubt.dev/start-config-hash";
 
-    /// <summary>Hash of the passwords that a compute pod was last told to take, and when.</summary>
+    /// <summary>Hash of the passwords that a compute pod was last told to take.</summary>
     public const string SecretsHashAnnotation = "redoubt.dev/secrets-hash";
-    public const string SecretsTimeAnnotation = "redoubt.dev/secrets-at";
 
     /// <summary>On Secrets with certificates: when they are renewed, of which authority and volume they are, and when an authority that is trusted may sign.</summary>
     public const string RenewAnnotation = "redoubt.dev/renew-at";
@@ -206,6 +205,14 @@ public static class Names
     /// <summary>The names of a Service.</summary>
     public static string[] ServiceHosts(string service, string ns) => [$"{service}.{ns}.svc", service, $"{service}.{ns}", $"{service}.{ns}.svc.cluster.local"];
 
+    /// <summary>The names of the Service that serves only branches. The first is in their Secrets.</summary>
+    public static string[] BranchHosts(Control.Resources.DatabaseCluster cluster) =>
+        ServiceHosts(BranchService(cluster.Metadata.Name), cluster.Metadata.NamespaceProperty);
+
+    /// <summary>The user name that selects a branch there. A shared gateway needs the cluster too.</summary>
+    public static string BranchUser(Control.Resources.DatabaseCluster cluster, string role, string branch) =>
+        $"{role}.{branch}{(cluster.Status?.Gateway?.StoragePool is not null ? $".{cluster.Metadata.Name}.{cluster.Metadata.NamespaceProperty}" : "")}";
+
     public static string RolesSecret(string cluster) => cluster + "-roles";
     public static string AuthoritySecret(string cluster) => cluster + "-ca";
 
@@ -218,6 +225,7 @@ public static class Names
         name == TlsSecret(cluster, int.TryParse(name.AsSpan(name.LastIndexOf('v') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int generation) ? generation : 1);
     public static string PostgresConfig(string cluster) => cluster + "-postgres";
     public static string RestoreObject(string cluster, int generation = 1) => OfVolume(cluster + "-restore", generation);
+    public static string ArchiveCheck(string cluster) => cluster + "-earlier";
     public static string Membership(string cluster, int generation = 1) => OfVolume(cluster + "-membership", generation);
     public static string ServiceAccount(string cluster) => cluster;
 

@@ -48,11 +48,10 @@ internal static class ParametersPlan
     /// <summary>Parameters that are not in force for good, ours and PostgreSQL's; null when nobody has judged them yet.</summary>
     public static IReadOnlyList<RejectedParameter>? Rejected(PlanDraft draft, PodReport? report)
     {
-        var own = ParameterText.Of(draft.Spec.Postgres).Rejected.UnionBy(SynchronousStandbys.Unadmitted(draft.Spec.Postgres), p => p.Name)
-            .ToList();
+        var own = PostgresConfigBuilder.Refused(draft.Spec.Postgres);
         if (report is { IsReachable: true, Compute: { } compute } && IsAboutThese(draft, compute) && (compute.ParametersRejected is not null || compute.State is ProcessStates.Ready or ProcessStates.Sleeping))
         {
-            return [.. own, .. compute.ParametersRejected ?? []];
+            return [.. own, .. (compute.ParametersRejected ?? []).Where(p => own.Count == 0 || p.Name != PostgresConfigBuilder.RefusedLine)];
         }
 
         return own.Count > 0 ? own : null;

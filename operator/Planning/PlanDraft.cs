@@ -164,6 +164,9 @@ public sealed class PlanDraft
     /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
     public bool HasHadDatabase => HadDatabase(OldStatus);
 
+    /// <summary>An earlier object of this name has made the volume.</summary>
+    public bool IsAdopted => VolumeId != VolumeChange.VolumeIdOf(this, StorageGeneration);
+
     /// <summary>The cluster is still being created: its compute opens the volume before it runs initdb, and its pod is ready before its report says so.</summary>
     public bool IsFirstStart => OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.Ready) is { Status: "False", Reason: var reason }
         && (reason == "Creating" || (!HasHadDatabase && reason != "Recovering"));

@@ -153,7 +153,7 @@ internal static class ReplicaPlan
             {
                 Name = pod.Metadata.Name,
                 Node = pod.Spec?.NodeName,
-                State = draft.IsSilent(pod) ? ProcessStates.Unreachable : !draft.IsUp(pod) ? ProcessStates.Starting : pod.Metadata.Label(Names.FreshLabel) == "no" ? ProcessStates.Lagging : ProcessStates.Ready,
+                State = StateOf(draft, pod),
                 ReplayLsn = report?.Compute?.ReplayLsn,
                 LagBytes = report?.Compute?.LagBytes,
                 LagMs = (long?)report?.Compute?.LagMs,
@@ -163,6 +163,19 @@ internal static class ReplicaPlan
 
     /// <summary>Those that are replicas still: one that is to become the primary is none any more.</summary>
     private static List<V1Pod> Living(PlanDraft draft) => [.. draft.Replicas.Where(p => p.IsLiving() && p.Metadata.Name != draft.Primary)];
+
+    private static string StateOf(PlanDraft draft, V1Pod pod) => pod switch
+    {
+        _ when draft.IsSilent(pod) => ProcessStates.Unreachable,
+        _ when IsFrozen(draft, pod) => ProcessStates.Unresponsive,
+        _ when !draft.IsUp(pod) => ProcessStates.Starting,
+        _ when pod.Metadata.Label(Names.FreshLabel) == "no" => ProcessStates.Lagging,
+        _ => ProcessStates.Ready,
+    };
+
+    /// <summary>Its agent heals that, so the pod stays.</summary>
+    private static bool IsFrozen(PlanDraft draft, V1Pod pod) =>
+        Report(draft, pod) is { IsReachable: true, Compute.State: ProcessStates.Unresponsive };
 
     private static PodReport? Report(PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
 
@@ -289,8 +302,14 @@ internal static class ReplicaPlan
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message));
         }
 
-        var ready = living.Count(draft.IsUp);
-        if (Serves(draft) && ready < draft.Spec.Replicas)
+        var frozen = living.FindAll(p => IsFrozen(draft, p));
+        foreach (var pod in frozen)
+        {
+            draft.Problems.Add(new Problem("ComputeSilent", $"In {pod.Metadata.Name}, {Report(draft, pod)!.Compute!.Message}"));
+        }
+
+        var ready = living.Except(frozen).Count(draft.IsUp);
+        if (Serves(draft) && ready + frozen.Count < draft.Spec.Replicas)
         {
             draft.Activities.Add($"Starting replicas ({ready} of {draft.Spec.Replicas} ready)");
         }

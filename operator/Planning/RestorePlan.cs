@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Origins;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
@@ -31,8 +32,8 @@ internal static class RestorePlan
             return TakeFollower(draft);
         }
 
-        var unfinished = draft.Claims.Select(ClaimBuilder.CloneSourceOf).FirstOrDefault(source => source is not null);
-        if (unfinished is not null && draft is { Origin: VolumeOrigin.Snapshot { IsOfBranch: false }, OldStatus.Restore: null })
+        var unfinished = draft.Claims.Select(ClaimBuilder.RestoreOf).FirstOrDefault(source => source is { Id: null });
+        if (unfinished is not null && draft is { Origin: VolumeOrigin.Archive or VolumeOrigin.Snapshot { IsOfBranch: false }, OldStatus.Restore: null })
         {
             draft.Restore = unfinished;
             Begin(draft);
@@ -54,8 +55,13 @@ internal static class RestorePlan
             return false;
         }
 
-        // Volumes that an earlier cluster left are what they are.
+        // OriginPlan has seen to it that the volumes of an earlier cluster were made by this very spec.bootstrap.
         draft.Restore = draft.OldStatus.Restore ?? (draft.VolumeId == draft.Cluster.Metadata.Uid || draft.Claims.Count == 0 ? null : new RestoreStatus { VolumeId = draft.VolumeId, Copied = true });
+        if (draft is { Restore: not null, OldStatus.Restore: null })
+        {
+            draft.Event("Adopted", $"Nothing is restored again: the cluster goes on with volume {draft.VolumeId}, which an earlier {draft.Name} has left");
+        }
+
         if (draft.Restore is null)
         {
             switch (draft.Origin)
@@ -220,10 +226,17 @@ internal static class RestorePlan
             return false;
         }
 
-        draft.Problems.Add(new Problem(
-            "RestoreDiffers",
-            $"{what} from PostgreSQL {version}{(groups is null ? "" : $" in {Processes.Plural.Of(groups.Value, "group")}")}: delete this cluster, and create it with spec.postgres.version: {version}{(groups is null ? "" : $" and spec.storage.groups: {groups}")}",
-            Blocks: true));
+        if (!OriginPlan.TakesVersion(draft, version))
+        {
+            string storage = groups is null ? "" : $", storage: {{groups: {groups}}}";
+            draft.Problems.Add(new Problem(
+                "RestoreDiffers",
+                $"{what} from PostgreSQL {version}{(groups is null ? "" : $" in {Processes.Plural.Of(groups.Value, "group")}")}. Write that "
+                + $"into the spec, with its image if you name one: kubectl {draft.Place} patch dbc {draft.Name} --type merge "
+                + $"-p 'spec: {{postgres: {{version: {version}}}{storage}}}'",
+                Blocks: true));
+        }
+
         return true;
     }
 

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Origins;
 
 namespace Redoubt.Operator.Planning;
 
@@ -15,7 +16,8 @@ internal static class RetainedVolumesPlan
     /// </summary>
     public static PlanDraft SpareRefused(PlanDraft draft)
     {
-        bool isRefused = ClusterAdoption.LaterVolume(draft) is not null || (!draft.WasOpened && OfAnotherShape(draft) is not null);
+        bool isRefused = ClusterAdoption.LaterVolume(draft) is not null || (!draft.WasOpened && OfAnotherShape(draft) is not null)
+            || (OriginPlan.HasOtherOrigin(draft) && draft.VolumeId != draft.Cluster.Uid());
         if (!isRefused && !IsUnadopted(draft))
         {
             return draft;
@@ -31,6 +33,11 @@ internal static class RetainedVolumesPlan
         var shape = ClaimBuilder.Shape(draft.Spec);
         if (OfAnotherShape(draft) is { } different)
         {
+            if (!draft.WasOpened && ClaimBuilder.VersionOf(different) is { } version && OriginPlan.TakesVersion(draft, version))
+            {
+                return true;
+            }
+
             draft.Problems.Add(new Problem(
                 "RetainedVolumesDiffer",
                 $"Volume {different.Metadata.Name} was left by a cluster of shape {different.Metadata.Label(Names.ShapeLabel)}, and this one is {shape}: "
@@ -53,7 +60,7 @@ internal static class RetainedVolumesPlan
 
     /// <summary>An earlier object's volume that this one has not opened: it comes from a backup, or the archive may lack its WAL.</summary>
     private static bool IsUnadopted(PlanDraft draft) =>
-        !draft.WasOpened && draft.VolumeId != VolumeChange.VolumeIdOf(draft, draft.StorageGeneration)
+        !draft.WasOpened && draft.IsAdopted
         && (draft.Spec.ObjectStore is not null || ObjectRecord.On(draft.Cluster) is { IsRestored: true } or { Cluster.Epoch: > 0 });
 
     private static V1PersistentVolumeClaim? OfAnotherShape(PlanDraft draft) =>

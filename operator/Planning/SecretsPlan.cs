@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using k8s.Models;
 using Redoubt.Operator.Planning.Builders;
@@ -7,21 +6,18 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// Secrets are desired state. A password that somebody changes is handed to PostgreSQL, and the connection strings follow once it is in force; a
+/// Secrets are desired state. A password that somebody changes is handed to PostgreSQL, and the connection strings get it first; a
 /// Secret that is deleted comes back with the password it had.
 /// </summary>
 internal static class SecretsPlan
 {
     private const string Key = "password";
 
-    /// <summary>From the moment the kubelet is told until PostgreSQL has a changed password: the mount is renewed, the agent reads it again.</summary>
-    private static readonly TimeSpan TakeOver = TimeSpan.FromSeconds(15);
-
     public static void Plan(PlanDraft draft)
     {
         var cluster = draft.Cluster;
-        var superuser = Keep(draft, Names.SuperuserSecret(draft.Name), (s, old) => SecretBuilder.Superuser(cluster, s, draft.Authorities, old));
-        var app = Keep(draft, Names.AppSecret(draft.Name), (s, old) => SecretBuilder.App(cluster, s, draft.Authorities, old));
+        var superuser = Keep(draft, Names.SuperuserSecret(draft.Name), s => SecretBuilder.Superuser(cluster, s, draft.Authorities));
+        var app = Keep(draft, Names.AppSecret(draft.Name), s => SecretBuilder.App(cluster, s, draft.Authorities));
         KeepRoles(draft);
         draft.SecretsHash = superuser is null || app is null ? null : HashOf(draft, superuser, app);
         HandOver(draft);
@@ -41,12 +37,12 @@ internal static class SecretsPlan
         secret?.Data is { } data && data.TryGetValue(Key, out var value) && value.AsSpan().TrimEnd("\r\n"u8).Length > 0 ? Encoding.UTF8.GetString(value) : null;
 
     /// <returns>The password in force from now on; null when it is not known before the Secret is made.</returns>
-    private static string? Keep(PlanDraft draft, string name, Func<string, V1Secret?, V1Secret> build)
+    private static string? Keep(PlanDraft draft, string name, Func<string, V1Secret> build)
     {
         var existing = draft.Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == name);
         if (PasswordIn(existing) is { } text)
         {
-            draft.Apply(build(text, IsInForce(draft) ? null : existing));
+            draft.Apply(build(text));
             return text;
         }
 
@@ -59,11 +55,11 @@ internal static class SecretsPlan
                 : [known is not null
                     ? new PlannedEvent(true, "SecretRestored", $"Secret {name} was deleted and is recreated with the same password")
                     : new PlannedEvent(true, "SecretRenewed", $"Secret {name} is gone and is recreated with a new password; the role gets that password: read the Secret again")];
-            draft.Create(build(restored, null), $"{name} is missing", told);
+            draft.Create(build(restored), $"{name} is missing", told);
             return known;
         }
 
-        draft.Apply(build(restored, null));
+        draft.Apply(build(restored));
         draft.Event("SecretRenewed", $"Secret {name} had no password and gets {(known is null ? "a new one" : "the last one back")}", warning: true);
         return restored;
     }
@@ -102,33 +98,6 @@ internal static class SecretsPlan
 
     private static V1Pod? Current(PlanDraft draft) => draft.ComputePods.LastOrDefault(p => !p.IsTerminating() && !p.IsTerminal());
 
-    /// <summary>Whether PostgreSQL has had the time to take the passwords over that the Secrets hold, and says nothing to the contrary.</summary>
-    private static bool IsInForce(PlanDraft draft)
-    {
-        if (Current(draft) is not { } pod || pod.Metadata.Annotation(Names.SecretsHashAnnotation) is not { } told)
-        {
-            return true;
-        }
-
-        var wanted = Hash(draft);
-        var handed = DateTime.TryParse(
-            pod.Metadata.Annotation(Names.SecretsTimeAnnotation), CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal | DateTimeStyles.AssumeUniversal, out var at) ? at : DateTime.MinValue;
-        var left = handed == DateTime.MinValue ? TimeSpan.Zero : handed + TakeOver - draft.Snapshot.Now;
-        if (told == wanted && left > TimeSpan.Zero)
-        {
-            draft.CheckAgain(left);
-        }
-
-        return wanted is null || (told == wanted && left <= TimeSpan.Zero
-            && string.IsNullOrEmpty(draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name)?.Compute?.AdministrationProblem));
-    }
-
-    private static string? Hash(PlanDraft draft)
-    {
-        string? Value(string name) => PasswordIn(draft.Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == name));
-        return Value(Names.SuperuserSecret(draft.Name)) is { } superuser && Value(Names.AppSecret(draft.Name)) is { } app ? HashOf(draft, superuser, app) : null;
-    }
-
     /// <summary>Tells the kubelet that the pod's mounts are to be renewed at once: it does so for a pod that changes.</summary>
     private static void HandOver(PlanDraft draft)
     {
@@ -139,15 +108,11 @@ internal static class SecretsPlan
 
         draft.Steps.Add(new PlanStep.AnnotatePod(
             ObjectKey.Of(pod),
-            new Dictionary<string, string>
-            {
-                [Names.SecretsHashAnnotation] = wanted,
-                [Names.SecretsTimeAnnotation] = draft.Snapshot.Now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
-            },
+            new Dictionary<string, string> { [Names.SecretsHashAnnotation] = wanted },
             "a password has changed")
         {
             Told = pod.Metadata.Annotation(Names.SecretsHashAnnotation) is null ? []
-                : [new PlannedEvent(false, "PasswordChanged", "A password in a Secret has changed and is being set in PostgreSQL; the connection strings are updated when it takes effect")],
+                : [new PlannedEvent(false, "PasswordChanged", "A password in a Secret has changed and is being set in PostgreSQL")],
         });
     }
 }

@@ -50,11 +50,13 @@ internal static class StatusPlan
             ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections"
                 + (draft.IsFollowing || ImportHealth.IsImporting(draft) ? ", and is read-only" : " and commits")
             : sentence);
-        conditions.SetParameters(rejected, report?.ParameterWarnings ?? []);
+        conditions.SetParameters(rejected, report);
 
         var lacking = draft.GroupsWithoutWriteQuorum().ToList();
-        conditions.Set(ConditionTypes.WriteQuorum, lacking.Count == 0, lacking.Count == 0 ? "QuorumReached" : "QuorumMissing", lacking.Count == 0
-            ? "Every group has a write quorum"
+        bool hasQuorum = lacking.Count == 0 && !draft.PrimaryIsIsolated();
+        string reach = hasQuorum ? "Every group has a write quorum" : $"The primary {draft.Primary} reaches no write quorum";
+        conditions.Set(ConditionTypes.WriteQuorum, hasQuorum, hasQuorum ? "QuorumReached" : "QuorumMissing", lacking.Count == 0
+            ? reach
             : string.Join("; ", lacking.Select(l => $"group {l.Group} has {l.Count} of the {Plural.Of(draft.Shape.WriteQuorum, "segment")} that a commit needs")));
 
         var bad = segments.Where(s => s.State != SegmentStates.Complete).ToList();
@@ -111,6 +113,7 @@ internal static class StatusPlan
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
         conditions.SetDisabledFeatures();
+        conditions.SetChangedBySql(report);
         conditions.SetRollbacks();
         if (ShortfallPlan.Of(draft, conditions.All) is { } shortfall)
         {
@@ -249,10 +252,21 @@ internal static class StatusPlan
 
     private static void AddProblems(PlanDraft draft, IReadOnlyList<RejectedParameter>? rejected, ComputeReport? report)
     {
+        // The next image may have the extension or library that this primary lacks.
+        bool getsImage = draft.Snapshot.WantedVersion > draft.Spec.Postgres.Version
+            || (draft is { FailedComputeImage: null, ChosenComputeImages: { } runs } && runs.Postgres != draft.ComputeImages.Postgres);
         if (rejected is { Count: > 0 })
         {
-            // A new cluster has no set that was ever in force, and waits for one.
-            draft.Problems.Add(new Problem("ParametersInvalid", RejectionSentence(rejected), Blocks: report?.State == ProcessStates.Failed));
+            // Without a set that was accepted before, the primary waits for one.
+            draft.Problems.Add(new Problem("ParametersInvalid", RejectionSentence(rejected, report), Blocks: report?.State == ProcessStates.Failed)
+            {
+                IsTransient = getsImage,
+            });
+        }
+
+        if (report?.State == ProcessStates.Unresponsive && draft.Snapshot.Reports[draft.Primary!].IsReachable)
+        {
+            draft.Problems.Add(new Problem("ComputeSilent", $"In {draft.Primary}, {report.Message}", Blocks: true));
         }
 
         if (!string.IsNullOrEmpty(report?.StandbyProblem))
@@ -267,7 +281,10 @@ internal static class StatusPlan
 
         if (!string.IsNullOrEmpty(report?.DeclarationProblem))
         {
-            draft.Problems.Add(new Problem("DeclarationFailed", report.DeclarationProblem));
+            draft.Problems.Add(new Problem("DeclarationFailed", report.DeclarationProblem)
+            {
+                IsTransient = getsImage || draft.RestartFor is not null,
+            });
         }
 
         if (!string.IsNullOrEmpty(report?.TlsProblem))
@@ -278,8 +295,10 @@ internal static class StatusPlan
         }
     }
 
-    private static string RejectionSentence(IReadOnlyList<RejectedParameter> rejected) =>
-        $"PostgreSQL rejects {string.Join("; ", rejected)}. The previous settings stay in effect: fix spec.postgres.{(rejected.All(r => r.Name == "pg_hba.conf") ? "pgHBA" : "parameters")}";
+    private static string RejectionSentence(IReadOnlyList<RejectedParameter> rejected, ComputeReport? report) =>
+        $"PostgreSQL rejects {string.Join("; ", rejected)}. "
+        + (report?.State == ProcessStates.Failed ? "Nobody can log in" : "The previous settings stay in effect")
+        + $": fix spec.postgres.{(rejected.All(r => r.Name == "pg_hba.conf") ? "pgHBA" : "parameters")}";
 
     /// <summary>The largest size that a volume asks for that exists; null before there is one.</summary>
     private static string? LargestSize(PlanDraft draft) => draft.Copies
@@ -326,7 +345,8 @@ internal static class StatusPlan
             : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
     }
 
-    private static bool LacksQuorum(PlanDraft draft) => draft.WasOpened && draft.GroupsWithoutWriteQuorum().Any();
+    private static bool LacksQuorum(PlanDraft draft) =>
+        draft.WasOpened && (draft.GroupsWithoutWriteQuorum().Any() || draft.PrimaryIsIsolated());
 
     private static string Sentence(PlanDraft draft, bool ready, int complete, int all)
     {
@@ -357,13 +377,20 @@ internal static class StatusPlan
             return $"Unavailable: {count} of the {Plural.Of(draft.Shape.WriteQuorum, "storage segment")} that a commit needs";
         }
 
+        if (draft.PrimaryIsIsolated())
+        {
+            return $"Unavailable: the primary {draft.Primary} reaches no write quorum";
+        }
+
         if (ImportHealth.AwaitsCutover(draft))
         {
             return draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
                 : $"Importing ({draft.Import.Status!.Phase}); PostgreSQL starts at the cutover";
         }
 
-        return RestorePlan.Seeding(draft) ?? draft.Activities.FirstOrDefault() ?? "Creating";
+        string doing = RestorePlan.Seeding(draft) ?? draft.Activities.FirstOrDefault() ?? "Creating";
+        var refusals = draft.Snapshot.Refusals.Where(r => r.IsTold && !r.IsAboutResize);
+        return string.Join("; ", [doing, .. refusals.Select(r => r.ToProblem(draft.Spec).Message)]);
     }
 
     /// <summary>The problem that keeps the cluster from getting on: any that blocks, or any at all while storage is short of a write quorum.</summary>
@@ -468,12 +495,31 @@ internal static class StatusPlan
             var computes = draft.Snapshot.Reports.Values.Select(r => r.Compute).OfType<ComputeReport>().ToList();
             var all = computes.SelectMany(c => c.DisabledFeatures ?? []).Distinct().Order(StringComparer.Ordinal).ToList();
             var message = all.Count > 0 ? string.Join(". ", all) : computes.Exists(c => c.State == ProcessStates.Ready) ? null : old?.Message;
+            Warn(ConditionTypes.FeaturesDisabled, "UnknownPostgresBuild", message, old?.Message);
+        }
+
+        /// <summary>While no primary serves, the condition stays as it was.</summary>
+        public void SetChangedBySql(ComputeReport? report)
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.ChangedBySql);
+            string? message = report switch
+            {
+                { ChangedBySql: { } changes } => DeclaredObjects.DescribeChanges(changes),
+                { State: ProcessStates.Ready } => null,
+                _ => old?.Message,
+            };
+            Warn(ConditionTypes.ChangedBySql, "DiffersFromSpec", message, old?.Message);
+        }
+
+        /// <summary>A condition that exists only with a message, and has an event for each new one.</summary>
+        private void Warn(string type, string reason, string? message, string? before)
+        {
             if (message is not null)
             {
-                Set(ConditionTypes.FeaturesDisabled, true, "UnknownPostgresBuild", message);
-                if (old?.Message != message)
+                Set(type, true, reason, message);
+                if (before != message)
                 {
-                    Events.Add(new PlannedEvent(true, ConditionTypes.FeaturesDisabled, message));
+                    Events.Add(new PlannedEvent(true, type, message));
                 }
             }
         }
@@ -518,12 +564,13 @@ internal static class StatusPlan
         }
 
         /// <summary>Parameters that nobody has judged yet leave the condition as it was.</summary>
-        public void SetParameters(IReadOnlyList<RejectedParameter>? rejected, IReadOnlyList<string> warnings)
+        public void SetParameters(IReadOnlyList<RejectedParameter>? rejected, ComputeReport? report)
         {
+            var warnings = report?.ParameterWarnings ?? [];
             var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.ParametersValid);
             var text = rejected is null ? old?.Status ?? "Unknown" : rejected.Count > 0 ? "False" : "True";
             var message = rejected is null ? old?.Message ?? "PostgreSQL has not validated the parameters yet"
-                : rejected.Count > 0 ? RejectionSentence(rejected) : string.Join(". Warning: ", warnings.Prepend("PostgreSQL accepts all parameters"));
+                : rejected.Count > 0 ? RejectionSentence(rejected, report) : string.Join(". Warning: ", warnings.Prepend("PostgreSQL accepts all parameters"));
             All.Add(new V1Condition
             {
                 Type = ConditionTypes.ParametersValid,

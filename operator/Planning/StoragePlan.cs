@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Resizing;
@@ -14,6 +15,11 @@ internal static class StoragePlan
 {
     public static void Plan(PlanDraft draft)
     {
+        if (SuccessorPlan.IsDue(draft))
+        {
+            return;
+        }
+
         draft.Growth = VolumeGrowthPlan.Plan(draft);
         var wanted = Keep(draft);
         draft.Moves.Plan();
@@ -32,7 +38,10 @@ internal static class StoragePlan
                 SecretsPlan.Stamp(draft, pod);
                 return pod;
             });
-        if (draft.HasHadDatabase && draft.Copies.All(c => c.Claim is null))
+
+        // Only a restore that still has its source would fill new claims.
+        bool hadData = draft.HasHadDatabase || (draft.Restore?.Copied ?? draft.IsAdopted);
+        if (hadData && draft.Copies.All(c => c.Claim is null))
         {
             draft.Problems.Add(new Problem(
                 "AllVolumesLost",
@@ -52,6 +61,31 @@ internal static class StoragePlan
         }
 
         return wanted;
+    }
+
+    /// <summary>Starts the missing pods of a volume on the claims that it has. No claim is made, changed or deleted.</summary>
+    /// <param name="draft">The plan, which has made what the present volume's pods refer to.</param>
+    /// <param name="cluster">The cluster with that volume.</param>
+    /// <returns>What keeps its pods from serving.</returns>
+    public static List<Problem> Restart(PlanDraft draft, DatabaseCluster cluster)
+    {
+        var volume = new PlanDraft(draft.Snapshot with { Cluster = cluster });
+
+        // Without the CA's Secret, each volume would make a CA of its own.
+        if (volume.VolumeId != draft.VolumeId && volume.VolumeId != draft.GatewayVolumeId
+            && draft.Snapshot.Secrets.Any(secret => secret.Name() == Names.AuthoritySecret(draft.Name)))
+        {
+            TlsPlan.Plan(volume);
+        }
+
+        foreach (var copy in volume.Copies.Where(copy => copy.Claim is { Metadata.DeletionTimestamp: null }))
+        {
+            Pod(volume, copy, DefaultHistory.PodOf(volume, copy));
+        }
+
+        draft.Steps.AddRange(volume.Steps);
+        draft.Waits(volume.CheckAgainAfter);
+        return volume.Problems;
     }
 
     /// <returns>Whether a pod can use the volume.</returns>

@@ -14,32 +14,26 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 internal static class SuccessorPlan
 {
-    /// <summary>Has the record stored, after the switch and before the new volume's first compute.</summary>
+    /// <summary>
+    /// Whether the record is yet to be stored. The new volume gets no pod until then, and its claims stay reserved. So a claim that is not
+    /// reserved tells a later operator that the record exists.
+    /// </summary>
+    public static bool IsDue(PlanDraft draft) => Unrecorded(draft) is not null;
+
+    /// <summary>Has the record stored, after the switch.</summary>
     /// <returns>Whether the rest of the plan waits for that.</returns>
     public static bool Waits(PlanDraft draft)
     {
-        int generation = draft.StorageGeneration - 1;
-        if (draft is not { WasOpened: false, Restore.Before: not null } || draft.ComputePods.Any(pod => pod.IsLiving())
-            || VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Generation == generation) is not { } replaced)
+        if (Unrecorded(draft) is not { } replaced)
         {
             return false;
         }
 
-        var old = new PlanDraft(draft.Snapshot with { Cluster = VolumeView.Earlier(draft.Snapshot, replaced.Id, generation) });
-        if (old.Copies.Count(copy => copy.Claim is not (null or PooledClaim) && copy.Pod?.IsLiving() == true) < draft.Shape.WriteQuorum)
-        {
-            return false;
-        }
-
-        var call = new StorageCall.Supersede(draft.VolumeId, draft.Shape.WriteQuorum);
-        var result = draft.Ask(call, old.Cluster);
-        if (result is { Error: null })
-        {
-            return false;
-        }
-
-        string trouble = result is null ? "" : $" ({result.Error}); if its storage is lost, delete its pods";
-        draft.Activities.Insert(0, $"Closing the old volume{trouble}");
+        const string Closing = "Closing the old volume", Lost = "if a disk of it is lost, delete that PersistentVolumeClaim";
+        var old = VolumeView.Earlier(draft.Snapshot, replaced.Id, replaced.Generation);
+        draft.Problems.AddRange(StoragePlan.Restart(draft, old).Select(p => p with { Message = $"{Closing}: {p.Message}; {Lost}" }));
+        var result = draft.Ask(CallFor(draft, replaced), old);
+        draft.Activities.Insert(0, result is null ? Closing : $"{Closing} ({result.Error}); {Lost}");
         (draft.ComputeGeneration, draft.ChosenComputeImages) = (ComputePlan.Newest(draft), draft.OldComputeImages);
         return true;
     }
@@ -57,6 +51,23 @@ internal static class SuccessorPlan
         + $"To give those commits up: for pod in {string.Join(' ', Witnesses(draft).Select(copy => copy.Name))}; do "
         + $"kubectl -n {draft.Cluster.Metadata.NamespaceProperty} exec $pod -- "
         + $"rm {StoragePodBuilder.DataDir}/{StorageReport.SuccessorFile}; done";
+
+    private static VolumeLedger? Unrecorded(PlanDraft draft)
+    {
+        if (draft is not { WasOpened: false, Restore.Before: not null }
+            || draft.Claims.Any(claim => claim.Metadata.Label(Names.ReservedLabel) is null))
+        {
+            return null;
+        }
+
+        return VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Find(volume => volume.Generation == draft.StorageGeneration - 1
+            && volume.Claims.Any(claim => claim is not PooledClaim)
+            && draft.Snapshot.StorageResults.GetValueOrDefault(CallFor(draft, volume).Subject) is not { Error: null });
+    }
+
+    /// <summary>With fewer disks than a write quorum, each must store it.</summary>
+    private static StorageCall.Supersede CallFor(PlanDraft draft, VolumeLedger replaced) =>
+        new(draft.VolumeId, Math.Min(draft.Shape.WriteQuorum, replaced.Claims.Count));
 
     private static IEnumerable<CopyState> Witnesses(PlanDraft draft) =>
         draft.Copies.Where(copy => copy.Answers && copy.Report!.Storage!.Successor is not null);

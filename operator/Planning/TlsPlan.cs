@@ -164,7 +164,7 @@ internal static class TlsPlan
             return draft.Spec.Tls.SecretName;
         }
 
-        var wanted = SecretBuilder.Requested(draft.Cluster, issuer);
+        var wanted = SecretBuilder.Requested(draft.Cluster, issuer, BranchHostPlan.Hosts(draft).Where(host => host[0] != '*'));
         draft.Apply(wanted);
         string name = wanted.Spec.SecretName;
 

@@ -29,10 +29,11 @@ internal static class UpkeepPlan
         }
     }
 
-    /// <summary>Takes away what the spec does not ask for any more. Kinds that may not exist are not watched, so it is looked for only when the spec has changed.</summary>
+    /// <summary>Takes away what the spec does not ask for any more. Kinds that may not exist are not watched, so it is looked for only when the spec has changed, and after a failure.</summary>
     public static void Remove(PlanDraft draft, ResourceType type, string name)
     {
-        if (draft.OldStatus.ObservedGeneration is { } seen and > 0 && seen != draft.Cluster.Metadata.Generation)
+        if ((draft.OldStatus.ObservedGeneration is { } seen and > 0 && seen != draft.Cluster.Metadata.Generation)
+            || draft.Snapshot.Refusals.Any(refusal => refusal.Subject == Refusal.DeletionOf(type, name)))
         {
             draft.Steps.Add(new PlanStep.Delete(type, draft.Key(name), null, null, ""));
         }

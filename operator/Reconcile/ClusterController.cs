@@ -19,7 +19,7 @@ namespace Redoubt.Operator.Reconcile;
 /// <param name="snapshotStorage">The same for snapshots.</param>
 public sealed class ClusterController(
     OperatorOptions options, KubeApi api, OperatorMetrics metrics, TimeProvider time, ILoggerFactory logs, HttpMessageHandler? pods = null,
-    IBranchStorage? branchStorage = null, ISnapshotStorage? snapshotStorage = null)
+    IBranchStorage? branchStorage = null, ISnapshotStorage? snapshotStorage = null, DnsLookup? lookUp = null)
 {
     private const int Workers = 4;
     private readonly ILogger log = logs.CreateLogger("Redoubt.Operator");
@@ -47,15 +47,17 @@ public sealed class ClusterController(
         var orders = new AgentOrders(http, caches, monitor, repeats, log);
         var storage = branchStorage ?? new BranchStorage(caches);
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
+        var dns = new DnsCheck(api, lookUp, time, stop.Token);
         var reconciler = new ClusterReconciler(
-            options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, repeats, log), refusals, new StatusWriter(api, time),
-            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), metrics, time, log);
+            options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, time, log), refusals, new StatusWriter(api, time),
+            events, monitor, gateways, upgrades, expectations, new RecordKeeper(api, expectations, time, log), dns, metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;
         gateways.Changed += queue.Add;
         upgrades.Changed += queue.Add;
+        dns.Changed += queue.Add;
 
-        var definitions = Definitions.RenewAsync(api, log, stop.Token);
+        var definitions = Definitions.KeepAsync(api, log, stop.Token);
         var tasks = caches.All.Concat([caches.Volumes, caches.Pools, caches.PoolClaims, caches.EndpointSlices]).Select(i => i.RunAsync(stop.Token)).ToList();
         try
         {

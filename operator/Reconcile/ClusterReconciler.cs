@@ -23,7 +23,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
     DataPlaneMonitor monitor, GatewayWatcher gateways, UpgradeCalls upgrades, Expectations expectations, RecordKeeper records,
-    OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DnsCheck dns, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
 
@@ -85,6 +85,7 @@ public sealed class ClusterReconciler(
             Pools = [.. caches.PoolsOf(cluster).Select(caches.Pools.Get).OfType<StoragePool>()],
             SharedGateways = caches.SharedGateways.Of(cluster),
             HadPool = caches.NetworkPolicies.Get(key with { Name = PoolNames.Routes(key.Name) }) is not null,
+            ResolvesPooledCopies = dns.Resolves(cluster),
             HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
             Snapshots = knowsSnapshots ? [.. caches.Snapshots.OwnedBy(key).Where(s => s.DeletionTimestamp() is null)] : null,
             UnlistedVolumes =
@@ -94,7 +95,7 @@ public sealed class ClusterReconciler(
             ],
             AwaitedVolumes = Names.StorageGeneration(cluster) > 1 ? [.. AbsentReaders.In(caches, key.Namespace).Select(r => r.Volume)] : [],
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
-            Standbys = cluster.Spec.Postgres.Version == cluster.Status?.PostgresVersion ? [] : [.. StandbysOf(cluster)],
+            Standbys = [.. StandbysOf(cluster)],
             StorageResults = upgrades.Results(key),
             Cluster = cluster,
             Options = options,

@@ -326,7 +326,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
                 if (target is { IsDraining: true, Report: { Compute: { } last } report } && e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
                 {
                     // The agent has exited, which its kubelet reports only later.
-                    target.Report = report with { Compute = last with { Drained = true } };
+                    target.Report = report with { Compute = last with { Drained = true, UnsavedUnlogged = null } };
                 }
 
                 if (target.FailingSince is not { } since)
@@ -415,8 +415,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static string Essence(PodReport? report) => report switch
     {
         null => "",
-        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {c.DisabledFeatures?.Count} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.Upgrade?.Stage} {c.Slots?.Count} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Successor} {s.Disk?.Total} {s.Disk?.State} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} {s.Holdings?.Count(h => h.LacksPin || h.IsRepairing)} {Essence(s.History ?? s.Reach)} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {g.Hydrating?.Problem is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.BaseConfirmed} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
+        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {c.DisabledFeatures?.Count} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.DeclarationProblem} {c.TlsProblem} {string.Join(';', c.ChangedBySql ?? [])} {c.KeptAwakeBy} {c.Drained} {c.UnsavedUnlogged} {c.ScriptError} {c.Upgrade?.Stage} {c.Slots?.Count} {c.LastWords} {string.Join(',', report.Lagging())}",
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Successor} {s.Disk?.Total} {s.Disk?.State} {DiskPressure.Of(report)} {DiskPressure.Causes(report)} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} {s.Holdings?.Count(h => h.LacksPin || h.IsRepairing)} {s.Holdings?.Count(h => h.Stall is not null)} {Essence(s.History ?? s.Reach)} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {g.Hydrating?.Problem is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.BaseConfirmed} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
 

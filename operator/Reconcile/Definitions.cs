@@ -8,7 +8,7 @@ using YamlDotNet.Serialization;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// The definitions of the custom resources that this operator was built with. Helm installs definitions once and never again, and the server takes no status with
+/// The definitions of the custom resources that this operator was built with. Helm does not upgrade definitions, and the server takes no status with
 /// a field that it does not know: so the operator that leads makes those that are missing and brings older ones up to date. One of a later release is left alone.
 /// </summary>
 public static class Definitions
@@ -27,6 +27,16 @@ public static class Definitions
     /// <summary>Whether the server refused a status because of a field that the definition lacks.</summary>
     public static bool AreOldBy(KubeApiException refusal) =>
         refusal.Message.Contains("field not declared in schema", StringComparison.Ordinal) || refusal.Message.Contains("unknown field \"status.", StringComparison.Ordinal);
+
+    /// <summary>Renews them until cancelled, because an older release may be installed over them at any time.</summary>
+    public static async Task KeepAsync(KubeApi api, ILogger log, CancellationToken cancel)
+    {
+        while (!cancel.IsCancellationRequested)
+        {
+            await RenewAsync(api, log, cancel);
+            await Task.Delay(LongestRetry, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     /// <summary>Applies each definition that the server lacks, or has in an older form, and retries after transient errors. Nothing that is wrong with that keeps the operator from its work.</summary>
     public static async Task RenewAsync(KubeApi api, ILogger log, CancellationToken cancel)
@@ -79,21 +89,40 @@ public static class Definitions
     /// <summary>Whether the server's definition is to be replaced by a manifest: it differs in anything, and is not of a later release.</summary>
     public static bool IsOutdated(JsonElement theirs, string manifest)
     {
-        var ours = JsonSerializer.SerializeToElement(new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(manifest));
+        var ours = Parse(manifest);
 
         // No release removes a field, so one that we do not know is of a later release too, and applying ours would prune what is stored in it.
         var (has, wanted) = (Fields(theirs.GetProperty("spec"), "").ToHashSet(), Fields(ours.GetProperty("spec"), ""));
         return Revision(theirs) <= Revision(ours) && !has.IsProperSupersetOf(wanted)
-            && (Revision(theirs) < Revision(ours) || !((string[])["names", "versions"]).All(
-                part => JsonElement.DeepEquals(theirs.GetProperty("spec").GetProperty(part), ours.GetProperty("spec").GetProperty(part))));
+            && (Revision(theirs) < Revision(ours) || !AreEqual(theirs, ours));
     }
+
+    /// <summary>
+    /// Helm 4 applies the definitions of every chart that it installs, and so replaces its own with older ones. Once the operator has
+    /// applied one too, the server refuses that as a conflict.
+    /// </summary>
+    private static bool IsHelmsAlone(JsonElement theirs, string manifest)
+    {
+        var appliers = theirs.GetProperty("metadata").TryGetProperty("managedFields", out var entries)
+            ? entries.EnumerateArray().Where(e => e.GetProperty("operation").ValueEquals("Apply"))
+                .Select(e => e.GetProperty("manager").ToString()).ToList()
+            : [];
+        return appliers.Exists(name => name.StartsWith("helm", StringComparison.Ordinal)) && !appliers.Contains(KubeApi.FieldManager)
+            && Parse(manifest) is var ours && Revision(theirs) == Revision(ours) && AreEqual(theirs, ours);
+    }
+
+    private static bool AreEqual(JsonElement theirs, JsonElement ours) => ((string[])["names", "versions"]).All(
+        part => JsonElement.DeepEquals(theirs.GetProperty("spec").GetProperty(part), ours.GetProperty("spec").GetProperty(part)));
+
+    private static JsonElement Parse(string manifest) => JsonSerializer.SerializeToElement(
+        new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(manifest));
 
     private static async Task RenewAsync(KubeApi api, ObjectKey key, string manifest, ILogger log, CancellationToken cancel)
     {
         for (int attempt = 1; ; attempt++)
         {
             using var found = await api.GetDocumentAsync(ResourceType.Definitions, key, cancel);
-            if (found is not null && !IsOutdated(found.RootElement, manifest))
+            if (found is not null && !IsOutdated(found.RootElement, manifest) && !IsHelmsAlone(found.RootElement, manifest))
             {
                 return;
             }

@@ -140,7 +140,8 @@ public sealed class MembershipController(
             Issued = issued.Add,
             Layout = layout,
         };
-        bool mayCreate = generation == Names.StorageGeneration(cluster) && !PlanDraft.HadDatabase(cluster.Status);
+        bool mayCreate = generation == Names.StorageGeneration(cluster)
+            && !OriginRecord.HasDatabase(cluster, volume, caches.Claims.OwnedBy(key));
         await new MembershipRound(issuer, storage, time).RunAsync(copies, mayCreate, known, cancel);
         foreach (var configuration in issued)
         {

@@ -14,10 +14,16 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>Does the steps of a plan for a cluster, a branch or a change stream, leaving out what is so already.</summary>
-public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, Repeats repeats, ILogger log)
+public sealed class PlanExecutor(
+    KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, TimeProvider time, ILogger log)
 {
     /// <summary>Reason of a refusal that is our own: somebody else's object has a name that the cluster needs.</summary>
     public const string NameTaken = "NameTaken";
+
+    /// <summary>So long an object of a kind that is not watched is taken to be as it was applied.</summary>
+    private static readonly TimeSpan Unwatched = TimeSpan.FromMinutes(4);
+
+    private readonly Repeats repeats = new(time);
 
     /// <summary>Hashes of pod specs that the server would take, with the cluster that asked.</summary>
     private readonly ConcurrentDictionary<string, ObjectKey> accepted = new();
@@ -26,7 +32,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     public IReadOnlySet<string> AcceptedPods => accepted.Keys.ToHashSet();
 
     /// <summary>By kind and name: what was applied last and the version that came of it, which no watch needs to confirm.</summary>
-    private readonly ConcurrentDictionary<(ResourceType Type, ObjectKey Key), (string Hash, string Version)> applied = new();
+    private readonly ConcurrentDictionary<(ResourceType Type, ObjectKey Key), (string Hash, string Version, DateTimeOffset At)> applied = new();
 
     /// <summary>
     /// Does the steps; one that is refused is remembered and left for later, and those after it are done all the same: one object that cannot be
@@ -70,10 +76,21 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
 
             try
             {
-                await DoAsync(cluster, step, events, cancel);
+                await DoStepAsync(cluster, step, cancel);
                 events.AddRange(step.Told);
                 refusals.Remove(key, subject);
                 isPreviousDone |= step.IfPreviousDone is null;
+            }
+            catch (KubeApiException e)
+                when (step is PlanStep.Apply { Optional: true } && (e.IsNotFound || e.IsPermanent) && e.Reason != NameTaken)
+            {
+                if (refusals.Add(key, subject, wish, e, isOptional: true) == 1)
+                {
+                    events.Add(new PlannedEvent(
+                        true, "PodMonitorNotMade",
+                        $"{subject} could not be created, and is tried again: {e.Message}; "
+                        + "install the Prometheus operator or set spec.monitoring.podMonitor to false"));
+                }
             }
             catch (KubeApiException e) when (!e.IsConflict && step is not PlanStep.SetFinalizer { Present: true, IsRenewal: false })
             {
@@ -120,12 +137,12 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         };
     }
 
-    private async Task DoAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step, List<PlannedEvent> events, CancellationToken cancel)
+    private async Task DoStepAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step, CancellationToken cancel)
     {
         switch (step)
         {
             case PlanStep.Apply apply:
-                await ApplyAsync(cluster, apply, events, cancel);
+                await ApplyAsync(cluster, apply, cancel);
                 break;
             case PlanStep.Create create:
                 await CreateAsync(cluster, create, cancel);
@@ -201,7 +218,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task ApplyAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Apply step, List<PlannedEvent> events, CancellationToken cancel)
+    private async Task ApplyAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Apply step, CancellationToken cancel)
     {
         var value = step.Object;
         var type = ResourceType.Of(value);
@@ -215,7 +232,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
 
         var existing = caches.Find(value);
         if (applied.TryGetValue((type, key), out var last) && last.Hash == hash
-            && (!ObjectCaches.Watches(type) || existing?.Metadata.ResourceVersion == last.Version))
+            && (ObjectCaches.Watches(type) ? existing?.Metadata.ResourceVersion == last.Version : time.GetUtcNow() < last.At + Unwatched))
         {
             return;
         }
@@ -240,18 +257,10 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             value.Metadata.Uid = read.Uid;
         }
 
-        try
-        {
-            var written = await api.ApplyAsync(value, cancel);
-            applied[(type, key)] = (hash, written.ResourceVersion);
-            expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
-            Log.Step(log, ObjectKey.Of(cluster).ToString(), $"applied {type.Kind} {key.Name}");
-        }
-        catch (KubeApiException e) when (step.Optional && (e.IsNotFound || e.IsPermanent))
-        {
-            applied[(type, key)] = (hash, "");
-            events.Add(new PlannedEvent(true, "PodMonitorNotMade", $"No {type.Kind} could be created: {e.Message}; install the Prometheus operator or set spec.monitoring.podMonitor to false"));
-        }
+        var written = await api.ApplyAsync(value, cancel);
+        applied[(type, key)] = (hash, written.ResourceVersion, time.GetUtcNow());
+        expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
+        Log.Step(log, ObjectKey.Of(cluster).ToString(), $"applied {type.Kind} {key.Name}");
     }
 
     private async Task CreateAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Create step, CancellationToken cancel)

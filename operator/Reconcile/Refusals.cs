@@ -21,13 +21,15 @@ public sealed class Refusals(TimeProvider time)
     public bool Stands(ObjectKey cluster, string subject, string wish) =>
         entries.TryGetValue((cluster, subject), out var entry) && entry.Wish == wish && time.GetUtcNow() < entry.Until;
 
-    /// <summary>Remembers a refusal.</summary>
-    public void Add(ObjectKey cluster, string subject, string wish, KubeApiException error)
+    /// <summary>Remembers a refusal. That of an optional step is tried again like any other, but no plan sees it.</summary>
+    /// <returns>How often in a row it was refused.</returns>
+    public int Add(ObjectKey cluster, string subject, string wish, KubeApiException error, bool isOptional = false)
     {
         var times = entries.TryGetValue((cluster, subject), out var old) && old.Wish == wish ? old.Refusal.Times + 1 : 1;
         var pause = First * Math.Pow(2.5, Math.Min(times - 1, 8));
         pause = (pause < Longest ? pause : Longest) * (0.9 + (0.2 * Random.Shared.NextDouble()));
-        entries[(cluster, subject)] = new Entry(wish, time.GetUtcNow() + pause, new Refusal(subject, times, error));
+        entries[(cluster, subject)] = new Entry(wish, time.GetUtcNow() + pause, new Refusal(subject, times, error), isOptional);
+        return times;
     }
 
     /// <summary>The step was done, or is not asked for any more.</summary>
@@ -35,7 +37,10 @@ public sealed class Refusals(TimeProvider time)
 
     /// <summary>All of a cluster, in the order of their subjects.</summary>
     public IReadOnlyList<Refusal> Of(ObjectKey cluster) =>
-        [.. entries.Where(e => e.Key.Cluster == cluster).Select(e => e.Value.Refusal).OrderBy(r => r.Subject, StringComparer.Ordinal)];
+    [
+        .. entries.Where(e => e.Key.Cluster == cluster && !e.Value.IsOptional).Select(e => e.Value.Refusal)
+            .OrderBy(r => r.Subject, StringComparer.Ordinal),
+    ];
 
     /// <summary>How long until the next step of a cluster may be tried again; null when nothing is refused.</summary>
     public TimeSpan? NextTry(ObjectKey cluster)
@@ -53,5 +58,5 @@ public sealed class Refusals(TimeProvider time)
         }
     }
 
-    private sealed record Entry(string Wish, DateTimeOffset Until, Refusal Refusal);
+    private sealed record Entry(string Wish, DateTimeOffset Until, Refusal Refusal, bool IsOptional);
 }

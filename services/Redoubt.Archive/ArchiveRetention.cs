@@ -7,6 +7,7 @@ namespace Redoubt.Archive;
 /// <summary>
 /// Deletes what no point within the retention needs, in two steps. Base backups are first retired (<see cref="Retirement"/>), so that no
 /// new restore begins with them. Their objects are deleted after <see cref="Grace"/>, unless an <see cref="ArchiveLease"/> holds them.
+/// Neither step passes a snapshot or a branch (<see cref="Pinned"/>).
 /// </summary>
 /// <param name="archive">Of the volume.</param>
 public sealed class ArchiveRetention(VolumeArchive archive)
@@ -25,6 +26,10 @@ public sealed class ArchiveRetention(VolumeArchive archive)
 
     /// <summary>Gets the LSN of each lease that has expired.</summary>
     internal Action<Lsn>? LeaseExpired { get; init; }
+
+    /// <summary>Gives the LSNs at which the volume's snapshots and branches begin. It must fail if it may have missed one.</summary>
+    internal Func<CancellationToken, Task<IReadOnlyList<ulong>>> Pinned { get; init; } =
+        static _ => Task.FromResult<IReadOnlyList<ulong>>([]);
 
     /// <summary>Retires the bases before the newest whole one that all kept moments can begin with. Deletes, of one group, the retired bases
     /// that nobody needs, the log before the oldest one that stays, and the objects of pages that no base has any more.</summary>
@@ -67,20 +72,46 @@ public sealed class ArchiveRetention(VolumeArchive archive)
         // A lease below the oldest base holds nothing: what it needs is gone already.
         var leases = await LeasesAsync(now, cancellation).ConfigureAwait(false);
         ulong limit = leases.Where(lsn => manifests.Exists(m => m.At <= lsn)).Append(due).Min();
-        int kept = manifests.FindLastIndex(m => m.At <= limit && !m.Object.IsCold);
+        if (KeptAt(limit) > 0)
+        {
+            // After the retirements are read: a branch is recorded first, and then checks that its base backup is not retired.
+            limit = Math.Min(limit, await OldestPinAsync(cancellation).ConfigureAwait(false));
+        }
+
+        int kept = KeptAt(limit);
         return (kept <= 0 ? 0 : await DeleteBeforeAsync(manifests, kept, group, unfinished, cancellation).ConfigureAwait(false), from);
+
+        int KeptAt(ulong lsn) => manifests.FindLastIndex(m => m.At <= lsn && !m.Object.IsCold);
+    }
+
+    /// <summary>The lowest of <see cref="Pinned"/> that has a base backup at or below it; the largest value if none has.</summary>
+    private async Task<ulong> OldestPinAsync(CancellationToken cancellation)
+    {
+        var pins = await Pinned(cancellation).ConfigureAwait(false);
+
+        // Manifests are listed by LSN.
+        var first = await archive.FindAsync(BaseManifest.Folder, cancellation).ConfigureAwait(false);
+        ulong reach = first is { } found && BaseManifest.TryParse(found.Name, out ulong at, out _) ? at : 0;
+        return pins.Where(lsn => lsn >= reach).Append(ulong.MaxValue).Min();
     }
 
     /// <summary>The newest whole and confirmed base that was complete at a time, and holds no later commit; null: there is none before it.</summary>
     /// <remarks>Format 3 knows no confirmation, and its bases retire each other without one.</remarks>
     private async Task<ulong?> FirstKeptAsync(DateTimeOffset oldest, CancellationToken cancellation)
     {
+        ulong? pinned = null;
         var audit = new ArchiveAudit(archive);
         var (bases, groups) = await audit.CompleteBasesAsync(cancellation).ConfigureAwait(false);
         var old = await archive.ListAsync(BaseManifest.Folder, cancellation).Where(found => found.Written <= StoredBefore)
             .Select(found => found.Name).ToHashSetAsync(null, cancellation).ConfigureAwait(false);
         foreach (ulong at in bases.Skip(1).Reverse().Where(at => old.Contains(BaseManifest.NameOf(at, 0))))
         {
+            pinned ??= await OldestPinAsync(cancellation).ConfigureAwait(false);
+            if (at > pinned)
+            {
+                continue;
+            }
+
             if (await audit.ManifestAsync(at, 0, cancellation).ConfigureAwait(false) is { } manifest
                 && manifest.Made <= oldest && manifest.Time <= TransactionTime.Of(oldest)
                 && await audit.AllAsync(at, groups, m => m.IsConfirmed || !m.IsSplit, cancellation).ConfigureAwait(false)

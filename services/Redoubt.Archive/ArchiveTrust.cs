@@ -50,23 +50,6 @@ internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
         return false;
     }
 
-    /// <summary>Whether the archive shows a gap in its WAL before a base backup, as it does after disks were put back.</summary>
-    public async Task<bool> FollowsGapAsync(ulong at, int groups, CancellationToken cancellation)
-    {
-        for (int group = 0; group < groups; group++)
-        {
-            if (await BasesAsync(group, cancellation).ConfigureAwait(false) is [var oldest, ..]
-                && await audit.ManifestAsync(oldest, group, cancellation).ConfigureAwait(false) is { } first
-                && await audit.ManifestAsync(at, group, cancellation).ConfigureAwait(false) is { } manifest
-                && (await audit.LogAsync(group, cancellation).ConfigureAwait(false)).Around(first.LogStart).To < manifest.GroupEnd)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>Whether a group's WAL after a position is known to be of the same history as the archive's end.</summary>
     public async Task<bool> IsOneHistoryFromAsync(int group, ulong position, CancellationToken cancellation)
     {

@@ -134,7 +134,11 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     }
 
     /// <summary>LSNs of the bases, ascending, with the groups whose manifests are there. Retired bases and manifests in a cold tier do not count.</summary>
-    public async Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation)
+    public Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation) =>
+        BasesAsync(withRetired: false, cancellation);
+
+    /// <summary>The same, and if asked with the retired ones that are not deleted yet. Those may lack objects.</summary>
+    internal async Task<List<(ulong At, List<int> Groups)>> BasesAsync(bool withRetired, CancellationToken cancellation)
     {
         var bases = new SortedDictionary<ulong, List<int>>();
         ulong retired = 0;
@@ -147,7 +151,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
             }
         }
 
-        return [.. bases.Where(b => b.Key >= retired).Select(b => (b.Key, b.Value))];
+        return [.. bases.Where(b => withRetired || b.Key >= retired).Select(b => (b.Key, b.Value))];
     }
 
     /// <summary>The bases below this LSN have left the retention; 0: none has.</summary>

@@ -3,12 +3,19 @@ using Redoubt.Cli.Shell;
 using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 using Spectre.Console;
 
 // ./redoubt: the command line of a local cluster, its drills, benchmarks and checks. See docs for the contract of each command.
 AppDomain.CurrentDomain.UnhandledException += (_, e) => Environment.Exit(Failure.Report((Exception)e.ExceptionObject, Console.Error));
 try
 {
+    // These write no data of a cluster, and run other people's programs.
+    if (args is not ["psql" or "test" or "pack" or "kind" or "bench" or "simulate", ..] and not ["verify", "redo", ..])
+    {
+        PrivateFiles.SetUmask();
+    }
+
     CommandTree.Announce();
     CommandName.ApplyToConsole();
     if (Console.IsOutputRedirected)

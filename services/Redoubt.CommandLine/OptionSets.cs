@@ -60,7 +60,7 @@ internal static class OptionSets
         var table = Text("--table", "TABLE", "Compare only this table.");
         var limit = Text("--limit", "N", "Show at most N rows of each table; 0 shows all. Only for -o table.");
         var database = Text("--database", "NAME", "Compare only this database (default: all that have changed).");
-        var withScript = Flag("--with-script", "Let -o sql repeat what the branch's script has done, if that is no masking.");
+        var withScript = Flag("--with-script", "Include what the branch's script has done. That shows what it has masked.");
         var output = Output("sql");
         return new([from, to, branch, table, limit, database, withScript, output], parsed => new HistoryArguments(HistoryVerb.Diff)
         {
@@ -138,7 +138,7 @@ internal static class OptionSets
     /// <summary>What an import or export leaves out; null: nothing.</summary>
     public static OptionSet<string[]?> Skip()
     {
-        var skip = Value<string[]>("--skip", "OBJECT", "Leave this out, named as the check prints it. Repeat it for several.");
+        var skip = Value<string[]>("--skip", "OBJECT", "Leave this out or accept it, named as the check prints it. Repeatable.");
         return new([skip], parsed => parsed.GetValue(skip) is [_, ..] names ? names : null);
     }
 }

@@ -141,6 +141,9 @@ internal static partial class LogMessages
     [LoggerMessage(255, LogLevel.Information, "The WAL of group {Group} is now read from {Segment}, in this zone")]
     public static partial void LogMovesNearer(this ILogger logger, int group, string segment);
 
+    [LoggerMessage(5711, LogLevel.Information, "Waiting, because too few copies have the WAL at {At}")]
+    public static partial void WaitsForCopies(this ILogger logger, Lsn at);
+
     [LoggerMessage(74, LogLevel.Warning, "The replica restarts: {Reason}")]
     public static partial void ReplicaStartsAnew(this ILogger logger, string reason);
 

@@ -21,6 +21,7 @@ using Redoubt.Processes;
 
 EarlyTermination.Install();
 LastResort.Install("redoubt-compute");
+PrivateFiles.SetUmask();
 if (args is [HistoryEnvironment.Mode, ..])
 {
     return await HistoryMode.RunAsync(args[1..]);

@@ -10,6 +10,7 @@ public static partial class NativeFile
     private const int SeekToData = 3;
     private const int SeekToHole = 4;
     private const int NoSuchOffset = 6; // ENXIO
+    private const int NoSuchFile = 2, NotAFolder = 20; // ENOENT, ENOTDIR
     private const int KeepSize = 1;
     private const int Punch = 2;
     private const int WorkingDirectory = -100; // AT_FDCWD
@@ -117,6 +118,18 @@ public static partial class NativeFile
         byte* s = stackalloc byte[256];
         Check(StatX(WorkingDirectory, path, 0, InodeAndBirth, s), "stat", path);
         return Identity(s);
+    }
+
+    /// <summary>The same without an exception: zeros when nothing has the name, null when the file system cannot tell.</summary>
+    internal static unsafe (ulong Inode, long Born)? FindIdentity(string path)
+    {
+        byte* s = stackalloc byte[256];
+        if (StatX(WorkingDirectory, path, 0, InodeAndBirth, s) == 0)
+        {
+            return Identity(s);
+        }
+
+        return Marshal.GetLastPInvokeError() is NoSuchFile or NotAFolder ? (0, 0) : null;
     }
 
     /// <summary>The same of an open file, whatever it is called now.</summary>

@@ -44,6 +44,9 @@ public static partial class ProcessTree
     /// <summary>True while the process exists and is no zombie.</summary>
     public static bool IsAlive(int pid) => Stat(pid) is { State: not 'Z' };
 
+    /// <summary>Whether a signal has stopped it.</summary>
+    public static bool IsStopped(int pid) => Stat(pid) is { State: 'T' };
+
     /// <summary>SIGKILL for a process and all below it. Returns when all are gone.</summary>
     /// <exception cref="IOException">One of them hangs in the kernel.</exception>
     public static void Kill(int root) => WaitUntilGone(BeginKill(root));

@@ -124,6 +124,9 @@ public record NodeOptions
     /// <summary>Fault injection over HTTP.</summary>
     public bool Drills { get; init; }
 
+    /// <summary>Has the bearer token that a drill must carry; null: drills need none.</summary>
+    public string? DrillTokenFile { get; init; }
+
     public bool JsonLogs { get; init; }
 
     /// <summary>OTLP collector; null: no traces.</summary>
@@ -156,6 +159,7 @@ public record NodeOptions
             MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
             MaxOpenBranches = s.Number("REDOUBT_MAX_OPEN_BRANCHES", 16, 4096, 64),
             Drills = s.Optional(Variables.Drills) == "1",
+            DrillTokenFile = s.Optional(Variables.DrillTokenFile),
             JsonLogs = s.JsonLogs,
             OtlpEndpoint = Uri.TryCreate(s.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"), UriKind.Absolute, out var otlp) ? otlp : null,
         };

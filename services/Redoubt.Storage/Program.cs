@@ -7,10 +7,12 @@ using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pools;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Tenants;
 using Redoubt.Storage.Upgrades;
 
 EarlyTermination.Install();
 LastResort.Install("redoubt-storage");
+PrivateFiles.SetUmask();
 ProcessTree.LeadGroupIfAsked();
 try
 {
@@ -37,14 +39,14 @@ try
     if (settings.Optional(Variables.StoragePool) is not null)
     {
         await using var node = await StorageServer.StartSharedAsync(PoolOptions.Read(settings) with { ReturnsMemory = true });
-        await node.WaitForShutdownAsync();
+        await new FileWatch(node.Node, node.Tenants).RunAsync(node.WaitForShutdownAsync());
         return 0;
     }
 
     SystemAuthorities.LeaveUnread(settings);
     var options = StorageOptions.Read(args, Environment.GetEnvironmentVariable) with { ReturnsMemory = true };
     await using var server = await StorageServer.StartAsync(options);
-    await server.WaitForShutdownAsync();
+    await new FileWatch(server.Node, server.Tenants).RunAsync(server.WaitForShutdownAsync());
     return 0;
 }
 catch (OperationCanceledException e) when (e.CancellationToken.IsCancellationRequested && args is not ["locate", ..])

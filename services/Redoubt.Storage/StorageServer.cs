@@ -77,7 +77,7 @@ public sealed class StorageServer : IAsyncDisposable
         await ReleaseAsync().ConfigureAwait(false);
     }
 
-    private static async Task<StorageServer> StartAsync(NodeOptions options, TenantOptions? dedicatedTo, CancellationToken cancellation)
+    internal static async Task<StorageServer> StartAsync(NodeOptions options, TenantOptions? dedicatedTo, CancellationToken cancellation)
     {
         var server = new StorageServer(options, dedicatedTo);
         try

@@ -35,8 +35,8 @@ internal static partial class EngineLog
     [LoggerMessage(LogLevel.Warning, "Table {Table} was not published for a while; the snapshot at {Pin} replaces those changes")]
     public static partial void GapReplaced(this ILogger logger, string table, Lsn pin);
 
-    [LoggerMessage(LogLevel.Debug, "The replica identities on the primary are checked later: {Reason}")]
-    public static partial void IdentityCheckFailed(this ILogger logger, string reason);
+    [LoggerMessage(LogLevel.Information, "The changes of table {Table} go to {Topic} from {Commit} on")]
+    public static partial void TableAdopted(this ILogger logger, string table, string topic, Lsn commit);
 
     [LoggerMessage(LogLevel.Information, "Removed table {Table} from the publication")]
     public static partial void TableUnpublished(this ILogger logger, string table);

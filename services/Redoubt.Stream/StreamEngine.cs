@@ -26,7 +26,6 @@ internal sealed class StreamEngine
     private readonly ReaderClient _reader;
     private readonly PrimarySetup _setup;
     private readonly SlotKeeper _slot;
-    private readonly IdentityGuard _guard;
     private bool _hasSeenDatabase;
     private bool _hasAskedForSuperuser;
 
@@ -40,13 +39,12 @@ internal sealed class StreamEngine
         _reader = new ReaderClient(options, user => _primary.User = user);
         _setup = new PrimarySetup(options, _primary, status, logger);
         _slot = new SlotKeeper(options, _primary, _reader, status, logger);
-        _guard = new IdentityGuard(options, _primary, _setup, status, logger);
     }
 
     /// <summary>Returns when it is cancelled, or when a drop is done.</summary>
     public Task RunAsync(CancellationToken cancellation) => _options.Drop
         ? RetryAsync(DropAsync, cancellation)
-        : Task.WhenAll(RetryAsync(PublishAsync, cancellation), _slot.RunAsync(cancellation), _guard.RunAsync(cancellation));
+        : Task.WhenAll(RetryAsync(PublishAsync, cancellation), _slot.RunAsync(cancellation));
 
     private async Task RetryAsync(Func<CancellationToken, Task> run, CancellationToken cancellation)
     {
@@ -113,7 +111,7 @@ internal sealed class StreamEngine
         _status.Succeed();
     }
 
-    /// <summary>A row that cannot be published ends its run as any failure does. The next run begins by getting past it.</summary>
+    /// <summary>A row that cannot be published ends its run. Only a requested snapshot gets the next run past it.</summary>
     private async Task PublishAsync(CancellationToken cancellation)
     {
         for (StreamException? obstacle = null; ;)
@@ -124,10 +122,8 @@ internal sealed class StreamEngine
             }
             catch (StreamException e) when (e.Topic is not null)
             {
-                obstacle = MayHold(_status.State.Tables[e.Topic]) ? e : throw new StreamException(
-                    e.Reason,
-                    $"{e.Message} Or request a new snapshot of the table; its consumers then keep the rows that were deleted meanwhile.",
-                    e);
+                obstacle = IsRequested(_status.State.Tables[e.Topic]) ? e : throw new StreamException(
+                    e.Reason, $"{e.Message} Or request a new snapshot of the table, which replaces its changes since then.", e);
             }
             catch (Exception e) when (Failures.IsOfRow(e, _options.Definition))
             {
@@ -139,24 +135,21 @@ internal sealed class StreamEngine
         }
     }
 
-    /// <summary>Without a truncate event, no snapshot makes up for the deletes that a hold discards. A stop keeps them.</summary>
-    private bool MayHold(TableState owner) =>
-        !_options.Definition.SkipTruncates || new SnapshotRequests(_options.Definition).IsDue(owner, owner.Ancestors);
+    /// <summary>A retired table has failed at the truncate event of that very snapshot, which would fail again.</summary>
+    private bool IsRequested(TableState owner) =>
+        !owner.IsRetired && new SnapshotRequests(_options.Definition).IsDue(owner, owner.Ancestors);
 
-    /// <summary>Ends a topic's events. A pending request gets one try, as the row may be corrected by now.</summary>
-    private StreamState Hold(StreamState state, TableState owner, StreamException failure)
+    /// <summary>Ends a topic's events until its requested snapshot.</summary>
+    private StreamState Hold(StreamState state, TableState owner, StreamException failure) => state.Retire([owner], _options.Definition)
+        .Change([owner], table => table with { Hold = TableHold.Of(failure, _options.Definition) });
+
+    private bool IsAllRequested(StreamState state)
     {
-        var stream = _options.Definition;
-
-        // A retired table has failed at its snapshot's truncate event, which would fail again and again.
-        var requests = owner.IsRetired ? new SnapshotRequests(stream).For(owner.Table, owner.Ancestors) : owner.Requests;
-        return state.Interrupt([owner], stream)
-            .Change([owner], table => table with { Hold = TableHold.Of(failure, stream), Requests = requests });
+        var requests = new SnapshotRequests(_options.Definition);
+        bool IsDue(TableState table) => requests.IsDue(table, table.Ancestors);
+        bool isAnyDue = state.Tables.IsEmpty ? _options.Definition.SnapshotRequests is { Count: > 0 } : state.Tables.Values.Any(IsDue);
+        return state.Position is not null && isAnyDue && state.Live.All(IsDue);
     }
-
-    private bool IsAllRequested(StreamState state) =>
-        new SnapshotRequests(_options.Definition) is var requests && state.Position is not null
-        && state.Live.All(table => requests.IsDue(table, table.Ancestors));
 
     private async Task PublishAsync(StreamException? obstacle, CancellationToken cancellation)
     {

@@ -71,6 +71,11 @@ internal sealed record StreamOptions
                 $"{Variables.ReaderSocket} is {UserText.Quote(defaults.ReaderSocket)}; {ReaderSocketPath.Rule}.");
         }
 
+        if (!defaults.Drop && StreamRules.LoginProblem(defaults.Definition) is { } refusal)
+        {
+            throw new ConfigurationException($"{refusal}.");
+        }
+
         return defaults with
         {
             BatchBytes = settings.Number("REDOUBT_STREAM_BATCH_BYTES", 4096, 256 << 20, defaults.BatchBytes),

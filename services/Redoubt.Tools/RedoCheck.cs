@@ -49,7 +49,7 @@ internal static class RedoCheck
 
         foreach (string message in result.Messages)
         {
-            await Console.Error.WriteLineAsync(message);
+            Console.Error.WriteLine(message);
         }
 
         if (json)
@@ -79,6 +79,7 @@ internal static class RedoCheck
         {
             Rmgr = RmgrNames.Rmgr(kind.Rmgr), Kind = kind.Name, kind.Seen, kind.Compared, kind.Mismatched,
         }),
+        NotChecked = result.NotChecked.Entries,
         Unseen = result.Unseen(),
         result.Messages,
     };
@@ -102,6 +103,11 @@ internal static class RedoCheck
         foreach (string unseen in result.Unseen())
         {
             Console.WriteLine($"  {unseen}");
+        }
+
+        foreach (var entry in result.NotChecked.Entries)
+        {
+            Console.WriteLine(entry);
         }
 
         Console.WriteLine(string.Create(

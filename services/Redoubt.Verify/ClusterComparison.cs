@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Globalization;
 using Redoubt.Verify.Masks;
 using Redoubt.Verify.Pages;
@@ -10,29 +9,33 @@ namespace Redoubt.Verify;
 /// Compares every page and fork size that redo made with the files of a data directory after a clean shutdown.
 /// </summary>
 /// <remarks>
-/// With the files of the primary that wrote the log, pages are masked, and these may differ because PostgreSQL does not log them:
-/// free-space maps; sequences (the log runs ahead of the page); the cache of pages in the metapage of an SP-GiST index; pages past the end
-/// that were added but never filled; unlogged relations but for their init forks, and those too when an extension writes them with generic WAL; visibility-map bits that <c>CREATE DATABASE</c> by
-/// <c>WAL_LOG</c> copied (it logs those pages as if their contents were unused space). With the files of a standby, which had nothing but the
-/// same log, pages must be equal but for the unused space between <c>pd_lower</c> and <c>pd_upper</c>; only free-space maps may differ, and one
+/// With the files of the primary that wrote the log, <see cref="PageComparison"/> decides, and what a stock server does not log is
+/// not checked. With the files of a standby, which had nothing but the same log, pages must be equal but for unused space, and for one
 /// flag: PostgreSQL's redo of GiST <c>DELETE</c> sets <c>F_TUPLES_DELETED</c> where the primary (gistprunepage) does not; redo here follows
 /// the primary, whose page is in the log's images.
 /// </remarks>
 public sealed class ClusterComparison
 {
+    internal const string CopiedVisibilityMap = "stock PostgreSQL's WAL lacks the visibility map bits of a database copied with wal_log";
+    internal const string CopiedRangeMap = "stock PostgreSQL's WAL lacks the BRIN range map entries of a database copied with wal_log";
+    internal const string CopiedSequence = "stock PostgreSQL's WAL lacks up to 32 values after a used sequence gets a new file";
+    internal const string GenericInitFork = "stock PostgreSQL's WAL lacks an init fork that an extension writes with generic WAL";
+
     private const int MaxMessages = 50;
 
     private readonly ClusterState _ours;
     private readonly RelationKinds _kinds;
     private readonly bool _exact;
+    private readonly NotChecked _notChecked;
     private readonly byte[] _theirPage = new byte[PageRedo.PageSize];
     private readonly byte[] _ourPage = new byte[PageRedo.PageSize];
 
-    private ClusterComparison(ClusterState ours, RelationKinds kinds, bool exact)
+    private ClusterComparison(ClusterState ours, RelationKinds kinds, NotChecked notChecked, bool exact)
     {
         _ours = ours;
         _kinds = kinds;
         _exact = exact;
+        _notChecked = notChecked;
     }
 
     /// <summary>Pages compared.</summary>
@@ -41,24 +44,21 @@ public sealed class ClusterComparison
     /// <summary>Pages, sizes and files that differ.</summary>
     public long Differences { get; private set; }
 
-    /// <summary>Pages that PostgreSQL added without logging them: allowed, with a primary.</summary>
-    public long UnloggedPages { get; private set; }
-
     /// <summary>The first differences, one sentence each.</summary>
     public List<string> Messages { get; } = [];
 
     /// <summary>Compares with the primary that wrote the log.</summary>
-    public static ClusterComparison WithPrimary(ClusterState ours, string dataFolder, RelationKinds kinds)
+    internal static ClusterComparison WithPrimary(ClusterState ours, string dataFolder, RelationKinds kinds, NotChecked notChecked)
     {
-        var comparison = new ClusterComparison(ours, kinds, exact: false);
+        var comparison = new ClusterComparison(ours, kinds, notChecked, exact: false);
         comparison.Run(dataFolder);
         return comparison;
     }
 
     /// <summary>Compares with a standby that replayed the log to its end.</summary>
-    public static ClusterComparison WithStandby(ClusterState ours, string dataFolder, RelationKinds kinds)
+    internal static ClusterComparison WithStandby(ClusterState ours, string dataFolder, RelationKinds kinds, NotChecked notChecked)
     {
-        var comparison = new ClusterComparison(ours, kinds, exact: true);
+        var comparison = new ClusterComparison(ours, kinds, notChecked, exact: true);
         comparison.Run(dataFolder);
         return comparison;
     }
@@ -75,7 +75,7 @@ public sealed class ClusterComparison
     private void Run(string dataFolder)
     {
         var forks = RelationFile.Enumerate(dataFolder)
-            .Where(file => !file.IsTemporary && file.Fork != Fork.FreeSpaceMap)
+            .Where(file => !file.IsTemporary)
             .GroupBy(file => (file.Rel, file.Fork))
             .ToDictionary(group => group.Key, group => group.OrderBy(file => file.FirstBlock).ToList());
         foreach (var ((rel, fork), files) in forks)
@@ -87,7 +87,7 @@ public sealed class ClusterComparison
         {
             for (Fork fork = Fork.Main; fork <= Fork.Init; fork++)
             {
-                if (fork != Fork.FreeSpaceMap && IsChecked(rel, fork) && _ours.Pages.Blocks(rel, fork) > 0 && !forks.ContainsKey((rel, fork)))
+                if (WhyNotChecked(rel, fork) is null && _ours.Pages.Blocks(rel, fork) > 0 && !forks.ContainsKey((rel, fork)))
                 {
                     Differs($"{Describe(rel)} {fork}: redo has {_ours.Pages.Blocks(rel, fork)} blocks, PostgreSQL has no file.");
                 }
@@ -97,12 +97,13 @@ public sealed class ClusterComparison
 
     private void CompareFork(in RelFileLocator rel, Fork fork, List<RelationFile> files)
     {
-        if (!IsChecked(rel, fork))
+        uint theirBlocks = files.Aggregate(0u, (sum, file) => sum + (uint)(new FileInfo(file.Path).Length / PageRedo.PageSize));
+        if (WhyNotChecked(rel, fork) is { } reason)
         {
+            _notChecked.Add(NotChecked.Pages, reason, theirBlocks);
             return;
         }
 
-        uint theirBlocks = files.Aggregate(0u, (sum, file) => sum + (uint)(new FileInfo(file.Path).Length / PageRedo.PageSize));
         uint ourBlocks = _ours.Pages.Blocks(rel, fork) ?? 0;
         if (ourBlocks > theirBlocks || (_exact && ourBlocks != theirBlocks))
         {
@@ -114,14 +115,13 @@ public sealed class ClusterComparison
             using var stream = File.OpenRead(file.Path);
             for (uint block = file.FirstBlock; stream.ReadAtLeast(_theirPage, _theirPage.Length, throwOnEndOfStream: false) == _theirPage.Length; block++)
             {
-                ComparePage(new PageKey(rel, fork, block), block >= ourBlocks);
+                ComparePage(new PageKey(rel, fork, block));
             }
         }
     }
 
-    private void ComparePage(in PageKey key, bool pastEnd)
+    private void ComparePage(in PageKey key)
     {
-        Pages++;
         var page = _ours.Pages.Find(key);
         if (page.IsEmpty)
         {
@@ -132,127 +132,92 @@ public sealed class ClusterComparison
             page.CopyTo(_ourPage);
         }
 
-        if (_ourPage.AsSpan().SequenceEqual(_theirPage))
-        {
-            UnloggedPages += pastEnd ? 1 : 0;
-            return;
-        }
-
-        if (!_exact && page.IsEmpty && (IsEmptyPage(_theirPage) || IsUnloggedInit(key)))
-        {
-            UnloggedPages++;
-            return;
-        }
-
-        if (!_exact && key.Fork == Fork.VisibilityMap && _ours.Databases.Contains(key.Rel.Database) && OnlyBitsMissing())
-        {
-            UnloggedPages++;
-            return;
-        }
-
+        var kind = _kinds.FindAnywhere(key.Rel);
         int at;
-        try
+        var verdict = _exact ? CompareExactly(key, kind, out at) : PageComparison.Compare(key, kind, _ourPage, _theirPage, out at);
+        if (verdict != PageVerdict.Same && (PageComparison.ReasonOf(verdict) ?? WhatStockOmits(key, kind, verdict)) is { } reason)
         {
-            at = FirstDifference(key);
-        }
-        catch (InvalidPageException invalid)
-        {
-            Differs($"{Describe(key.Rel)} {key.Fork} block {key.Block}: {invalid.Message}");
+            _notChecked.Add(NotChecked.Pages, reason);
             return;
         }
 
-        if (at < PageRedo.PageSize)
+        Pages++;
+        if (verdict != PageVerdict.Same)
         {
             Differs(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{Describe(key.Rel)} {key.Fork} block {key.Block}: first difference at byte {at}, redo 0x{_ourPage[at]:X2}, PostgreSQL 0x{_theirPage[at]:X2}; page LSN {PageLsn(_ourPage)}, PostgreSQL's {PageLsn(_theirPage)}."));
+                $"{Describe(key.Rel)} {key.Fork} block {key.Block}: first difference at byte {at}, redo 0x{_ourPage[at]:X2}, PostgreSQL 0x{_theirPage[at]:X2}; page LSN {BufferMask.LsnOf(_ourPage)}, PostgreSQL's {BufferMask.LsnOf(_theirPage)}."));
         }
     }
 
-    /// <summary>Masks both pages in place as needed; 8,192 when they are then equal.</summary>
-    private int FirstDifference(in PageKey key)
+    /// <summary>Masks both pages in place.</summary>
+    private PageVerdict CompareExactly(in PageKey key, RelationKind? kind, out int at)
+    {
+        at = _ourPage.AsSpan().CommonPrefixLength(_theirPage);
+        if (at == PageRedo.PageSize)
+        {
+            return PageVerdict.Same;
+        }
+
+        if (key.Fork == Fork.VisibilityMap)
+        {
+            return PageVerdict.Differs;
+        }
+
+        byte rmgr = kind?.Rmgr ?? PageOwner.Rmgr(_theirPage, key.Block);
+        if (PageMask.HasUnusedSpace(rmgr, _theirPage, key.Block))
+        {
+            BufferMask.ClearGap(_ourPage);
+            BufferMask.ClearGap(_theirPage);
+        }
+
+        if (rmgr == RmgrId.Gist)
+        {
+            HideTuplesDeleted(_ourPage, _theirPage);
+        }
+
+        at = _ourPage.AsSpan().CommonPrefixLength(_theirPage);
+        if (at < PageRedo.PageSize)
+        {
+            return PageVerdict.Differs;
+        }
+
+        return kind is null ? PageVerdict.UnknownRelation : PageVerdict.Same;
+    }
+
+    /// <summary>Explains a difference from a stock primary's page by what its WAL lacks; null if nothing does.</summary>
+    private string? WhatStockOmits(in PageKey key, RelationKind? kind, PageVerdict verdict)
     {
         if (_exact)
         {
-            // The header of a visibility map's page calls all of its bits unused space.
-            if (key.Fork != Fork.VisibilityMap)
-            {
-                HideUnusedSpace(_ourPage);
-                HideUnusedSpace(_theirPage);
-            }
-
-            if (_kinds.Find(key.Rel)?.Rmgr == RmgrId.Gist && key.Fork == Fork.Main)
-            {
-                HideTuplesDeleted(_ourPage, _theirPage);
-            }
+            return null;
         }
-        else if (key.Fork == Fork.VisibilityMap)
+
+        if (verdict == PageVerdict.SequenceBehind)
         {
-            _ourPage.AsSpan(0, 10).Clear();
-            _theirPage.AsSpan(0, 10).Clear();
+            return CopiedSequence;
         }
-        else
+
+        if (_ours.CopiedMaps.Explains(key, _ourPage, _theirPage))
         {
-            byte rmgr = Rmgr(key, _theirPage);
-            if (rmgr == RmgrId.Sequence)
-            {
-                // Of a relation that no catalog knows; of others see IsChecked.
-                return PageRedo.PageSize;
-            }
-
-            PageMask.Apply(rmgr, _ourPage, key.Block);
-            PageMask.Apply(rmgr, _theirPage, key.Block);
-            UnloggedHints.Hide(rmgr, _ourPage, key.Block);
-            UnloggedHints.Hide(rmgr, _theirPage, key.Block);
+            return key.Fork == Fork.VisibilityMap ? CopiedVisibilityMap : CopiedRangeMap;
         }
 
-        return _ourPage.AsSpan().CommonPrefixLength(_theirPage);
+        // GenericXLogStart logs nothing for an unlogged relation, and so leaves the page without an LSN.
+        bool isNeverLogged = _ours.Pages.Find(key).IsEmpty && !BufferMask.LsnOf(_theirPage).IsValid;
+        return key.Fork == Fork.Init && kind is { Rmgr: RmgrId.Generic } && isNeverLogged ? GenericInitFork : null;
     }
 
-    private bool IsChecked(in RelFileLocator rel, Fork fork)
+    private string? WhyNotChecked(in RelFileLocator rel, Fork fork) => fork switch
     {
-        if (_kinds.Find(rel) is not { } kind)
-        {
-            // Only unlogged relations have an init fork.
-            return fork == Fork.Init || _ours.Pages.Blocks(rel, Fork.Init) is null;
-        }
+        Fork.FreeSpaceMap => PageComparison.FreeSpaceMaps,
+        Fork.Init => null,
 
-        return kind.Logged ? _exact || kind.Rmgr != RmgrId.Sequence : fork == Fork.Init;
-    }
-
-    /// <summary>The mask that a page needs.</summary>
-    private byte Rmgr(in PageKey key, ReadOnlySpan<byte> page) => _kinds.Find(key.Rel)?.Rmgr ?? PageOwner.Rmgr(page, key.Block);
+        // Only unlogged relations have an init fork.
+        _ => (_kinds.Find(rel)?.Logged ?? (_ours.Pages.Blocks(rel, Fork.Init) is null)) ? null : PageComparison.Unlogged,
+    };
 
     private string Describe(in RelFileLocator rel) => _kinds.Find(rel) is { } kind ? $"{rel} ({kind.Name}, {RmgrNames.Rmgr(kind.Rmgr)})" : $"{rel}";
-
-    /// <summary>Generic WAL writes nothing for an unlogged relation, its init fork included (<c>GenericXLogStart</c>): no standby has it either.</summary>
-    private bool IsUnloggedInit(in PageKey key) => key.Fork == Fork.Init && _kinds.Find(key.Rel) is { Logged: false, Rmgr: RmgrId.Generic };
-
-    private bool OnlyBitsMissing()
-    {
-        for (int at = BufferMask.HeaderSize; at < PageRedo.PageSize; at++)
-        {
-            if ((_ourPage[at] & ~_theirPage[at]) != 0)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static bool IsEmptyPage(ReadOnlySpan<byte> page) =>
-        !page.ContainsAnyExcept((byte)0) || BufferMask.Lower(page) <= BufferMask.HeaderSize;
-
-    private static void HideUnusedSpace(Span<byte> page)
-    {
-        int lower = BufferMask.Lower(page);
-        int upper = BufferMask.U16(page, 14);
-        if (lower >= BufferMask.HeaderSize && lower <= upper && upper <= PageRedo.PageSize)
-        {
-            page[lower..upper].Clear();
-        }
-    }
 
     private static void HideTuplesDeleted(ReadOnlySpan<byte> ours, Span<byte> theirs)
     {
@@ -265,7 +230,4 @@ public sealed class ClusterComparison
             BufferMask.PutU16(theirs, opaque + flagsAt, (BufferMask.U16(theirs, opaque + flagsAt) & ~tuplesDeleted) | flag);
         }
     }
-
-    private static Lsn PageLsn(ReadOnlySpan<byte> page) => new(
-        ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));
 }

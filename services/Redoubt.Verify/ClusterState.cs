@@ -40,12 +40,16 @@ public sealed class ClusterState : IDisposable
     /// <summary>Databases made by <c>WAL_LOG</c> since the start.</summary>
     public HashSet<DatabaseId> Databases { get; } = [];
 
+    /// <summary>Pages that the WAL has without their contents.</summary>
+    internal CopiedMaps CopiedMaps { get; } = new();
+
     public void CreateDatabase(DatabaseId database) => Databases.Add(database);
 
     public void CopyDatabase(DatabaseId database, DatabaseId template)
     {
         Databases.Add(database);
         Pages.CopyDatabase(database, template);
+        CopiedMaps.CopyDatabase(database, template);
         if (RelationMaps.TryGetValue(template, out byte[]? map))
         {
             RelationMaps[database] = map;

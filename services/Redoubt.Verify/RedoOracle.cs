@@ -111,6 +111,11 @@ public sealed class RedoOracle
             return;
         }
 
+        if ((change.Flags & BlockChangeFlags.ApplyImage) != 0)
+        {
+            Cluster.CopiedMaps.Restored(change, page);
+        }
+
         if (check)
         {
             Compare(change, page);
@@ -126,8 +131,38 @@ public sealed class RedoOracle
             return;
         }
 
+        if (Cluster.CopiedMaps.Explains(change.Key, page, _expected))
+        {
+            return;
+        }
+
+        int at = FirstDifference(change, page, out string? problem);
+        if (at == PageRedo.PageSize && problem is null)
+        {
+            return;
+        }
+
+        Counts.Mismatched(change.Rmgr, change.Info);
+        Restore(change, _expected);
+        OnMismatch?.Invoke(new RedoMismatch(
+            change.Key, change.Lsn, change.Rmgr, change.Info, change.BlockId, at, problem, _before, page.ToArray(), _expected));
+        _expected.CopyTo(page);
+    }
+
+    /// <summary>Compares with the image in <see cref="_expected"/>, which it may mask; 8,192 if they are equal.</summary>
+    private int FirstDifference(in BlockChange change, ReadOnlySpan<byte> page, out string? problem)
+    {
+        problem = null;
+        if (change.Key.Fork == Fork.VisibilityMap)
+        {
+            // Another backend may have cleared bits and not logged it yet. The comparisons with files find bits that redo leaves set.
+            return HeapVisibilityBits.IsSubset(_expected, page)
+                ? PageRedo.PageSize
+                : BufferMask.HeaderSize + page[BufferMask.HeaderSize..].CommonPrefixLength(_expected.AsSpan(BufferMask.HeaderSize));
+        }
+
+        int hint = UnloggedHints.FirstOnlyInRedo(change.Rmgr, page, _expected);
         page.CopyTo(_actual);
-        string? problem = null;
         try
         {
             PageMask.Apply(change.Rmgr, _expected, change.Key.Block);
@@ -139,16 +174,7 @@ public sealed class RedoOracle
         }
 
         int at = _expected.AsSpan().CommonPrefixLength(_actual);
-        if (at == PageRedo.PageSize && problem is null)
-        {
-            return;
-        }
-
-        Counts.Mismatched(change.Rmgr, change.Info);
-        Restore(change, _expected);
-        OnMismatch?.Invoke(new RedoMismatch(
-            change.Key, change.Lsn, change.Rmgr, change.Info, change.BlockId, at, problem, _before, page.ToArray(), _expected));
-        _expected.CopyTo(page);
+        return at < PageRedo.PageSize ? at : hint;
     }
 
     /// <summary>Unpacks the image of a change into a page.</summary>
@@ -176,7 +202,11 @@ public sealed class RedoOracle
 
         public void RelationCreated(in RelFileLocator rel, Fork fork) => Cluster.Pages.Create(rel, fork);
 
-        public void RelationTruncated(in RelFileLocator rel, Fork fork, uint blocks) => Cluster.Pages.Truncate(rel, fork, blocks);
+        public void RelationTruncated(in RelFileLocator rel, Fork fork, uint blocks)
+        {
+            Cluster.Pages.Truncate(rel, fork, blocks);
+            Cluster.CopiedMaps.Truncate(rel, fork, blocks);
+        }
 
         public void RelationDropped(in RelFileLocator rel) => Cluster.Pages.Drop(rel);
 

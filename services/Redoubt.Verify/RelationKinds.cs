@@ -12,24 +12,30 @@ public sealed class RelationKinds
         """
         SELECT CASE WHEN c.reltablespace = 0 THEN d.dattablespace ELSE c.reltablespace END,
                CASE WHEN c.reltablespace = 1664 THEN 0::oid ELSE d.oid END,
-               pg_catalog.pg_relation_filenode(c.oid), c.relkind::text, c.relpersistence::text, coalesce(p.prosrc, '')::text, c.relname::text
+               pg_catalog.pg_relation_filenode(c.oid), c.relkind::text, c.relpersistence::text, coalesce(p.prosrc, '')::text,
+               c.relname::text, coalesce(i.indisready, true), coalesce(s.seqincrement, 0), pg_catalog.format('%I.%I', n.nspname, c.relname)
         FROM pg_catalog.pg_class c JOIN pg_catalog.pg_database d ON d.datname = current_database()
              LEFT JOIN pg_catalog.pg_am a ON a.oid = c.relam LEFT JOIN pg_catalog.pg_proc p ON p.oid = a.amhandler
+             LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid LEFT JOIN pg_catalog.pg_sequence s ON s.seqrelid = c.oid
+             JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
         WHERE pg_catalog.pg_relation_filenode(c.oid) IS NOT NULL
         """;
 
     private readonly Dictionary<RelFileLocator, RelationKind> _kinds = [];
+    private readonly Dictionary<uint, RelationKind> _ofInitDb = [];
 
     /// <summary>Reads the catalogs of every database that takes connections.</summary>
-    public static Task<RelationKinds> ReadAsync(StockPostgres server, CancellationToken cancel) => ReadAsync(server.ConnectionString, cancel);
+    public static Task<RelationKinds> ReadAsync(StockPostgres server, CancellationToken cancel) =>
+        ReadAsync(server.ConnectionString, "postgres", cancel);
 
     /// <summary>Reads the catalogs of every database that takes connections.</summary>
     /// <param name="connectionString">Npgsql's connection string to a database, by its name.</param>
+    /// <param name="first">A database that takes connections.</param>
     /// <param name="cancel">Ends it early.</param>
-    public static async Task<RelationKinds> ReadAsync(Func<string, string> connectionString, CancellationToken cancel)
+    public static async Task<RelationKinds> ReadAsync(Func<string, string> connectionString, string first, CancellationToken cancel)
     {
         var kinds = new RelationKinds();
-        foreach (string database in await DatabasesAsync(connectionString, cancel).ConfigureAwait(false))
+        foreach (string database in await DatabasesAsync(connectionString(first), cancel).ConfigureAwait(false))
         {
             await kinds.ReadDatabaseAsync(connectionString, database, cancel).ConfigureAwait(false);
         }
@@ -44,14 +50,13 @@ public sealed class RelationKinds
     public RelationKind? Find(in RelFileLocator rel) => _kinds.TryGetValue(rel, out var kind) ? kind : null;
 
     /// <summary>Also finds the catalogs of a database without connections, such as template0: initdb's numbers mean the same in all.</summary>
-    public RelationKind? FindAnywhere(RelFileLocator rel) => Find(rel) ?? (rel.RelNumber >= FirstNormalObjectId
-        ? null
-        : _kinds.Keys.Where(other => other.RelNumber == rel.RelNumber).Select(other => Find(other)).FirstOrDefault());
+    public RelationKind? FindAnywhere(RelFileLocator rel) =>
+        Find(rel) ?? (_ofInitDb.TryGetValue(rel.RelNumber, out var kind) ? kind : null);
 
-    private static async Task<List<string>> DatabasesAsync(Func<string, string> connectionString, CancellationToken cancel)
+    private static async Task<List<string>> DatabasesAsync(string connectionString, CancellationToken cancel)
     {
         var names = new List<string>();
-        await using var connection = new NpgsqlConnection(connectionString("postgres"));
+        await using var connection = new NpgsqlConnection(connectionString);
         await connection.OpenAsync(cancel).ConfigureAwait(false);
         await using var command = new NpgsqlCommand("SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn", connection);
         await using var reader = await command.ExecuteReaderAsync(cancel).ConfigureAwait(false);
@@ -99,7 +104,18 @@ public sealed class RelationKinds
                 _ => RmgrId.Generic,
             };
             var rel = new RelFileLocator(reader.GetFieldValue<uint>(0), reader.GetFieldValue<uint>(1), reader.GetFieldValue<uint>(2));
-            _kinds[rel] = new RelationKind(rmgr, reader.GetString(4) == "p", reader.GetString(6));
+            _kinds[rel] = new RelationKind(rmgr, reader.GetString(4) == "p", reader.GetString(6))
+            {
+                IsIndex = reader.GetString(3) == "i",
+                IsBuilt = reader.GetBoolean(7),
+                Increment = reader.GetInt64(8),
+                Database = database,
+                QualifiedName = reader.GetString(9),
+            };
+            if (rel.RelNumber < FirstNormalObjectId)
+            {
+                _ofInitDb[rel.RelNumber] = _kinds[rel];
+            }
         }
     }
 }
@@ -108,4 +124,19 @@ public sealed class RelationKinds
 /// <param name="Rmgr">The resource manager whose mask its main fork needs.</param>
 /// <param name="Logged">False for unlogged relations: only their init fork is in the log.</param>
 /// <param name="Name">Its name, for messages.</param>
-public readonly record struct RelationKind(byte Rmgr, bool Logged, string Name);
+public readonly record struct RelationKind(byte Rmgr, bool Logged, string Name)
+{
+    internal bool IsIndex { get; init; }
+
+    /// <summary>False for an index whose concurrent build is running or has failed.</summary>
+    internal bool IsBuilt { get; init; }
+
+    /// <summary>Of a sequence; 0 otherwise.</summary>
+    internal long Increment { get; init; }
+
+    /// <summary>The database whose catalog shows it.</summary>
+    internal string Database { get; init; } = "";
+
+    /// <summary>With its schema, quoted for SQL.</summary>
+    internal string QualifiedName { get; init; } = "";
+}

@@ -57,7 +57,7 @@ internal static class StandbyPass
             await ReplayAsync(primary, standby, settings, end.LastRecordStart, MinReplayTime + worked, cancel).ConfigureAwait(false);
 
             Progress("compare");
-            var pages = ClusterComparison.WithStandby(cluster, standby.DataFolder, kinds);
+            var pages = ClusterComparison.WithStandby(cluster, standby.DataFolder, kinds, result.NotChecked);
             var files = StandbyComparison.Run(cluster, oracle.Control, standby.DataFolder, options.Version);
             foreach (string message in files.Messages.Concat(pages.Messages))
             {

@@ -94,7 +94,7 @@ public static class VerifyRedo
             follower.ReadTo(ReadControl(server).Lsn);
 
             Progress("final state");
-            var comparison = ClusterComparison.WithPrimary(cluster, server.DataFolder, kinds);
+            var comparison = ClusterComparison.WithPrimary(cluster, server.DataFolder, kinds, result.NotChecked);
             foreach (string message in comparison.Messages)
             {
                 Say(options, result, $"{name}, final state: {message}");

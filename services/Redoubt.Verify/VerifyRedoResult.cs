@@ -23,6 +23,9 @@ public sealed class VerifyRedoResult(PgVersion version)
     /// <summary>The first differences and refusals, one sentence each.</summary>
     public List<string> Messages { get; } = [];
 
+    /// <summary>Pages of the data directories that were not compared, or that hold what the WAL does not.</summary>
+    internal NotChecked NotChecked { get; } = new();
+
     /// <summary>True when redo equals PostgreSQL's everywhere, with no kind unknown.</summary>
     public bool Passed => !Counts.Failed;
 

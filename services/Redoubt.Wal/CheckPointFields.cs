@@ -63,6 +63,7 @@ internal sealed class ControlFields
     public const uint StateInArchiveRecovery = 5;
 
     public required int MinRecoveryPoint { get; init; }
+    public int UnloggedLsn => MinRecoveryPoint - 8;
     public int MinRecoveryPointTimeLine => MinRecoveryPoint + 8;
     public int WalLevel => MinRecoveryPoint + 36;
     public int WalLogHints => WalLevel + 4;

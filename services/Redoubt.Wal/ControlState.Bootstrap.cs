@@ -111,6 +111,17 @@ public sealed partial class ControlState
         return new MadeRecord(start, WalAddress.RecordEnd(start, (uint)record.Length), Link(record, LastRecordStart));
     }
 
+    /// <summary>An <c>XLOG_SWITCH</c> that continues the log at <see cref="Lsn"/>. The next record begins a file.</summary>
+    public MadeRecord MakeSwitch()
+    {
+        byte[] record = new byte[WalRecord.HeaderLength];
+        BinaryPrimitives.WriteInt32LittleEndian(record, record.Length);
+        record[16] = RecordHeader.Switch;
+        record[17] = RmgrId.Xlog;
+        Lsn start = WalAddress.NextRecordStart(Lsn);
+        return new MadeRecord(start, WalAddress.SwitchEnd(WalAddress.RecordEnd(start, (uint)record.Length)), Link(record, LastRecordStart));
+    }
+
     /// <summary>An 8,192-byte pg_control of state "shut down" at the given checkpoint.</summary>
     public byte[] MakeControlFile(PgVersion version, in ShutdownCheckpoint checkpoint)
     {

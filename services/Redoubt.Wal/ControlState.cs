@@ -110,6 +110,13 @@ public sealed partial class ControlState
     /// <summary><c>data_checksum_version</c>: 0 when data pages have no checksums.</summary>
     public uint DataChecksumVersion => Control(ControlFields.DataChecksumVersion);
 
+    /// <summary><c>unloggedLSN</c>: the next fake LSN for unlogged indexes. No record has it, so only a control file can tell it.</summary>
+    public ulong UnloggedLsn
+    {
+        get => BinaryPrimitives.ReadUInt64LittleEndian(_control.AsSpan(ControlFields.UnloggedLsn));
+        set => BinaryPrimitives.WriteUInt64LittleEndian(_control.AsSpan(ControlFields.UnloggedLsn), value);
+    }
+
     /// <summary>Start of the last checkpoint record of any kind.</summary>
     public Lsn LastCheckpointStart { get; private set; }
 

@@ -3,10 +3,10 @@ using Redoubt.Wal.Redo;
 
 namespace Redoubt.Wal;
 
-/// <summary>What a change does to the room on the heap page that it touches.</summary>
+/// <summary>What a change does to the room on the page that it touches.</summary>
 public enum SpaceEffect
 {
-    /// <summary>Nothing, or the page is none of a heap's.</summary>
+    /// <summary>Nothing.</summary>
     None,
 
     /// <summary>There may be less room, or it is now known to be a heap's page.</summary>
@@ -14,6 +14,9 @@ public enum SpaceEffect
 
     /// <summary>There may be more room than before.</summary>
     Freed,
+
+    /// <summary>An index has taken the page into use. That matters only if it has ever had a free one.</summary>
+    Reused,
 }
 
 /// <summary>Room on heap pages, for whoever keeps free-space maps: PostgreSQL's redo records it after the same kinds of records

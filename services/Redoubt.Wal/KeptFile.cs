@@ -26,6 +26,8 @@ public static class KeptFile
     private const int HeaderLength = 16;
     private const int RestartAt = 96;
     private const int InvalidatedAt = 104;
+    private const int ChecksumAt = 4;
+    private const uint WalRemoved = 1; // RS_INVAL_WAL_REMOVED, replication/slot.h
 
     private static ReadOnlySpan<byte> Magic => "RDBTFILE"u8;
 
@@ -55,6 +57,16 @@ public static class KeptFile
             ? Lsn.Invalid
             : new Lsn(BinaryPrimitives.ReadUInt64LittleEndian(state[RestartAt..]));
 
+    /// <summary>A slot's file as PostgreSQL saves it when the slot's WAL is removed (<c>InvalidatePossiblyObsoleteSlot</c>).</summary>
+    public static byte[] Invalidated(ReadOnlySpan<byte> state)
+    {
+        byte[] lost = state.ToArray();
+        BinaryPrimitives.WriteUInt64LittleEndian(lost.AsSpan(RestartAt), 0);
+        BinaryPrimitives.WriteUInt32LittleEndian(lost.AsSpan(InvalidatedAt), WalRemoved);
+        BinaryPrimitives.WriteUInt32LittleEndian(lost.AsSpan(ChecksumAt), Crc32C.Compute(lost.AsSpan(ChecksumAt + sizeof(uint))));
+        return lost;
+    }
+
     /// <summary>The record by which a file is gone.</summary>
     /// <param name="control">State at the end of the log, which it continues.</param>
     /// <param name="path">Relative to the data directory.</param>
@@ -78,7 +90,11 @@ public static class KeptFile
             && exists && Ascii.Equals(name, path);
     }
 
-    private static MadeRecord Make(ControlState control, string path, ReadOnlySpan<byte> contents, bool exists)
+    private static MadeRecord Make(ControlState control, string path, ReadOnlySpan<byte> contents, bool exists) =>
+        control.MakeRecord(RmgrId.Xlog, Noop, xid: 0, Encode(path, contents, exists));
+
+    /// <summary>The data of a file's record.</summary>
+    public static byte[] Encode(string path, ReadOnlySpan<byte> contents, bool exists = true)
     {
         byte[] name = Encoding.UTF8.GetBytes(path), data = new byte[HeaderLength + name.Length + contents.Length];
         Magic.CopyTo(data);
@@ -87,7 +103,7 @@ public static class KeptFile
         BinaryPrimitives.WriteInt32LittleEndian(data.AsSpan(12), contents.Length);
         name.CopyTo(data, HeaderLength);
         contents.CopyTo(data.AsSpan(HeaderLength + name.Length));
-        return control.MakeRecord(RmgrId.Xlog, Noop, xid: 0, data);
+        return data;
     }
 
     /// <summary>Reads the data of a record <c>XLOG_NOOP</c>.</summary>

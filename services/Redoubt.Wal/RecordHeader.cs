@@ -11,7 +11,7 @@ internal static class RecordHeader
     /// <summary>Offset of <c>xl_crc</c>, which covers everything but itself.</summary>
     public const int CrcOffset = 20;
 
-    private const byte Switch = 0x40;
+    public const byte Switch = 0x40;
 
     /// <summary>What is wrong with <c>xl_tot_len</c>; null when nothing is.</summary>
     public static string? LengthError(uint length) => length is < WalRecord.HeaderLength or > MaxLength ? $"Record length {length} is impossible." : null;

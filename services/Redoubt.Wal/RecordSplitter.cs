@@ -30,6 +30,7 @@ public static partial class RecordSplitter
         {
             case RmgrId.Xlog when kind == KeptFile.Noop:
                 SplitKeptFile(parts.MainData, ref sink);
+                KeptPages.Split(record, parts.MainData, ref sink);
                 break;
             case RmgrId.Transaction:
                 SplitTransaction(version, record, parts, control, ref sink);

@@ -20,6 +20,14 @@ public static class SequencePage
     public static bool Is(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt16LittleEndian(page[SpecialAt..]) == Special
         && BinaryPrimitives.ReadUInt32LittleEndian(page[Special..]) == Magic;
 
+    /// <summary>A sequence's <c>last_value</c>, and its <c>log_cnt</c>: how many values may follow without WAL.</summary>
+    public static (long LastValue, long Unlogged) Read(ReadOnlySpan<byte> page)
+    {
+        var tuple = TupleOf(page);
+        var values = tuple[tuple[HeaderLengthAt]..];
+        return (BinaryPrimitives.ReadInt64LittleEndian(values), BinaryPrimitives.ReadInt64LittleEndian(values[UnusedAt..]));
+    }
+
     /// <summary>The tuple that gives back the values that a record has reserved and nobody has used.</summary>
     /// <param name="page">As a server that has stopped cleanly left it. Any earlier version would hand out values twice.</param>
     /// <param name="record">End of the sequence's last record.</param>
@@ -63,7 +71,8 @@ public static class SequencePage
         return control.MakeRecord(RmgrId.Sequence, Log, xid: 0, data, reference);
     }
 
-    private static Lsn LsnOf(ReadOnlySpan<byte> page) =>
+    /// <summary><c>pd_lsn</c>.</summary>
+    public static Lsn LsnOf(ReadOnlySpan<byte> page) =>
         new(((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));
 
     private static ReadOnlySpan<byte> TupleOf(ReadOnlySpan<byte> page)

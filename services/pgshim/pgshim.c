@@ -49,8 +49,10 @@
 #include "wal/custom_wal.h"
 #include "wal/decoder.h"
 #include "wal/kept_files.h"
+#include "wal/new_files.h"
 #include "wal/overlap.h"
 #include "wal/senders.h"
+#include "wal/stream_output.h"
 
 #define QUOTE(x) #x
 #define TEXT_OF(macro) QUOTE(macro)
@@ -80,6 +82,7 @@ static void start_with_agent(void)
         map_log_page(log);
         overlap_start();
         senders_start();
+        new_files_start();
     }
     if (shared && *shared) map_cache(shared);
     if (ring && *ring) map_usage(ring);
@@ -89,6 +92,7 @@ static void start_with_agent(void)
         skip_start();
     }
     wal_start(getenv("REDOUBT_SHIM_WAL_SOCKET"), getenv("REDOUBT_SHIM_WAL_FROM"));
+    stream_output_start();
     process_start();
     kept_files_start();
     clients_start();

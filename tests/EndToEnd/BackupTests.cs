@@ -18,6 +18,8 @@ public sealed class BackupTests(InstalledFixture installed)
         await SecretAsync(shop, "backups-key", $"key={new string('5', 64)}");
         await SecretAsync(shop, "backups", "AWS_ACCESS_KEY_ID=nobody", "AWS_SECRET_ACCESS_KEY=wrong");
         Assert.Contains("snapshotschedule.redoubt.dev/shop-nightly created", await shop.ApplyAsync(Example("scheduled-snapshots.yaml", store)));
+        await shop.UntilAsync("the archive to be awaited", async () => (await shop.ConditionAsync("Ready")).Reason == "ArchiveUnchecked");
+        await KubectlAsync(shop, "annotate", "dbc", "shop", "redoubt.dev/start-over=yes");
         await shop.IsWholeAsync();
         Console.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
 
@@ -26,6 +28,7 @@ public sealed class BackupTests(InstalledFixture installed)
         await shop.UntilAsync(
             "the refusal to be reported",
             async () => await shop.ConditionAsync("Archiving") is { Status: "False", Reason: "ArchiveBehind" });
+        await shop.UntilAsync("the search to be removed", async () => (await shop.PodsAsync("restore")).Count == 0);
         var pods = (await shop.PodsAsync()).Select(p => p.Metadata.Uid).ToList();
         await SecretAsync(shop, "backups", $"AWS_ACCESS_KEY_ID={S3Server.Key}", $"AWS_SECRET_ACCESS_KEY={S3Server.Key}");
         await shop.UntilAsync("archiving", async () => (await shop.ConditionAsync("Archiving")).Status == "True");

@@ -139,6 +139,18 @@ public sealed class Database(Target target, string ns, string name)
         return connection!;
     }
 
+    /// <summary>Waits until the Service of its branches leads to a gateway, which it does a moment after its creation.</summary>
+    public Task BranchServiceAnswersAsync() => UntilAsync($"{name}-branches to take connections", async () =>
+    {
+        using var client = new System.Net.Sockets.TcpClient();
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+        return await Record.ExceptionAsync(async () =>
+        {
+            var (host, port) = (await target.ReachAsync(ns, $"{name}-branches"))!.Value;
+            await client.ConnectAsync(host, port, limit.Token);
+        }) is null;
+    });
+
     /// <summary>Runs one statement on a connection of its own.</summary>
     public async Task<object?> SqlAsync(string sql)
     {

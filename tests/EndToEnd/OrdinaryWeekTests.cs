@@ -122,6 +122,34 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     }
 
     [Fact]
+    public async Task A_rejected_role_and_a_removed_membership_stay_so_in_a_new_pod_after_a_mistyped_rule()
+    {
+        var database = await NewNamespaceAsync("rules");
+        await database.ApplyAsync(Small + """
+
+              roles: [{name: leaver}, {name: analyst, memberOf: [pg_read_all_data, pg_write_all_data]}]
+              postgres: {pgHBA: [host all leaver all reject]}
+            """);
+        await database.IsWholeAsync();
+        const string Writes = "select pg_has_role('analyst', 'pg_write_all_data', 'member')";
+        Assert.Equal(true, await database.SqlAsync(Writes));
+
+        await database.PatchAsync("""
+            {"roles": [{"name": "leaver"}, {"name": "analyst", "memberOf": ["pg_read_all_data"]}],
+             "postgres": {"pgHBA": ["host all leaver all reject", "host all all 10.0.0.0/8 scram"]}}
+            """);
+        await database.UntilAsync("the rule to be rejected", async () => await PhaseAsync(database) is "Degraded: parameters");
+        var pod = Assert.Single(await database.PodsAsync("compute"));
+        await Target.Client.DeleteNamespacedPodAsync(pod.Name(), database.Namespace);
+        await database.UntilAsync("a new primary", async () => await database.PodsAsync("compute") is [var only] && only.Uid() != pod.Uid()
+            && await database.SqlAsync(Writes) is false);
+
+        var refusal = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => database.ConnectAsync("leaver"));
+        Assert.Contains("rejects connection", refusal.MessageText, StringComparison.Ordinal);
+        await database.DeleteNamespaceAsync();
+    }
+
+    [Fact]
     public async Task A_changed_password_is_in_force_within_a_minute_and_a_deleted_secret_comes_back()
     {
         var database = await installed.StandardAsync();

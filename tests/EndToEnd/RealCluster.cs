@@ -61,12 +61,14 @@ public sealed partial class RealCluster : Target
         {
             return null;
         }
-        var key = $"{ns}/{pod.Uid()}";
+        var (wanted, offered) = (target.Spec.Ports[0], pod.Spec.Containers.SelectMany(container => container.Ports ?? []));
+        int port = offered.FirstOrDefault(each => each.Name == wanted.TargetPort?.Value)?.ContainerPort ?? wanted.Port;
+        var key = $"{ns}/{pod.Uid()}/{port}";
         if (_forwards.TryGetValue(key, out var known) && known.Value is { IsCompleted: true } && !(known.Value.IsCompletedSuccessfully && known.Value.Result.IsAlive))
         {
             _forwards.TryRemove(new(key, known));
         }
-        var forward = await _forwards.GetOrAdd(key, _ => new(() => PortForward.StartAsync(Kubeconfig, ns, pod.Name(), target.Spec.Ports[0].Port))).Value;
+        var forward = await _forwards.GetOrAdd(key, _ => new(() => PortForward.StartAsync(Kubeconfig, ns, pod.Name(), port))).Value;
         return ("127.0.0.1", forward.Port);
     }
 

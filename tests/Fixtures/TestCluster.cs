@@ -61,6 +61,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             Name = "test", Volume = Guid.NewGuid(), Copies = copies, Groups = groups, Postgres = postgres ?? TestMajor.Default, Port = FreePorts.Take(1)[0],
             Replicas = ReplicaSpec.Fill([], replicas), Parameters = parameters ?? new Dictionary<string, string>(), CacheSizeMb = cacheSizeMb,
+            Trusts = true,
         };
         spec = change?.Invoke(spec) ?? spec;
         spec.Validate();
@@ -203,8 +204,8 @@ internal sealed class TestCluster : IAsyncDisposable
         var status = await WaitForAsync("all copies", s => s.Phase == "Ready");
         using var verifier = new ClusterVerifier(status, ClusterSpec.Load(_paths.Spec) ?? _spec, _paths.Identity(_spec), said.Add);
         await verifier.RunAsync(default);
-        Assert.True(verifier.PagesCompared > 2000 * _spec.Copies, "hardly anything was compared");
-        return (verifier.Mismatches + verifier.AmcheckErrors, string.Join('\n', said));
+        Assert.True(verifier.Report.PagesCompared > 2000 * _spec.Copies, "hardly anything was compared");
+        return (verifier.Report.Faults, string.Join('\n', said));
     }
 
     public string LogOf(string name)

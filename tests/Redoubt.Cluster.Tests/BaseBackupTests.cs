@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -76,6 +77,54 @@ public sealed class BaseBackupTests
         Assert.Equal(restored, await stock.CountAsync("SELECT coalesce(max(i), 0) FROM transfer"));
         Assert.InRange(restored, 1, written);
         Assert.EndsWith("/0", await stock.Postgres.ScalarAsync(Check, default), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_backup_that_could_not_be_whole_is_refused()
+    {
+        await BaseBackup.RequireAsync();
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        await using var stock = await StockServer.MakeAsync();
+        string replica = (await cluster.Supervisor.AddReplicaAsync()).Split(' ')[0];
+        await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT pg_is_in_recovery()", process: replica), "the replica");
+        string full = stock.Postgres.DataFolder, bin = await PostgresBinaries.EnsureAsync(17);
+        foreach (string? process in new[] { null, replica })
+        {
+            var refusal = await Assert.ThrowsAsync<PostgresException>(
+                () => cluster.QueryAsync<string>("SELECT pg_backup_start('b', true)::text", process: process));
+            Assert.Contains("use pg_basebackup", refusal.MessageText, StringComparison.Ordinal);
+        }
+
+        Assert.Equal("", await RunAsync("pg_basebackup", "-d", UriOf(null), "-c", "fast", "-N", "-D", full));
+        string[] partial = ["-c", "fast", "-D", $"{full}.partial"];
+        Assert.Contains("full_page_writes", await RunAsync("pg_basebackup", ["-d", UriOf(replica), .. partial]), StringComparison.Ordinal);
+        Assert.Contains(
+            "WAL summarization",
+            await RunAsync("pg_basebackup", ["-d", UriOf(null), "-i", $"{full}/backup_manifest", .. partial]),
+            StringComparison.Ordinal);
+
+        int PortOf(string? process) => new NpgsqlConnectionStringBuilder(cluster.ConnectionString(process: process)).Port;
+
+        string UriOf(string? process) => $"postgresql://postgres@127.0.0.1:{PortOf(process)}/postgres";
+
+        async Task<string> RunAsync(string program, params string[] arguments) =>
+            await Tool.RunAsync($"{bin}/{program}", arguments) is { ExitCode: not 0 } failed ? failed.Error : "";
+    }
+
+    [Fact]
+    public async Task A_physical_import_copies_a_cluster_whose_cache_is_cold()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        await cluster.ExecuteAsync("CREATE TABLE frozen AS SELECT i, repeat('x', 100) FROM generate_series(1, 20000) i");
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
+        string frozen = await cluster.QueryAsync<string>(Frozen);
+        await cluster.DrillAsync("kill", "compute");
+        await cluster.ExecuteAsync("SELECT 1");
+        string uri = $"postgresql://postgres@127.0.0.1:{new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port}/postgres";
+        await using var clusters = new CommandClusters();
+        await clusters.OnAsync("copy", "import", "start", "--physical", "--from", uri, "--copies", "1", "--port", Commands.FreePort());
+        await clusters.OnAsync("copy", "import", "cutover");
+        Assert.Equal(frozen, await clusters.SqlAsync("copy", Frozen));
     }
 
     /// <summary>Moves money and counts the transfers until told to stop; returns how many there were.</summary>

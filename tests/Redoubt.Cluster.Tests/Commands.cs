@@ -93,7 +93,8 @@ internal static class Commands
     }
 
     public static string ConnectionString(string uri) =>
-        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Timeout=600;Command Timeout=600";
+        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Timeout=600;Command Timeout=600"
+        + (new Uri(uri).UserInfo.Split(':') is [_, var password] ? $";Password={password}" : "");
 
     /// <summary>Runs statements; the result is the first one's value.</summary>
     public static async Task<object?> ExecuteAsync(string uri, string sql)

@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Wal;
 
@@ -57,7 +57,7 @@ public sealed class DeadTransactionTests
 
             var request = new BranchRequest(BranchVerb.Create, $"cut{i}") { At = new BranchPoint(Lsn.Parse(at).Value) };
             var branch = (await cluster.Supervisor.Branches.HandleAsync(request)).Branches[0];
-            await using var session = new NpgsqlConnection(BranchUri.ConnectionString(branch.Uri));
+            await using var session = new NpgsqlConnection(LocalDatabase.Parse(branch.Uri).ToString());
             await session.OpenAsync();
             await using var query = new NpgsqlCommand("SELECT i FROM kept", session);
             Assert.Equal(42, await query.ExecuteScalarAsync());

@@ -57,6 +57,32 @@ public sealed class EverydayCommandTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_replica_of_the_past_that_starts_before_the_copies_waits_for_them()
+    {
+        try
+        {
+            await OnClusterAsync("up", "--name", "shop", "--copies", "3", "--groups", "2", "--port", FreePort(), "--detach");
+            await OnClusterAsync("psql", "--", "-Xc", "CREATE TABLE t AS SELECT 1 AS i");
+            await OnClusterAsync("replica", "add", "--as-of", "now");
+            await DrillAsync(Dir, "stop", "storage-1");
+            await DrillAsync(Dir, "stop", "storage-2");
+            await DrillAsync(Dir, "kill", "replica-0");
+            await Wait.UntilAsync(
+                "the replica finds too few copies",
+                async () => (await OnClusterAsync("logs", "replica-0")).Contains("too few copies", StringComparison.Ordinal));
+
+            await DrillAsync(Dir, "start", "storage-1");
+            await Wait.UntilAsync(
+                "the replica serves",
+                async () => (await RunAsync("psql", "--dir", Dir, "--replica", "0", "--", "-XAtc", "TABLE t")).Output == "1\n");
+        }
+        finally
+        {
+            await OnClusterAsync("down", "--destroy");
+        }
+    }
+
     private Task<string> OnClusterAsync(params string[] words) =>
         SucceedAsync([.. words.TakeWhile(word => word != "--"), "--dir", Dir, .. words.SkipWhile(word => word != "--")]);
 }

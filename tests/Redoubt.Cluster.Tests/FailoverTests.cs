@@ -67,6 +67,7 @@ public sealed class FailoverTests
             await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT sum(i) FROM t", process: replica.Name) == turns * Rounds * ((turns * Rounds) - 1) / 2, $"{replica.Name} to follow");
         }
 
+        Assert.Equal("-1", await cluster.QueryAsync<string>("SHOW max_slot_wal_keep_size"));
         Assert.Equal(turns * Rounds, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_logical_slot_get_changes('consumer', NULL, NULL) WHERE data LIKE 'table public.t: INSERT%'"));
         await cluster.DownAndUpAsync();
         Assert.Equal(primary, (await cluster.StatusAsync()).Processes[0].Name);

@@ -70,6 +70,97 @@ public sealed class FreeSpaceTests
         Assert.InRange(await BlocksAsync(cluster), blocks, blocks + AllowedBlocks);
     }
 
+    [Theory]
+    [InlineData(17, 1, false)]
+    [InlineData(18, 3, false)]
+    [InlineData(17, 1, true)]
+    public async Task Every_kind_of_index_keeps_its_free_pages(int postgres, int groups, bool promotes)
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups, postgres, replicas: promotes ? 1 : 0);
+        await cluster.ExecuteAsync(
+            """
+            CREATE EXTENSION pg_freespacemap;
+            CREATE EXTENSION bloom;
+            CREATE TABLE t (i int, p point, a int[]) WITH (autovacuum_enabled = off);
+            CREATE INDEX btree ON t (i);
+            CREATE INDEX gin ON t USING gin (a);
+            CREATE INDEX gist ON t USING gist (p);
+            CREATE INDEX spgist ON t USING spgist (p);
+            CREATE INDEX brin ON t USING brin (i);
+            CREATE INDEX bloom ON t USING bloom (i);
+            INSERT INTO t SELECT i, point(i, i % 97), ARRAY[1] FROM generate_series(1, 20000) i
+            """);
+        await cluster.ExecuteAsync("DELETE FROM t WHERE i < 19000");
+        for (int round = 0; round < 3; round++)
+        {
+            // A deleted page is free once no older snapshot can reach it.
+            await cluster.ExecuteAsync("SELECT txid_current()");
+            await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
+            await cluster.ExecuteAsync("VACUUM t");
+        }
+
+        await cluster.ExecuteAsync("CREATE TABLE durable ()");
+        const string Free = "SELECT coalesce(array_agg(indexrelid::regclass || ' ' || blkno), '{}') "
+            + "FROM pg_index, pg_freespace(indexrelid) WHERE indrelid = 't'::regclass AND avail > 4000";
+        string[] before = await cluster.QueryAsync<string[]>(Free);
+        Assert.Empty(((string[])["bloom", "brin", "btree", "gin", "gist"]).Except(before.Select(page => page.Split(' ')[0])));
+
+        if (promotes)
+        {
+            await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        }
+        else
+        {
+            await StartColdUntilAsync(cluster, () => Task.FromResult(true), "a cold start");
+        }
+
+        Assert.Empty(before.Except(await cluster.QueryAsync<string[]>(Free)));
+        const string Size = "SELECT pg_relation_size('btree')";
+        long size = await cluster.QueryAsync<long>(Size);
+        await cluster.ExecuteAsync("INSERT INTO t SELECT i, point(i, i % 97), ARRAY[1] FROM generate_series(20001, 35000) i");
+        Assert.Equal(size, await cluster.QueryAsync<long>(Size));
+    }
+
+    [Theory]
+    [InlineData("b", "CREATE DATABASE b TEMPLATE a")]
+    [InlineData("a", "ALTER INDEX ALL IN TABLESPACE pg_default SET TABLESPACE other")]
+    public async Task A_copy_of_an_index_keeps_the_pages_that_were_deleted_before_and_freed_after(string database, string copy)
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: 1, parameters: new Dictionary<string, string> { ["allow_in_place_tablespaces"] = "on" });
+        await cluster.ExecuteAsync("CREATE TABLESPACE other LOCATION ''");
+        await cluster.ExecuteAsync("CREATE DATABASE a");
+        await cluster.ExecuteAsync(
+            """
+            CREATE EXTENSION pg_freespacemap;
+            CREATE TABLE t (i int, p point) WITH (autovacuum_enabled = off);
+            CREATE INDEX btree ON t (i);
+            CREATE INDEX gist ON t USING gist (p);
+            INSERT INTO t SELECT i, point(i, i % 97) FROM generate_series(1, 5000) i;
+            DELETE FROM t WHERE i < 4900
+            """,
+            "a");
+        await VacuumAsync("a");
+        await cluster.ExecuteAsync(copy, "a");
+        await VacuumAsync(database);
+        const string Free = "SELECT coalesce(array_agg(indexrelid::regclass || ' ' || blkno), '{}') "
+            + "FROM pg_index, pg_freespace(indexrelid) WHERE indrelid = 't'::regclass AND avail > 0";
+        string[] before = await cluster.QueryAsync<string[]>(Free, database);
+        Assert.Equal(["btree", "gist"], before.Select(page => page.Split(' ')[0]).Distinct().Order());
+        await cluster.ExecuteAsync("CREATE TABLE durable ()");
+
+        await StartColdUntilAsync(cluster, () => Task.FromResult(true), "a cold start");
+
+        Assert.Empty(before.Except(await cluster.QueryAsync<string[]>(Free, database)));
+
+        async Task VacuumAsync(string where)
+        {
+            await cluster.ExecuteAsync("SELECT txid_current()");
+            await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
+            await cluster.ExecuteAsync("VACUUM t", where);
+        }
+    }
+
     /// <summary>On a busy machine one question is not time enough for all pages under a leaf; the next one goes on with the rest.</summary>
     private static Task StartColdUntilAsync(TestCluster cluster, Func<Task<bool>> holds, string what) => TestCluster.UntilAsync(async () =>
     {

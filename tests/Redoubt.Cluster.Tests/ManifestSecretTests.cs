@@ -6,7 +6,6 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Protocol.Tls;
 using static Redoubt.Cluster.Tests.Commands;
-using BranchUri = Redoubt.Local.Branches.BranchUri;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -52,7 +51,7 @@ public sealed class ManifestSecretTests : IAsyncDisposable
             + Secret("shop-app", ("password", $"{word}-app\n")) + Secret("shop-roles", ("clerk", $"{word}-clerk"));
 
         // Wrong keys, and no certificates yet.
-        await ApplyAsync("shop", spec, Passwords("hunter1") + StoreSecrets("hunter1"), "up", "--dir", Shop);
+        await ApplyAsync("shop", spec, Passwords("hunter1") + StoreSecrets("hunter1"), "up", "--dir", Shop, "--start-over");
         Assert.Contains("spec.tls.secretName: the Secret server is not in", _said.ToString(), StringComparison.Ordinal);
         await AssertPasswordsAsync("hunter1");
 
@@ -78,9 +77,8 @@ public sealed class ManifestSecretTests : IAsyncDisposable
 
         _ = await SucceedAsync("branch", "create", "dev", "--dir", Shop);
         string branch = (await SucceedAsync("uri", "--branch", "dev", "--dir", Shop)).Trim();
-        string inBranch = $"Options={BranchUri.OptionsOf(new Uri(branch))};Timeout=120";
-        Assert.True(await LogsInAsync($"Password={BranchUri.PasswordOf(new Uri(branch))};{inBranch}", branch));
-        Assert.False(await LogsInAsync($"Username=app;Password=hunter2-app;{inBranch}", branch));
+        Assert.True(await LogsInAsync($"Password={LocalDatabase.Parse(branch).Password};Timeout=120", branch));
+        Assert.False(await LogsInAsync("Username=app;Password=hunter2-app;Timeout=120", branch));
 
         await Wait.UntilAsync("the table to be restorable", async () => (await ClusterStatusAsync(Shop)).Processes
             .Any(process => process.Segments is [{ Archive: { Window.From: not null, LagMs: 0 } }]));

@@ -75,6 +75,41 @@ public sealed partial class SlotTests
         Assert.Equal(2, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_logical_slot_get_changes('consumer', NULL, NULL) WHERE data LIKE 'table public.t: INSERT%'"));
     }
 
+    [Theory]
+    [InlineData(17)]
+    [InlineData(18)]
+    public async Task A_replica_refuses_a_slot_that_it_would_lose_and_takes_any_once_it_is_the_primary(int postgres)
+    {
+        const string Replica = "replica-0", Slots = "SELECT string_agg(slot_name, ' ') FROM pg_replication_slots";
+        var logical = new Dictionary<string, string> { ["wal_level"] = "logical" };
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, postgres: postgres, parameters: logical, replicas: 1);
+        await using (var session = await cluster.ConnectAsync(process: Replica))
+        {
+            async Task<object?> AskAsync(string sql)
+            {
+                await using var command = new NpgsqlCommand(sql, session);
+                return await command.ExecuteScalarAsync(TestContext.Current.CancellationToken);
+            }
+
+            await AskAsync("SELECT FROM pg_create_physical_replication_slot('passing', true, true)");
+            Assert.Equal("passing", await AskAsync(Slots));
+            foreach (string call in (string[])
+                [
+                    "pg_copy_physical_replication_slot('passing', 'lasting', false)", "pg_create_physical_replication_slot('lasting')",
+                    "pg_create_logical_replication_slot('lasting', 'test_decoding')",
+                ])
+            {
+                var refusal = await Assert.ThrowsAsync<PostgresException>(() => AskAsync($"SELECT FROM {call}"));
+                Assert.Contains("create the slot on the primary", refusal.MessageText, StringComparison.Ordinal);
+            }
+        }
+
+        await cluster.Supervisor.FailoverAsync(Replica, isPlanned: true);
+        await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('lasting', 'test_decoding')");
+        await cluster.DrillAsync("wipe", "primary");
+        Assert.Equal("lasting", await cluster.QueryAsync<string>(Slots));
+    }
+
     [GeneratedRegex(@"^table public\.rows: INSERT: client\[integer\]:(\d+) n\[integer\]:(\d+) ", RegexOptions.Multiline)]
     private static partial Regex InsertedRow();
 

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Tools.Bench;
+using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -50,6 +51,26 @@ public sealed class SmallCacheTests
         await cluster.ExecuteAsync("UPDATE pgbench_accounts SET abalance = 0 WHERE aid % 50 < 3");
         Assert.Equal(rows / 50 * 3, await cluster.QueryAsync<long>("SELECT sum(abalance) FROM pgbench_accounts"));
         await cluster.VerifyAsync();
+    }
+
+    [Fact]
+    public async Task A_replica_catches_up_with_more_new_pages_than_its_disk_holds()
+    {
+        SmallDisks.RequireMounts();
+        using var disk = new SmallDisks(128, "replica-0");
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
+
+        // Its agent sees no position of storage between the first page and the last.
+        var paused = ProcessTree.Pause((await cluster.StatusAsync()).Processes.Single(p => p.Role == "replica").Pid!.Value);
+        await cluster.ExecuteAsync("CREATE TABLE t WITH (fillfactor = 10) AS SELECT repeat('t', 500) FROM generate_series(1, 30000)");
+        await cluster.ExecuteAsync("CREATE TABLE done ()");
+        var end = Lsn.Parse(await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text"));
+        await cluster.WaitForAsync(
+            "storage to apply it", s => s.Processes.Any(p => p.Segments is [var segment] && Lsn.Parse(segment.AppliedLsn) >= end));
+        paused.ToList().ForEach(ProcessTree.Resume);
+        await TestCluster.UntilAsync(
+            () => cluster.QueryAsync<bool>("SELECT to_regclass('done') IS NOT NULL", process: "replica-0"), "the replica to replay it");
+        Assert.Equal(30000, await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: "replica-0"));
     }
 
     [Fact]
@@ -115,7 +136,7 @@ public sealed class SmallCacheTests
                     }
                 }
             }
-            catch (NpgsqlException error)
+            catch (NpgsqlException error) when (!hasSlot)
             {
                 Assert.Contains("could not read", error.Message, StringComparison.Ordinal);
             }
@@ -127,7 +148,8 @@ public sealed class SmallCacheTests
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
         await cluster.DownAndUpAsync();
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
-        Assert.Equal(hasSlot, cluster.LogOf("compute").Contains("replication slots need are removed", StringComparison.Ordinal));
+        Assert.DoesNotContain("replication slots need are removed", cluster.LogOf("compute"), StringComparison.Ordinal);
+        Assert.Equal(hasSlot ? 1 : 0, await cluster.QueryAsync<long>("SELECT count(restart_lsn) FROM pg_replication_slots"));
     }
 
     [Fact]

@@ -11,4 +11,20 @@ public sealed class StoppedSequenceTests
         await cluster.VerifyAsync();
         Assert.Equal(3, await cluster.QueryAsync<long>("SELECT nextval('s')"));
     }
+
+    [Fact]
+    public async Task Saved_unlogged_tables_pass_verification_and_a_replica_does_not_take_them()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
+        await cluster.ExecuteAsync("CREATE UNLOGGED TABLE u (i serial PRIMARY KEY); INSERT INTO u SELECT generate_series(1, 5000)");
+        await cluster.DownAndUpAsync();
+        await cluster.ExecuteAsync("DELETE FROM u WHERE i > 100");
+        await cluster.VerifyAsync();
+        Assert.Equal(100, await cluster.QueryAsync<long>("SELECT count(*) FROM u"));
+
+        await cluster.Supervisor.FailoverAsync(null, true);
+        await cluster.ExecuteAsync("INSERT INTO u VALUES (1)");
+        await cluster.VerifyAsync();
+        Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM u"));
+    }
 }

@@ -14,7 +14,7 @@ public sealed class AccountsTests
     private const string NonAscii = "p\u00e4ss\u00adw\u212b\ufb01rd";
 
     [Fact]
-    public async Task Whatever_SQL_does_to_roles_and_databases_the_next_start_is_ready_and_the_passwords_hold()
+    public async Task Whatever_SQL_does_to_roles_and_databases_the_next_start_is_ready_and_a_new_password_holds()
     {
         await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume);
@@ -29,22 +29,27 @@ public sealed class AccountsTests
             ["CREATE ROLE postgres LOGIN", "ALTER ROLE \"ro ot\\\" NOLOGIN"],
             ["ALTER DATABASE postgres RENAME TO p", "ALTER DATABASE p ALLOW_CONNECTIONS false"],
         ];
-        foreach (string[] statements in mischief)
+        foreach (var (round, statements) in mischief.Index())
         {
             foreach (string statement in statements)
             {
                 await agent.AskAsync(statement, "dba");
             }
 
-            agent = await AgainAsync(volume, agent, settings);
+            agent.Kill();
+            volume.WriteFile("superuser", First + round);
+            agent = await volume.StartAgentAsync("compute", settings);
             string name = await agent.AskAsync("SELECT rolname FROM pg_authid WHERE oid = 10", "dba");
             await agent.AskAsync($"ALTER ROLE \"{name}\" RESET ALL", "dba");
-            Assert.Equal(name, await agent.AskAsync("SELECT session_user", name, First));
+            Assert.Equal(name, await agent.AskAsync("SELECT session_user", name, First + round));
         }
 
-        // Nobody at all may log in.
+        // Nobody at all may log in. The agent gets its login back, and clients get theirs with a new password.
         await agent.AskAsync("ALTER ROLE \"ro ot\\\" NOLOGIN; ALTER ROLE dba NOLOGIN", "dba");
         agent = await AgainAsync(volume, agent, settings);
+        await Assert.ThrowsAsync<PostgresException>(() => agent.AskAsync("SELECT 1", "ro ot\\", First + (mischief.Length - 1)));
+        volume.WriteFile("superuser", First);
+        await agent.WhenAsync("the new password", s => !s.TryGetProperty("changedBySql", out _));
         Assert.Equal("f", await agent.AskAsync("SELECT rolcanlogin::text::char FROM pg_authid WHERE rolname = 'dba'", "ro ot\\", First));
         agent = await AgainAsync(volume, agent, settings);
         Assert.Equal("1", await agent.AskAsync("SELECT 1", "ro ot\\", First));
@@ -107,7 +112,7 @@ public sealed class AccountsTests
         await agent.AskAsync("DROP ROLE keeper", "dba");
         agent = await AgainAsync(volume, agent, settings);
         Assert.Equal("0", await agent.AskAsync("SELECT count(*) FROM pg_database WHERE datname IN ('app', 'shop')", "dba"));
-        Assert.Contains("no role 'app'", (await agent.StatusAsync()).GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Equal("role 'app' is dropped", Assert.Single((await agent.StatusAsync()).GetProperty("changedBySql").EnumerateArray()).GetString());
     }
 
     [Fact]

@@ -104,17 +104,21 @@ public sealed class ParameterEffectsTests
         agent.Kill();
         File.Delete(library);
         agent = await volume.StartAgentAsync("compute", settings);
-        var status = await agent.StatusAsync();
-        Assert.Equal(["shared_preload_libraries"], Rejected(status));
-        Assert.Equal([.. origins, "max_prepared_transactions", "max_replication_slots", "wal_level"], Warned(status));
-        Assert.Equal("HIGH", await agent.QueryAsync("SHOW ssl_ciphers"));
+        Assert.Equal(["shared_preload_libraries"], Rejected(await agent.StatusAsync()));
+
+        // It has what was in force: the reloaded values, and none of those that waited for the restart.
+        Assert.Equal(("HIGH", "10"), (await agent.QueryAsync("SHOW ssl_ciphers"), await agent.QueryAsync("SHOW max_replication_slots")));
+        agent.Kill();
+        volume.WriteFile("parameters", limits);
+        agent = await volume.StartAgentAsync("compute", settings);
+        Assert.Equal([.. origins, "max_prepared_transactions", "max_replication_slots", "wal_level"], Warned(await agent.StatusAsync()));
         Assert.Equal("2 3 1", await agent.QueryAsync(
             "SELECT concat_ws(' ', (SELECT count(*) FROM pg_replication_slots), (SELECT count(*) FROM pg_replication_origin_status), "
             + "(SELECT count(*) FROM pg_prepared_xacts))"));
     }
 
     [Fact]
-    public async Task A_reloaded_parameter_that_only_a_start_finds_wrong_gives_way_to_those_of_the_last_start()
+    public async Task A_reloaded_parameter_that_only_a_start_finds_wrong_gives_way_to_those_that_were_in_force()
     {
         await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var settings = new Dictionary<string, string> { ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "") };
@@ -122,7 +126,8 @@ public sealed class ParameterEffectsTests
         // PostgreSQL counts inherited descriptors against that limit. With too few it starts; with too many the agent's trial fails as
         // well. How many it opens itself depends on its build.
         RealAgent? agent = null;
-        for (int inherited = 1; inherited <= 4 && (agent is null || await agent.QueryAsync("SHOW work_mem") == "6MB"); inherited++)
+        const string Limit = "SHOW max_files_per_process";
+        for (int inherited = 1; inherited <= 4 && (agent is null || await agent.QueryAsync(Limit) == "64"); inherited++)
         {
             agent?.Kill();
             volume.WriteFile("parameters", "work_mem = 5MB\n");
@@ -135,7 +140,7 @@ public sealed class ParameterEffectsTests
         }
 
         Assert.NotNull(agent);
-        Assert.Equal("5MB", await agent.QueryAsync("SHOW work_mem"));
+        Assert.Equal(("6MB", "1000"), (await agent.QueryAsync("SHOW work_mem"), await agent.QueryAsync(Limit)));
         Assert.Contains("file descriptors", (await agent.StatusAsync()).GetProperty("message").GetString(), StringComparison.Ordinal);
     }
 

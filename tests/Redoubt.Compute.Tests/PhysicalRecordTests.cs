@@ -10,8 +10,10 @@ public sealed class PhysicalRecordTests
     private const string Format1 = """{"format":1,"volume":"v","stage":"CutOver","backupEnd":33554720,"orderId":"o","warnings":["w"]}""";
     private const string History = "1\t0/3000000\tno recovery target specified\n\n# comment\n2\t0/3000000\tx\n\n4\t0/5000100\tx\n";
 
-    [Fact]
-    public void Format_1_is_read_and_written() => Assert.Equal(Format1, Encoding.UTF8.GetString(Find(Format1)!.Encode()));
+    [Theory]
+    [InlineData(Format1)]
+    [InlineData("""{"format":1,"volume":"v","stage":"CutOver","backupEnd":33554720,"backupStart":33554472,"orderId":"o","warnings":[]}""")]
+    public void Format_1_is_read_and_written(string text) => Assert.Equal(text, Encoding.UTF8.GetString(Find(text)!.Encode()));
 
     [Theory]
     [InlineData("""{"format":2,"volume":"v","stage":"Following","backupEnd":1}""")]

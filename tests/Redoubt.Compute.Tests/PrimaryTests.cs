@@ -101,9 +101,9 @@ public class PrimaryTests
         var third = await volume.StartAgentAsync("compute");
         Assert.Equal("0", await third.QueryAsync("SELECT count(*) FROM scratch"));
         Assert.Equal("10000", await third.QueryAsync("SELECT count(*) FROM t"));
-        await third.WhenLoggedAsync("past_the_log in database postgres was rebuilt");
         await third.ExecuteAsync("INSERT INTO scratch SELECT generate_series(1, 100)");
         Assert.Equal(0, await third.StopAsync());
+        Assert.DoesNotContain("was rebuilt", third.Log, StringComparison.Ordinal);
 
         // Somebody else had the volume meanwhile: with another disk, and with what PostgreSQL had counted.
         var other = await volume.StartAgentAsync("other");
@@ -112,7 +112,7 @@ public class PrimaryTests
         Assert.Equal(0, await other.StopAsync());
         var fourth = await volume.StartAgentAsync("compute");
         Assert.Equal("10001", await fourth.QueryAsync("SELECT count(*) FROM t"));
-        Assert.Equal("0", await fourth.QueryAsync("SELECT count(*) FROM scratch"));
+        Assert.Equal("100", await fourth.QueryAsync("SELECT count(*) FROM scratch"));
         Assert.Equal(0, await fourth.StopAsync());
 
         // A copy of the folder, in which holes may be zeros.
@@ -151,13 +151,13 @@ public class PrimaryTests
         Assert.Equal(0, await first.StopAsync());
 
         var other = await volume.StartAgentAsync("other");
-        Assert.Equal("2 -11 101 1", await other.QueryAsync(Next));
+        Assert.Equal("2 -11 101 2", await other.QueryAsync(Next));
         Assert.Equal(0, await other.StopAsync());
 
         // The local page still counts on the values that the stop has given back.
         var again = await volume.StartAgentAsync("other");
         await again.WhenLoggedAsync("Reusing the data directory");
-        Assert.Equal("3 -21 102 2", await again.QueryAsync(Next));
+        Assert.Equal("3 -21 102 3", await again.QueryAsync(Next));
         again.KillAndWipe();
         var last = await volume.StartAgentAsync("other");
         Assert.Equal("36", await last.QueryAsync("SELECT nextval('up')"));

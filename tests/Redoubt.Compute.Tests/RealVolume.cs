@@ -75,8 +75,9 @@ internal sealed class RealVolume : IAsyncDisposable
         StartAsync(template: null, shape, version, storageSettings, agentSettings: null);
 
     /// <summary>Starts the storage processes of an empty volume. Its first agent runs initdb and imports the result.</summary>
-    public static Task<RealVolume> StartEmptyAsync(VolumeShape shape, int version = 17) =>
-        StartAsync(template: null, shape, version, storageSettings: null, LongTimeouts);
+    public static Task<RealVolume> StartEmptyAsync(
+        VolumeShape shape, int version = 17, IReadOnlyDictionary<string, string>? storageSettings = null) =>
+        StartAsync(template: null, shape, version, storageSettings, LongTimeouts);
 
     /// <summary>Starts the storage processes on a copy of a <see cref="VolumeTemplate"/>.</summary>
     public static async Task<RealVolume> StartFromTemplateAsync(

@@ -55,10 +55,10 @@ public sealed class ServerSettingsTests
         Assert.Equal("99MB", await agent.AskAsync("SHOW maintenance_work_mem", "postgres"));
         Assert.Equal(3, Rejected(await agent.StatusAsync()).Count);
 
-        // Without a disk that remembers: what PostgreSQL takes of it.
+        // Storage remembers it for another disk.
         agent.KillAndWipe();
         agent = await volume.StartAgentAsync("compute", settings);
-        Assert.Equal("77MB", await agent.AskAsync("SHOW maintenance_work_mem", "postgres"));
+        Assert.Equal("99MB", await agent.AskAsync("SHOW maintenance_work_mem", "postgres"));
         Assert.Equal(3, Rejected(await agent.StatusAsync()).Count);
 
         // Put right.
@@ -76,21 +76,43 @@ public sealed class ServerSettingsTests
         var settings = Settings(volume, "");
         settings["REDOUBT_HBA_FILE"] = volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\n");
         var agent = await volume.StartAgentAsync("compute", settings);
-        volume.WriteFile("hba", "host all all 127.0.0.1/32 truss\n");
+        volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\nhost all all ::1/128 truss\n");
         var status = await agent.WhenAsync("the complaint", s => Rejected(s).Any(r => r.Name == "pg_hba.conf"));
         Assert.Contains("truss", Assert.Single(Rejected(status)).Reason, StringComparison.Ordinal);
         agent.Kill();
         agent = await volume.StartAgentAsync("compute", settings);
         Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres"));
 
-        // Without a disk that remembers: everybody shows a password until it is put right.
+        // Storage remembers it for another disk.
         agent.KillAndWipe();
         agent = await volume.StartAgentAsync("compute", settings);
         Assert.Contains(Rejected(await agent.StatusAsync()), r => r.Name == "pg_hba.conf");
-        await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("SELECT 1", "postgres"));
+        Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres"));
+
+        // A rule that needs no password does not come back from storage once it is removed.
+        agent.KillAndWipe();
+        volume.WriteFile("hba", "host all all 127.0.0.1/32 scram\n");
+        agent = await volume.StartAgentAsync("compute", settings, untilReady: false);
+        await agent.WhenAsync("the reason", s => s.GetProperty("message").GetString()!.StartsWith("nobody can log in", StringComparison.Ordinal));
         volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\n");
+        await agent.WhenReadyAsync();
         await agent.WhenAsync("the good file", s => Rejected(s).Count == 0);
         Assert.Equal("1", await FirstAnswer.OfAsync(() => agent.AskAsync("SELECT 1", "postgres")));
+    }
+
+    [Fact]
+    public async Task Without_an_accepted_pg_hba_nobody_is_admitted_until_it_is_put_right()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
+        var settings = Settings(volume, "");
+        settings["REDOUBT_HBA_FILE"] = volume.WriteFile("hba", "host all all 127.0.0.1/32 truss\n");
+        var agent = await volume.StartAgentAsync("compute", settings, untilReady: false);
+        var status = await agent.WhenAsync("the reason", s => s.GetProperty("message").GetString()!.StartsWith("nobody can log in", StringComparison.Ordinal));
+        Assert.Equal(("failed", "pg_hba.conf"), (status.GetProperty("state").GetString(), Assert.Single(Rejected(status)).Name));
+        Assert.IsNotType<Npgsql.PostgresException>(await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("SELECT 1", "postgres")));
+        volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\n");
+        await agent.WhenReadyAsync();
+        Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres"));
     }
 
     [Theory]

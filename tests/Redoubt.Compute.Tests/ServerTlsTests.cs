@@ -4,7 +4,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Tests;
 
-/// <summary>Clients verify PostgreSQL by name and authority; renewed files are in force without a restart, and bad ones take neither the server nor its encryption away.</summary>
+/// <summary>Clients verify PostgreSQL by name and authority; renewed files are in force without a restart, and bad ones are never replaced by something weaker.</summary>
 [Full]
 public sealed class ServerTlsTests
 {
@@ -45,13 +45,13 @@ public sealed class ServerTlsTests
         Assert.Equal("t", await AskAsync(agent, volume, second));
         Assert.Equal(postgres, (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32());
 
-        // A server that starts with it encrypts all the same, and shows the right one when it is there.
+        // A new agent admits nobody until the right one is there.
         agent.Kill();
-        agent = await volume.StartAgentAsync("compute", settings);
-        Assert.True(HasProblem(await agent.StatusAsync()));
-        Assert.Equal("t", await AskAsync(agent, volume, second, c => (c.SslMode, c.RootCertificate) = (SslMode.Require, null)));
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => AskAsync(agent, volume, second));
+        agent = await volume.StartAgentAsync("compute", settings, untilReady: false);
+        Assert.True(HasProblem(await agent.WhenAsync("state failed", s => s.GetProperty("state").GetString() == "failed")));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => AskAsync(agent, volume, second, c => (c.SslMode, c.RootCertificate) = (SslMode.Prefer, null)));
         Write(volume, second);
+        await agent.WhenReadyAsync();
         Assert.Equal("t", await FirstAnswer.OfAsync(() => AskAsync(agent, volume, second)));
         await agent.WhenAsync("the problem to go", s => !HasProblem(s));
 

@@ -29,5 +29,11 @@ public sealed class ConsoleCommandTests
         }
     }
 
-    private static string Filled(string word) => word == "{by}" ? "wait" : word[0] == '{' ? "7" : word;
+    private static string Filled(string word) => word switch
+    {
+        "{by}" => "wait",
+        ['{', '-', ..] => word[1..^1],
+        ['{', ..] => "7",
+        _ => word,
+    };
 }

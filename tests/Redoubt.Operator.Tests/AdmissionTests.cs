@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Redoubt.Control.Postgres;
 using Redoubt.Operator.Tests.Runtime;
@@ -69,6 +70,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{database: {owner: pg_me}}", "write for example app")]
     [InlineData("{compute: {prefetchMemory: 1Ki}}", "64Mi")]
     [InlineData("{compute: {cacheSize: lots}}", "cacheSize")]
+    [InlineData("{compute: {resources: {limits: {memory: 1GB}}}}", "such as 512Mi or 4Gi")]
     [InlineData("{postgres: {pgHBA: ['all all trust']}}", "write for example hostssl")]
     [InlineData("{postgres: {pgHBA: ['local all all trust']}}", "write for example hostssl")]
     [InlineData("{bootstrap: {initdb: {localeProvider: icu}}}", "write both or remove both")]
@@ -132,6 +134,35 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     {
         var refusal = Assert.Throws<ApiException>(() => harness.Apply(spec));
         Assert.Contains(advice, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{storage: {size: 10GB, autoGrow: {limit: 1Ti}}}", "such as 10Gi")]
+    [InlineData("{history: {window: 1d, maxSize: lots}}", "such as 10Gi")]
+    [InlineData("{objectStore: {url: 'gs://backups', region: r}}", "write s3://bucket/prefix")]
+    [InlineData("{objectStore: {url: 's3://backups', endpoint: 'minio:9000'}}", "such as https://minio")]
+    [InlineData("{retention: 4w, objectStore: {url: 's3://backups', region: r}}", "such as 35d or 12h")]
+    [InlineData("{roles: [{name: my-role}]}", "digits and underscores")]
+    [InlineData("{restoreTo: {id: a, time: '2027-01-04 21:00:00'}}", "a time with its zone")]
+    public void A_value_of_the_wrong_form_gets_a_sentence_and_no_regular_expression(string spec, string advice)
+    {
+        string refusal = Assert.Throws<ApiException>(() => harness.Apply(spec)).Message;
+        Assert.Contains(advice, refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("^", refusal, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("2027-01-04 21:00:00.25+00")]
+    [InlineData("2027-01-04 13:00:00.25-08")]
+    [InlineData("2027-01-05 02:30:00.25+05:30")]
+    public void A_time_is_taken_as_PostgreSQL_prints_it(string time)
+    {
+        harness.Apply($"{{restoreTo: {{id: a, time: '{time}'}}, pointInTimeReplicas: [{{name: a, time: '{time}'}}]}}");
+
+        // The operator reads it in the first way, storage and compute in the second.
+        var meant = new DateTimeOffset(2027, 1, 4, 21, 0, 0, 250, TimeSpan.Zero);
+        Assert.Equal(meant, DateTimeOffset.Parse(harness.Cluster()!.Spec.RestoreTo!.Time!, CultureInfo.InvariantCulture));
+        Assert.Equal(meant, Control.Values.PointInTime.Parse(time, meant));
     }
 
     [Theory]
@@ -207,7 +238,16 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         var schema = YamlText.ReadAll(File.ReadAllText(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"))).Single();
         var declared = schema["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!["properties"]!["postgres"]!["properties"]!["parameters"]!["properties"]!.AsObject().Select(p => p.Key);
         var names = FixedParameters.All.Select(p => p.Name).Append(SynchronousStandbys.Parameter);
-        Assert.Equal(names.Order(StringComparer.Ordinal), declared.Order(StringComparer.Ordinal));
+        var ofCiphers = declared.ToLookup(name => Control.Gateway.LoginPolicy.UnmetOf([name]) is not null);
+        Assert.Equal(names.Order(StringComparer.Ordinal), ofCiphers[false].Order(StringComparer.Ordinal));
+        Assert.Equal(5, ofCiphers[true].Count());
+        foreach (string name in ofCiphers[true])
+        {
+            harness.Apply($"{{postgres: {{parameters: {{{name}: x}}}}}}");
+            var refusal = Assert.Throws<ApiException>(() => harness.Apply($"{{gateway: {{}}, postgres: {{parameters: {{{name}: x}}}}}}"));
+            Assert.Contains("ciphers and curves", refusal.Message, StringComparison.Ordinal);
+        }
+
         foreach (var parameter in FixedParameters.All)
         {
             void Apply(string value) => harness.Apply($"{{postgres: {{parameters: {{{parameter.Name}: '{value}'}}}}}}");

@@ -108,6 +108,9 @@ public sealed class VerifyPlanTests
         Assert.Equal([ScratchClusterBuilder.SourceLabel, "shard"], scratch.Metadata.Labels.Keys.Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public void The_scratch_cluster_admits_no_client() => Assert.Equal(["host all all all reject"], Scratch().Spec.Postgres.PgHba);
+
     /// <summary>An in-place restore copies <c>spec.objectStore</c> into the status, whose schema has no schedule.</summary>
     [Fact]
     public void The_schedule_does_not_reach_the_status() => Assert.DoesNotContain(

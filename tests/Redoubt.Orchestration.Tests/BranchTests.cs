@@ -32,6 +32,18 @@ public sealed class BranchTests
     }
 
     [Theory]
+    [InlineData(true, true)]
+    [InlineData(null, false)]
+    public void A_compute_that_could_not_save_its_unlogged_tables_is_not_released(bool? unsaved, bool stays)
+    {
+        var asleep = new ComputeReport { State = ProcessStates.Sleeping, SleepingMs = 9000, UnsavedUnlogged = unsaved };
+
+        var steps = BranchDemand.Plan(new(true, true, IsWanted: false, asleep, TimeSpan.FromSeconds(1)));
+
+        Assert.Equal([stays ? BranchDemand.Step.Keep : BranchDemand.Step.Release], steps);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public Task A_detach_leaves_no_commit_behind_and_reopens_the_branch_when_its_copy_is_gone(bool isDestroyed) =>

@@ -23,7 +23,7 @@ public sealed class AbiTests : IDisposable
         // conda-forge builds against a glibc that still had this header.
         await File.WriteAllTextAsync(Path.Combine(_folder, "xlocale.h"), "");
         string program = Path.Combine(_folder, "abi"), shim = Path.Combine(RepositoryLayout.Root, "services", "pgshim", "base");
-        string source = Path.Combine(AppContext.BaseDirectory, "abi.c");
+        string source = Path.Combine(AppContext.BaseDirectory, "output_abi.c");
         var built = await Tool.RunAsync(
             "cc", ["-O1", $"-DEXPECTED_MAJOR={major}", "-I", shim, "-I", headers, "-idirafter", _folder, "-o", program, source]);
         Assert.True(built.ExitCode == 0, built.Error);

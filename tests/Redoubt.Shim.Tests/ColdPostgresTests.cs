@@ -238,7 +238,22 @@ public sealed class ColdPostgresTests
             await warm.QueryAsync($"CREATE TABLE {mode}_default AS SELECT i FROM generate_series(1, 5000) i; CREATE TABLE {mode}_place TABLESPACE place AS TABLE {mode}_default");
         }
 
+        // The server reads these by paths that it would not make itself.
+        string[] readers =
+        [
+            "pg_read_binary_file('/proc/self/cwd/' || {0})", Imported("'/proc/self/cwd/' || {0}"), Imported("'base/../' || {0}"),
+            Imported("replace({0}, '/', '//')"),
+        ];
+        static string Imported(string path) => $"loread(lo_open(lo_import({path}), x'60000'::int), 1000000)";
+        for (int i = 0; i < readers.Length; i++)
+        {
+            await warm.QueryAsync($"CREATE TABLE r{i} AS SELECT i FROM generate_series(1, 5000) i");
+        }
+
         await warm.QueryAsync("CHECKPOINT");
+        string ReadWith(Func<string, string> way) => "SELECT " + string.Join(
+            " || ", readers.Select((reader, i) => $"md5({way(reader).Replace("{0}", $"pg_relation_filepath('r{i}')")})"));
+        object? plainly = await warm.QueryAsync(ReadWith(_ => "pg_read_binary_file({0})"));
         for (int i = 0; i < programs.Length; i++)
         {
             digests[i] = await warm.QueryAsync($"SELECT md5(pg_read_binary_file(pg_relation_filepath('p{i}')))");
@@ -251,6 +266,7 @@ public sealed class ColdPostgresTests
         await using var server = new PageServer(socket, warm.Data);
         await cold.StartAsync(new Dictionary<string, string> { ["LD_PRELOAD"] = await PgShim.EnsureAsync(default), ["REDOUBT_SHIM_SOCKET"] = socket, ["REDOUBT_SHIM_DATA"] = cold.Data });
         Assert.Equal(expected, await cold.QueryAsync(Read));
+        Assert.Equal(plainly, await cold.QueryAsync(ReadWith(reader => reader)));
         foreach (string table in modes.SelectMany(m => new[] { m + "_default", m + "_place" }))
         {
             await cold.QueryAsync($"SELECT pg_prewarm('{table}', '{table.Split('_')[0]}')");

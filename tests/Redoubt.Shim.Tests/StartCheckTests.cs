@@ -53,11 +53,9 @@ public sealed class StartCheckTests
     {
         await using var server = await TestPostgres.InitializeAsync(major);
         string stock = server.Bin;
-        server.Bin = AlteredPostgres.Without(
-            stock, Path.Combine(server.Folder, "a"), "smgrrelease", "GetBackendTypeDesc", "FetchPreparedStatement");
-        await AssertOffAsync(
-            server, major, null, "does not export FetchPreparedStatement", "does not export smgrrelease",
-            "does not export GetBackendTypeDesc");
+        server.Bin = AlteredPostgres.Without(stock, Path.Combine(server.Folder, "a"), "smgrrelease", "InSecurityRestrictedOperation");
+        const string Shared = "does not export InSecurityRestrictedOperation";
+        await AssertOffAsync(server, major, null, Shared, "does not export smgrrelease", Shared);
 
         // Replication slots would not be kept; a copy would not let its users sign in through LDAP.
         foreach (string symbol in (string[])["XLogSetRecordFlags", "ClientAuthInProgress"])

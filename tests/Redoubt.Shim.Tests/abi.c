@@ -7,9 +7,12 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include "access/genam.h"
 #include "access/heapam_xlog.h"
 #include "access/htup_details.h"
+#include "access/nbtree.h"
 #include "access/nbtxlog.h"
+#include "access/table.h"
 #include "access/visibilitymap.h"
 #include "access/xact.h"
 #include "access/xlog.h"
@@ -17,14 +20,20 @@
 #include "access/xloginsert.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
+#include "catalog/index.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_control.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_tablespace.h"
 #include "catalog/pg_type.h"
+#include "catalog/storage.h"
+#include "commands/dbcommands.h"
+#include "commands/defrem.h"
 #include "commands/prepare.h"
 #include "commands/progress.h"
 #include "commands/sequence.h"
@@ -56,11 +65,13 @@
 #include "utils/array.h"
 #include "utils/backend_status.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/fmgrtab.h"
 #include "utils/guc_tables.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/timeout.h"
@@ -198,7 +209,13 @@ IS(BufferDescriptors, BufferDescPadded *); IS(NBuffers, int); IS(GetBackendTypeD
 FIELD(abi_walsender, WalSnd, pid); FIELD(abi_walsender, WalSnd, state); VALUE(WALSNDSTATE_STOPPING); IS(MyWalSnd, WalSnd *);
 CHECK(offsetof(struct abi_slot_file, persistency) - offsetof(struct abi_slot_file, name)
       == offsetof(ReplicationSlotPersistentData, persistency));
-VALUE(RS_PERSISTENT); VALUE(RM_XLOG_ID); VALUE(XLOG_NOOP); VALUE(XLOG_MARK_UNIMPORTANT); VALUE(DB_IN_PRODUCTION);
+#if PG_MAJORVERSION_NUM == 17
+IS(InvalidateObsoleteReplicationSlots, bool (ReplicationSlotInvalidationCause, uint64, uint32, uint32));
+#else
+IS(InvalidateObsoleteReplicationSlots, bool (uint32, uint64, uint32, uint32));
+#endif
+VALUE(RS_INVAL_WAL_REMOVED);
+VALUE(RS_PERSISTENT); VALUE(RS_TEMPORARY); VALUE(RM_XLOG_ID); VALUE(XLOG_NOOP); VALUE(XLOG_MARK_UNIMPORTANT); VALUE(DB_IN_PRODUCTION);
 FIELD(abi_control_file, ControlFileData, catalog_version_no); CHECK(offsetof(Port, sock) == 0 && sizeof MyBackendType == sizeof (int));
 IS(XLogBeginInsert, void (void)); IS(XLogSetRecordFlags, void (uint8)); IS(XLogInsert, uint64 (uint8, uint8));
 #if PG_MAJORVERSION_NUM == 17
@@ -223,6 +240,19 @@ IS(XLogRegisterBlock, void (uint8, RelFileLocator *, ForkNumber, uint32, const c
 #if PG_MAJORVERSION_NUM >= 19
 IS(XLogSimpleInsertInt64, uint64 (uint8, uint8, int64));
 #endif
+
+/* new_files.c */
+VALUE(INIT_FORKNUM); CHECK(MAX_FORKNUM == INIT_FORKNUM); VALUE(RBM_ZERO_AND_LOCK); VALUE(BAS_BULKREAD); VALUE(BTREE_MAGIC);
+VALUE(DEFAULTTABLESPACE_OID); FIELD(abi_page, PageHeaderData, pd_special); CHECK(sizeof (struct abi_page) == SizeOfPageHeaderData);
+CHECK(ABI_T_HOFF_AT == offsetof(HeapTupleHeaderData, t_hoff) && ABI_LOG_CNT_AT == offsetof(FormData_pg_sequence_data, log_cnt));
+CHECK(offsetof(BTMetaPageData, btm_magic) == 0 && sizeof (BTPageOpaqueData) == 16);
+FIELD(abi_create_database, CreatedbStmt, dbname); FIELD(abi_create_database, CreatedbStmt, options);
+FIELD(abi_option, DefElem, defname); FIELD(abi_option, DefElem, arg); IS(defGetString, char *(DefElem *));
+IS(smgrGetPendingDeletes, int (bool, RelFileLocator **)); IS(get_database_oid, uint32 (const char *, bool));
+IS(smgrnblocks, uint32 (SMgrRelation, ForkNumber)); IS(smgrexists, bool (SMgrRelation, ForkNumber));
+IS(ReadBufferWithoutRelcache, int (RelFileLocator, ForkNumber, uint32, ReadBufferMode, BufferAccessStrategy, bool));
+IS(GetAccessStrategy, BufferAccessStrategy (BufferAccessStrategyType)); IS(log_newpage_buffer, uint64 (int, bool));
+IS(CommandCounterIncrement, void (void));
 
 /* outbound.c */
 VALUE(PGC_S_TEST); VALUE(LOG); IS(ClientAuthInProgress, bool); IS(GUC_check_errhint_string, char *);
@@ -412,6 +442,23 @@ IS(XactLastRecEnd, uint64); IS(RegisterResourceReleaseCallback, void (void (*)(R
 /* session_signals.c */
 VALUE(ROLE_PG_SIGNAL_BACKEND); IS(GetUserId, uint32 (void)); IS(get_role_oid, uint32 (const char *, bool));
 IS(superuser_arg, bool (uint32)); IS(has_privs_of_role, bool (uint32, uint32));
+
+/* session_basis.c, session_literals.c */
+#define ANALYSIS(field) CHECK(ABI_QUERY_LIST_AT(EXPECTED_MAJOR) + offsetof(struct abi_analysis, field) == offsetof(CachedPlanSource, field))
+ANALYSIS(relationOids); ANALYSIS(invalItems); ANALYSIS(search_path); ANALYSIS(rewriteRoleId); ANALYSIS(rewriteRowSecurity);
+ANALYSIS(dependsOnRLS); FIELD(abi_inval_item, PlanInvalItem, cacheId); FIELD(abi_inval_item, PlanInvalItem, hashValue);
+FIELD(abi_search_path, SearchPathMatcher, schemas); FIELD(abi_search_path, SearchPathMatcher, addCatalog);
+FIELD(abi_search_path, SearchPathMatcher, addTemp); CHECK(sizeof (struct abi_scan_key) >= sizeof (ScanKeyData));
+VALUE(BTEqualStrategyNumber); VALUE(BTGreaterEqualStrategyNumber); VALUE(F_OIDEQ); VALUE(F_OIDGE); VALUE(PG_CATALOG_NAMESPACE);
+IS(SharedInvalidMessageCounter, uint64); IS(row_security, bool); IS(GetSearchPathMatcher, SearchPathMatcher *(MemoryContext));
+IS(get_relname_relid, uint32 (const char *, uint32)); IS(IndexGetRelation, uint32 (uint32, bool)); IS(table_open, Relation (uint32, int));
+IS(get_attname, char *(uint32, int16, bool)); IS(get_attnum, int16 (uint32, const char *)); IS(table_close, void (Relation, int));
+IS(ScanKeyInit, void (ScanKey, int16, uint16, uint32, Datum)); IS(systable_getnext, HeapTuple (SysScanDesc));
+IS(systable_beginscan, SysScanDesc (Relation, uint32, bool, Snapshot, int, ScanKey)); IS(systable_endscan, void (SysScanDesc));
+IS(LockRelationOid, void (uint32, int)); IS(AcceptInvalidationMessages, void (void)); IS(func_volatile, char (uint32));
+SIZE(abi_parse_callback, ParseCallbackState); FIELD(abi_parse_callback, ParseCallbackState, pstate);
+FIELD(abi_parse_callback, ParseCallbackState, errcallback); FIELD(abi_error_callback, ErrorContextCallback, callback);
+FIELD(abi_error_callback, ErrorContextCallback, arg); IS(setup_parser_errposition_callback, void (ParseCallbackState *, ParseState *, int));
 
 /* session_reads*.c */
 FIELD(abi_permission, RTEPermissionInfo, selectedCols); VALUE(MinCommandIdAttributeNumber); VALUE(MaxCommandIdAttributeNumber);

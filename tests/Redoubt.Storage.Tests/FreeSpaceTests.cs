@@ -63,6 +63,7 @@ public sealed class FreeSpaceTests
         await using var volume = await TestVolume.StartAsync(1, change: OnlyWhenAsked);
         await using var writer = await OpenAsync(volume, [0]);
         await new Heap(writer, [0], seed: 1).SendAsync(TestRecords.HeapInsert(new(Table, Fork.Main, Stripes * HeapStripe.Blocks), 1, 100));
+        await writer.UntilAcked(0, writer.End);
         var segment = volume.Server(0).Host.Segments[0];
         using (var lease = segment.Store.Acquire())
         {

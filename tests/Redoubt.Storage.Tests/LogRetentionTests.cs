@@ -1,5 +1,8 @@
 using System.Net;
+using Redoubt.Archive;
 using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
@@ -61,11 +64,64 @@ public sealed class LogRetentionTests
     }
 
     [Fact]
-    public void Replication_slots_hold_log_up_to_their_share_of_the_volume()
+    public void Slots_and_the_archive_hold_log_until_the_disk_is_critically_low_and_then_lose_the_oldest_first()
     {
-        var disk = new DiskSpace(Options(2).Node);
-        var limit = new LogRetention(Options(2), disk, () => ulong.MaxValue).Limits(slots: 100);
-        Assert.Equal((2 * FileBytes, disk.Room.Total / 8), (limit(100), limit(101)));
+        const long Total = 10L << 30, Kept = 8L << 30;
+        foreach (var (free, limit) in new[] { (Total / 5, long.MaxValue), (Total / 15, long.MaxValue), (Total / 25, Kept / 16 * 15) })
+        {
+            var disk = new DiskSpace(Options(1), () => (Total, free));
+            var ofSlot = new LogRetention(Options(1), disk, () => ulong.MaxValue) { KeptBytes = () => Kept }.Limits(slots: 100);
+            var ofArchive = new LogRetention(Options(1), disk, () => 100) { KeptBytes = () => Kept, ArchiveNeeds = () => 100 }.Limits();
+            Assert.Equal((FileBytes, limit), (ofSlot(100), ofSlot(101)));
+            Assert.Equal((FileBytes, limit), (ofArchive(100), ofArchive(101)));
+        }
+    }
+
+    [Fact]
+    public async Task Unarchived_log_outlasts_the_budget_and_a_restart()
+    {
+        await using var archived = await Archiving.ArchivedVolume.StartAsync();
+        var volume = archived.Volume;
+        volume.Server(0).Host.Drills.Archive = ArchiveFault.Down;
+        ulong end = archived.Writer.End;
+        await archived.WriteAsync(0, 400, 2);
+        Assert.InRange(await TrimAsync(volume, archived.Writer.End), 0UL, end);
+
+        await archived.RestartAsync();
+        await archived.UntilRestorableAsync();
+        Assert.Empty((await new ArchiveCheck(archived.Archive, (_, _) => { }).RunAsync(default)).Problems);
+        Assert.True(await TrimAsync(volume, archived.Writer.End) > end);
+    }
+
+    [Fact]
+    public async Task A_writer_holds_log_through_a_restart_until_it_lets_go_or_its_epoch_ends()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var writer = new TestWriter(volume, 1);
+        await writer.OpenAsync([0]);
+        await WriteAsync(writer, [0], 1);
+        ulong first = writer.End;
+        await HoldAsync(1, first);
+        await WriteAsync(writer, [0], 3);
+        ulong second = writer.End;
+        await WriteAsync(writer, [0], 10);
+        await volume.StopAsync(0);
+        await volume.StartAsync(0);
+        await writer.ConnectAsync(0);
+        await writer.TellDurableAsync(0, writer.End);
+
+        // Only the writer whom the copy obeys is heard.
+        await HoldAsync(2, 0);
+        Assert.InRange(await TrimAsync(volume, writer.End), 0UL, first);
+        await HoldAsync(1, second);
+        Assert.InRange(await TrimAsync(volume, writer.End), first + 1, second);
+
+        await using var next = new TestWriter(volume, 2);
+        await next.OpenAsync([0], above: writer.End, groupEnd: writer.End);
+        Assert.True(await TrimAsync(volume, writer.End) > second);
+
+        async Task HoldAsync(ulong epoch, ulong from) =>
+            await volume.Client(0).HoldWalAsync(new HoldWalRequest { Segment = volume.Id(), Epoch = epoch, From = from });
     }
 
     [Fact]
@@ -93,6 +149,16 @@ public sealed class LogRetentionTests
     }
 
     private static VolumeOptions Options(int files) => (TestOptions.Of() with { LogRetentionBytes = (long)files * FileBytes, LogFileBytes = FileBytes }).Root;
+
+    /// <returns>Where the only copy's log begins when it has removed all that it may.</returns>
+    private static async Task<ulong> TrimAsync(TestVolume volume, ulong end)
+    {
+        await volume.UntilAppliedAsync(0, end);
+        var segment = volume.Server(0).Host.Segments[0];
+        segment.FlushNow();
+        segment.Upkeep();
+        return segment.State().LogStart;
+    }
 
     private static async Task<TestWriter> OpenAsync(TestVolume volume)
     {

@@ -66,8 +66,8 @@ public sealed class RecoveryTargetTests : IDisposable
     {
         await BaseAsync(First, 0, time: 0);
         await LogAsync(First, 0, 1, Commit(10), Change);
-        Assert.Equal((First, At(2)), await FindAsync(First, Time(20)));
-        Assert.Contains("earlier release", Assert.Single(_notices), StringComparison.Ordinal);
+        await RefusesAsync(First, Time(20), "name an earlier time, or none");
+        Assert.Equal((First, At(2)), await FindAsync(First, new RecoveryTarget.Latest()));
 
         await new VolumeRecord(Noon).WriteAsync(Open(First), default);
         await RefusesAsync(First, Time(20), "complete only until 2026-01-01 12:00:10+00");

@@ -46,6 +46,9 @@ internal sealed class TestVolume : IAsyncDisposable
     /// <summary>What is unusual about the options of servers that are started from now on.</summary>
     public Func<StorageOptions, StorageOptions> Change { get; set; }
 
+    /// <summary>A copy that starts while this is above 0 has it as a pool's quota, and follows its changes.</summary>
+    public long QuotaBytes { get; set; }
+
     public bool HasTls { get; }
 
     /// <summary>What requests name: <see cref="Root"/>, or a branch (<see cref="Of"/>).</summary>
@@ -149,7 +152,9 @@ internal sealed class TestVolume : IAsyncDisposable
     /// <summary>Starts a copy, and does not wait for its vote.</summary>
     public async Task LaunchAsync(int index)
     {
-        _servers[index] = await StorageServer.StartAsync(Options(index));
+        var options = Options(index);
+        var tenant = options.Tenant with { Share = QuotaBytes > 0 ? new Pools.PoolShare(options.Node, () => QuotaBytes) : null };
+        _servers[index] = await StorageServer.StartAsync(options.Node, tenant, default);
         _starts[index]++;
         _channels[index] = Channel(index, HasTls ? TlsIdentity.Open(Certificates.Compute, Root) : null);
         if (_issues)

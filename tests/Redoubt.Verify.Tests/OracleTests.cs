@@ -26,6 +26,12 @@ public sealed class OracleTests(ITestOutputHelper output)
         Assert.True(result.Counts.PagesCompared > 150_000, $"only {result.Counts.PagesCompared} pages compared");
         Assert.True(result.FinalPages > 10_000);
         Assert.True(result.FilesCompared > 15);
+        output.WriteLine(string.Join('\n', result.NotChecked.Entries));
+        long NotChecked(string reason) => result.NotChecked.Entries.Where(entry => entry.Reason == reason).Sum(entry => entry.Count);
+        Assert.Equal(1, NotChecked(ClusterComparison.CopiedRangeMap));
+        Assert.Equal(2, NotChecked(ClusterComparison.GenericInitFork));
+        Assert.InRange(NotChecked(ClusterComparison.CopiedSequence), 1, 4); // a checkpoint that comes by itself ends the gap
+        Assert.NotEqual(0, NotChecked(ClusterComparison.CopiedVisibilityMap));
         Assert.Equal(
             [],
             result.Counts.Kinds()

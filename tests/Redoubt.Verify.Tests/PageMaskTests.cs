@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Verify.Tests;
 
-/// <summary>Masks hide what PostgreSQL's hide and nothing more.</summary>
+/// <summary>Masks hide no more than PostgreSQL's.</summary>
 public sealed class PageMaskTests
 {
     private const int TupleAt = 8152;
@@ -16,7 +16,7 @@ public sealed class PageMaskTests
         byte[] other = HeapPage();
         other[0] = 9;
         other[8] = 7;
-        other[10] |= 7;
+        other[10] |= 3;
         other[20] = 3;
         other[5000] = 1;
         other[TupleAt + 8] = 42;

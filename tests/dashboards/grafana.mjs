@@ -7,7 +7,6 @@ import { join } from "node:path";
 export const packages = execFileSync(join(import.meta.dirname, "install.sh"), { encoding: "utf8" }).trim();
 export const load = createRequire(join(packages, "package.json"));
 export const grafana = load("@grafana/data");
-globalThis.navigator ??= { languages: ["en-US"] }; // for its date formats; Node.js 20 has none
 export const theme = grafana.createTheme();
 
 const folder = join(import.meta.dirname, "../../charts/redoubt/monitoring/dashboards");

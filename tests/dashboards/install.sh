@@ -7,10 +7,8 @@ mkdir -p "$folder"
 exec 9>"$folder/lock"
 flock 9
 if [ ! -e "$folder/installed" ]; then
-  node -e 'process.exit(process.features.require_module ? 0 : 1)' ||
-    { echo "Grafana's packages do not load in this Node.js; install 20.19, or 22.12 or newer" >&2; exit 1; }
   cp package.json package-lock.json "$folder"
-  (cd "$folder" && npm ci --loglevel=error --ignore-scripts --no-audit --no-fund --prefer-offline >&2)
+  (cd "$folder" && npm ci --engine-strict --loglevel=error --ignore-scripts --no-audit --no-fund --prefer-offline >&2)
   touch "$folder/installed"
 fi
 echo "$folder"

@@ -55,7 +55,7 @@ aspnet() {
   local rid=linux-${1/amd64/x64} out=$2/usr/share/dotnet version framework pack
   echo '<Project Sdk="Microsoft.NET.Sdk.Web" />' >"$work/packs.csproj"
   dotnet restore "$work/packs.csproj" -v q -r "$rid" --packages "$SANDBOX/nuget/packages" --disable-build-servers \
-    -p:TargetFramework=net10.0 -p:SelfContained=true -p:NuGetAudit=false
+    -p:TargetFramework=net11.0 -p:SelfContained=true -p:NuGetAudit=false
   for framework in Microsoft.AspNetCore.App Microsoft.NETCore.App; do
     pack=$(printf '%s\n' "$SANDBOX/nuget/packages/${framework,,}.runtime.$rid"/* | sort -V | tail -n 1) version=${pack##*/}
     mkdir -p "$out/shared/$framework/$version" "$out/host/fxr/$version"
@@ -82,8 +82,8 @@ stand_in() { # stand_in NAME FUNCTION ARCHITECTURES [BUILDAH_CONFIG_OPTION...]
 
 # The official image's settings, which the compute image must not inherit.
 official=(--env PGDATA=/var/lib/postgresql/data --env LANG=en_US.utf8 --volume /var/lib/postgresql/data --stop-signal SIGINT --cmd postgres)
-stand_in mcr.microsoft.com/dotnet/sdk:10.0 sdk amd64
+stand_in mcr.microsoft.com/dotnet/sdk:11.0 sdk amd64
 stand_in docker.io/library/debian:bookworm-slim debian "amd64 arm64"
-stand_in mcr.microsoft.com/dotnet/aspnet:10.0 aspnet "amd64 arm64"
+stand_in mcr.microsoft.com/dotnet/aspnet:11.0 aspnet "amd64 arm64"
 stand_in docker.io/library/postgres:17-bookworm postgres_17 "amd64 arm64" "${official[@]}"
 base=docker.io/library/debian:bookworm-slim stand_in docker.io/library/postgres:18-bookworm postgres_18 amd64 "${official[@]}"

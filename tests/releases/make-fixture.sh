@@ -87,7 +87,7 @@ MANIFEST
   fi
   if has_branches; then
     redoubt branch create dev --start "${backup[@]}"
-    psql -XqAt -v ON_ERROR_STOP=1 "$(redoubt uri --branch dev | sed 's|/app?|/postgres?|')" \
+    psql -XqAt -v ON_ERROR_STOP=1 "$(redoubt uri --branch dev | sed -E 's,/app([?]|$),/postgres\1,')" \
       -c "INSERT INTO items (name) VALUES ('late, in the branch')" -f "$here/digest.sql" >$work/branch-digest
     ! has_shards || await has_base --branch dev
   fi

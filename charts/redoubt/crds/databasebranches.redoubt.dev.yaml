@@ -4,7 +4,7 @@ metadata:
   name: databasebranches.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "2"
+    redoubt.dev/revision: "3"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -109,12 +109,16 @@ spec:
                   description: Name of the DatabaseCluster, in the same namespace. It needs spec.gateway. Immutable.
                   type: string
                   maxLength: 40
-                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                      message: write the name of a DatabaseCluster, in lower-case letters, digits and dashes
                 parent:
                   description: Name of the DatabaseBranch to start from, of the same cluster. Defaults to the cluster itself. The parent can be deleted or reset later. Immutable.
                   type: string
                   maxLength: 40
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: write lower-case letters and digits, with dashes only between them
                 snapshot:
                   description: Name of the DatabaseSnapshot to start from. Immutable.
                   type: string
@@ -124,12 +128,16 @@ spec:
                   description: LSN of the parent to start from, such as 0/1A2B3C4. Immutable.
                   type: string
                   maxLength: 17
-                  pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$')
+                      message: write an LSN such as 0/1A2B3C4
                 time:
                   description: Point in time of the parent to start from, such as 2026-03-01T14:03:00+01:00. Immutable.
                   type: string
                   maxLength: 40
-                  pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}(:[0-9]{2})?)$')
+                      message: write a time with its zone, such as 2026-03-01T14:03:00+01:00 or 2026-03-01 13:03:00+00
                 postgresVersion:
                   description: A newer PostgreSQL major version than the cluster's. The branch is upgraded to it when it is created or reset, as a rehearsal. Defaults to the parent's version.
                   type: integer
@@ -140,7 +148,9 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 512
-                  pattern: ^\S+$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^\S+$')
+                      message: write the name of an image, without spaces
                 reset:
                   description: Any text, such as a commit hash. Each new value discards the branch's data and makes it again from its starting point, with the same Secrets. It also brings back a branch that has expired.
                   type: string
@@ -162,9 +172,10 @@ spec:
                   type: string
                   default: 10Gi
                   maxLength: 24
-                  pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                   x-kubernetes-validations:
-                    - rule: quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                    - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                      message: write a quantity such as 10Gi or 500Mi
+                    - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
                       message: spec.maxSize is out of range; write a size from 64Mi to 1Pi
                 backup:
                   description: Archives the branch in the cluster's spec.objectStore, under branches/NAME, with the cluster's key and retention. The archive stays when this is turned off or the branch is deleted. A branch with scripts is archived once they have run. Defaults to false.
@@ -190,7 +201,10 @@ spec:
                           description: Name of the ConfigMap, in the same namespace.
                           type: string
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          x-kubernetes-validations:
+                            - &objectForm
+                              rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: write the name of an object, in lower-case letters, digits, dashes and dots
                         key: {description: Key of the entry., type: string, minLength: 1, maxLength: 253}
                     secretKeyRef:
                       description: Entry of a Secret that holds the script. The Secret must have the label redoubt.dev/branch-script=true.
@@ -201,7 +215,7 @@ spec:
                           description: Name of the Secret, in the same namespace.
                           type: string
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          x-kubernetes-validations: [*objectForm]
                         key: {description: Key of the entry., type: string, minLength: 1, maxLength: 253}
                     database:
                       description: Database in which the script runs. Defaults to the cluster's spec.database.name.
@@ -224,6 +238,10 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations:
+                            - &memoryForm
+                              rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
+                              message: write memory as a quantity such as 512Mi or 4Gi
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -231,6 +249,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                     sleepAfter:
                       description: How long the branch is idle before PostgreSQL stops, or never.
                       type: string
@@ -240,7 +259,7 @@ spec:
                         - rule: self.matches('^([1-9][0-9]{0,4}(s|m|min|h|d)|never)$')
                           message: spec.compute.sleepAfter is not a whole number of seconds, minutes, hours or days; write for example 30s or 5m, or never
                     releasePodAfter:
-                      description: How long the branch sleeps before its pod is deleted, or never. A client then waits for a new pod, and unlogged tables are emptied.
+                      description: How long the branch sleeps before its pod is deleted, or never. A client then waits for a new pod.
                       type: string
                       default: 5m
                       maxLength: 32

@@ -4,7 +4,7 @@ metadata:
   name: databaseclusters.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "3"
+    redoubt.dev/revision: "4"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -59,11 +59,11 @@ spec:
               message: metadata.name is longer than 40 characters; choose a shorter name, because the names of pods and Services are made from it
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: metadata.name must start with a letter and hold only lower-case letters, digits and '-', because Services are named after it; write for example my-database
-            - rule: self.spec.storage.copies > 1 || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
+            - rule: self.spec.storage.copies > 1 || !isQuantity(self.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.storageSize) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.storageSize)) >= 0
               message: spec.storage.size cannot shrink below what the volumes have (status.storageSize) in a cluster of one copy; write that size or a larger one
             - rule: '!has(self.spec.gateway) || !has(self.spec.gateway.shared) || !self.spec.gateway.shared || has(self.spec.storage.pool)'
               message: spec.gateway.shared needs a StoragePool; set spec.storage.pool, or remove spec.gateway.shared
-            - rule: '!has(self.spec.storage.autoGrow) || quantity(self.spec.storage.autoGrow.limit).compareTo(quantity(self.spec.storage.size)) >= 0'
+            - rule: '!has(self.spec.storage.autoGrow) || !isQuantity(self.spec.storage.autoGrow.limit) || !isQuantity(self.spec.storage.size) || quantity(self.spec.storage.autoGrow.limit).compareTo(quantity(self.spec.storage.size)) >= 0'
               message: spec.storage.autoGrow.limit is less than spec.storage.size; write a limit of at least that size
             - rule: '!(has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot))'
               message: spec.bootstrap names an archive and a snapshot; write restore or snapshot, not both
@@ -79,6 +79,10 @@ spec:
               message: spec.demote and spec.rejoin need a peer; write spec.peer, or remove them
             - rule: '!has(self.spec.promoteTerm) || has(self.spec.promote)'
               message: spec.promoteTerm has no effect alone; write spec.promote, or remove it
+            - rule: 'has(self.status) || !((has(self.spec.gateway) || has(self.spec.sleepAfter)) && has(self.spec.postgres.parameters) && (has(self.spec.postgres.parameters.ssl_ciphers) || has(self.spec.postgres.parameters.ssl_tls13_ciphers) || has(self.spec.postgres.parameters.ssl_ecdh_curve) || has(self.spec.postgres.parameters.ssl_groups) || has(self.spec.postgres.parameters.ssl_dh_params_file)))'
+              message: a gateway cannot apply PostgreSQL's ciphers and curves; remove those ssl_ parameters, or spec.gateway and spec.sleepAfter
+            - rule: '((has(oldSelf.spec.gateway) || has(oldSelf.spec.sleepAfter)) && has(oldSelf.spec.postgres.parameters) && (has(oldSelf.spec.postgres.parameters.ssl_ciphers) || has(oldSelf.spec.postgres.parameters.ssl_tls13_ciphers) || has(oldSelf.spec.postgres.parameters.ssl_ecdh_curve) || has(oldSelf.spec.postgres.parameters.ssl_groups) || has(oldSelf.spec.postgres.parameters.ssl_dh_params_file))) || !((has(self.spec.gateway) || has(self.spec.sleepAfter)) && has(self.spec.postgres.parameters) && (has(self.spec.postgres.parameters.ssl_ciphers) || has(self.spec.postgres.parameters.ssl_tls13_ciphers) || has(self.spec.postgres.parameters.ssl_ecdh_curve) || has(self.spec.postgres.parameters.ssl_groups) || has(self.spec.postgres.parameters.ssl_dh_params_file)))'
+              message: a gateway cannot apply PostgreSQL's ciphers and curves; remove those ssl_ parameters, or spec.gateway and spec.sleepAfter
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || has(self.spec.peer) || !has(self.spec.sleepAfter)'
@@ -129,7 +133,10 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 512
-                      pattern: ^\S+$
+                      x-kubernetes-validations:
+                        - &imageForm
+                          rule: self.matches(r'^\S+$')
+                          message: write the name of an image, without spaces
                     parameters:
                       description: PostgreSQL parameters, as strings, numbers or booleans. Reloadable parameters are reloaded. A change to any other replaces the compute pods. If PostgreSQL rejects a change, the previous values stay in force and the condition ParametersValid gives the reason.
                       type: object
@@ -164,6 +171,11 @@ spec:
                         ssl_cert_file: {x-kubernetes-int-or-string: true}
                         ssl_key_file: {x-kubernetes-int-or-string: true}
                         ssl_ca_file: {x-kubernetes-int-or-string: true}
+                        ssl_ciphers: {x-kubernetes-int-or-string: true}
+                        ssl_tls13_ciphers: {x-kubernetes-int-or-string: true}
+                        ssl_ecdh_curve: {x-kubernetes-int-or-string: true}
+                        ssl_groups: {x-kubernetes-int-or-string: true}
+                        ssl_dh_params_file: {x-kubernetes-int-or-string: true}
                         hosts_file: {x-kubernetes-int-or-string: true}
                         wal_log_hints: {x-kubernetes-int-or-string: true}
                         wal_init_zero: {x-kubernetes-int-or-string: true}
@@ -245,8 +257,10 @@ spec:
                       default: app
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[a-z_][a-z0-9_]*$
                       x-kubernetes-validations:
+                        - &identifierForm
+                          rule: self.matches(r'^[a-z_][a-z0-9_]*$')
+                          message: write lower-case letters, digits and underscores, and no digit first
                         - rule: self == oldSelf
                           message: spec.database.name cannot change; make another database with CREATE DATABASE, or rename it with ALTER DATABASE
                         - rule: "!(self in ['postgres', 'template0', 'template1'])"
@@ -257,8 +271,8 @@ spec:
                       default: app
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[a-z_][a-z0-9_]*$
                       x-kubernetes-validations:
+                        - *identifierForm
                         - rule: self == oldSelf
                           message: spec.database.owner cannot change; make another role with CREATE ROLE and give it the database with ALTER DATABASE … OWNER TO
                         - rule: self != 'postgres' && !self.startsWith('pg_')
@@ -283,8 +297,8 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        pattern: ^[a-z_][a-z0-9_]*$
                         x-kubernetes-validations:
+                          - *identifierForm
                           - rule: self != 'postgres' && !self.startsWith('pg_')
                             message: a role in spec.roles is one of PostgreSQL's own; write another name, for example reporting
                       login:
@@ -311,8 +325,8 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        pattern: ^[a-z_][a-z0-9_]*$
                         x-kubernetes-validations:
+                          - *identifierForm
                           - rule: "!(self in ['template0', 'template1'])"
                             message: a database in spec.databases is one of PostgreSQL's own; write another name, for example analytics
                       owner:
@@ -341,6 +355,10 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations:
+                            - &memoryForm
+                              rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
+                              message: write memory as a quantity such as 512Mi or 4Gi
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -348,20 +366,24 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                     cacheSize:
                       description: Disk space on the node that each compute pod uses as its cache. A change replaces no pod.
                       type: string
                       default: 10Gi
                       maxLength: 24
-                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - &sizeForm
+                          rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                          message: write a quantity such as 10Gi or 500Mi
                     prefetchMemory:
                       description: How far scans are read ahead at most. The pages wait in the kernel's page cache.
                       type: string
                       default: 64Mi
                       maxLength: 24
-                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                       x-kubernetes-validations:
-                        - rule: quantity(self).compareTo(quantity('1Mi')) >= 0
+                        - *sizeForm
+                        - rule: "!isQuantity(self) || quantity(self).compareTo(quantity('1Mi')) >= 0"
                           message: spec.compute.prefetchMemory is less than one mebibyte; write for example 64Mi
                     podTemplate: &podTemplate
                       description: Additions to the pods. Containers without a securityContext get one that meets the restricted Pod Security level. A change replaces the pods.
@@ -659,7 +681,9 @@ spec:
                         description: Name of the entry, with at most 19 lower-case letters, digits and '-'.
                         type: string
                         maxLength: 19
-                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: write lower-case letters and digits, with dashes only between them
                       snapshot:
                         description: Name of a DatabaseSnapshot of this cluster.
                         type: string
@@ -669,12 +693,18 @@ spec:
                         description: LSN such as 0/1A2B3C4, within the history window (spec.history.window).
                         type: string
                         maxLength: 17
-                        pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                        x-kubernetes-validations:
+                          - &lsnForm
+                            rule: self.matches(r'^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$')
+                            message: write an LSN such as 0/1A2B3C4
                       time:
                         description: Time such as 2026-03-01T14:03:00+01:00, within the page versions that storage keeps.
                         type: string
                         maxLength: 40
-                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                        x-kubernetes-validations:
+                          - &timeForm
+                            rule: self.matches(r'^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}(:[0-9]{2})?)$')
+                            message: write a time with its zone, such as 2026-03-01T14:03:00+01:00 or 2026-03-01 13:03:00+00
                     x-kubernetes-validations:
                       - rule: '(has(self.snapshot) ? 1 : 0) + (has(self.lsn) ? 1 : 0) + (has(self.time) ? 1 : 0) == 1'
                         message: an entry of spec.pointInTimeReplicas must name one point; write one of snapshot, lsn and time
@@ -685,7 +715,7 @@ spec:
                   additionalProperties: {type: integer, format: int32}
                   x-kubernetes-validations:
                     - rule: "self.all(name, name in ['REDOUBT_LOG_RETENTION_MB', 'REDOUBT_LOG_FILE_MB', 'REDOUBT_PAGE_CACHE_MB', 'REDOUBT_FREE_SPACE_PAGES_PER_S', 'REDOUBT_RESTORE_MB_PER_S', 'REDOUBT_REBUILD_MB_PER_S', 'REDOUBT_SCRUB_MB_PER_S', 'REDOUBT_QUARANTINE_AFTER', 'REDOUBT_MAX_OPEN_BRANCHES', 'REDOUBT_MAX_CONNECTIONS', 'REDOUBT_MAX_UNAUTHENTICATED', 'REDOUBT_ARCHIVE_BASE_MB', 'REDOUBT_ARCHIVE_AUDIT_SECONDS', 'REDOUBT_DISK_KEEP_FREE_PERCENT', 'REDOUBT_CACHE_WARMING', 'REDOUBT_LOG_WINDOW_MB', 'REDOUBT_LEASE_MS', 'REDOUBT_HORIZON_AGE_MS', 'REDOUBT_REPLICA_SKIP', 'REDOUBT_SHIPMENTS_IN_FLIGHT', 'REDOUBT_PAGE_TIMEOUT_MS', 'REDOUBT_STOP_TIMEOUT_MS', 'REDOUBT_ANY_ARCHITECTURE', 'REDOUBT_GATEWAY_MAX_CLIENTS', 'REDOUBT_GATEWAY_MAX_LOGINS', 'REDOUBT_GATEWAY_MAX_STARTUP_BYTES', 'REDOUBT_GATEWAY_MAX_AUTH_BYTES', 'REDOUBT_GATEWAY_MAX_MESSAGE_BYTES', 'REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS', 'REDOUBT_GATEWAY_WAIT_TIMEOUT_MS', 'REDOUBT_GATEWAY_STOP_DELAY_MS', 'REDOUBT_GATEWAY_STOP_TIMEOUT_MS', 'REDOUBT_STREAM_BATCH_BYTES', 'REDOUBT_STREAM_SNAPSHOT_WORKERS'])"
-                      messageExpression: "'%s in spec.settings is misspelt, or Redoubt sets it itself; remove it, or write a name that docs/reference/configuration.md lists under Settings'.format([self.filter(name, !(name in ['REDOUBT_LOG_RETENTION_MB', 'REDOUBT_LOG_FILE_MB', 'REDOUBT_PAGE_CACHE_MB', 'REDOUBT_FREE_SPACE_PAGES_PER_S', 'REDOUBT_RESTORE_MB_PER_S', 'REDOUBT_REBUILD_MB_PER_S', 'REDOUBT_SCRUB_MB_PER_S', 'REDOUBT_QUARANTINE_AFTER', 'REDOUBT_MAX_OPEN_BRANCHES', 'REDOUBT_MAX_CONNECTIONS', 'REDOUBT_MAX_UNAUTHENTICATED', 'REDOUBT_ARCHIVE_BASE_MB', 'REDOUBT_ARCHIVE_AUDIT_SECONDS', 'REDOUBT_DISK_KEEP_FREE_PERCENT', 'REDOUBT_CACHE_WARMING', 'REDOUBT_LOG_WINDOW_MB', 'REDOUBT_LEASE_MS', 'REDOUBT_HORIZON_AGE_MS', 'REDOUBT_REPLICA_SKIP', 'REDOUBT_SHIPMENTS_IN_FLIGHT', 'REDOUBT_PAGE_TIMEOUT_MS', 'REDOUBT_STOP_TIMEOUT_MS', 'REDOUBT_ANY_ARCHITECTURE', 'REDOUBT_GATEWAY_MAX_CLIENTS', 'REDOUBT_GATEWAY_MAX_LOGINS', 'REDOUBT_GATEWAY_MAX_STARTUP_BYTES', 'REDOUBT_GATEWAY_MAX_AUTH_BYTES', 'REDOUBT_GATEWAY_MAX_MESSAGE_BYTES', 'REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS', 'REDOUBT_GATEWAY_WAIT_TIMEOUT_MS', 'REDOUBT_GATEWAY_STOP_DELAY_MS', 'REDOUBT_GATEWAY_STOP_TIMEOUT_MS', 'REDOUBT_STREAM_BATCH_BYTES', 'REDOUBT_STREAM_SNAPSHOT_WORKERS']))[0]])"
+                      messageExpression: "'NAME in spec.settings is misspelt, or Redoubt sets it itself; remove it, or write a name that docs/reference/configuration.md lists under Settings'.replace('NAME', self.filter(name, !(name in ['REDOUBT_LOG_RETENTION_MB', 'REDOUBT_LOG_FILE_MB', 'REDOUBT_PAGE_CACHE_MB', 'REDOUBT_FREE_SPACE_PAGES_PER_S', 'REDOUBT_RESTORE_MB_PER_S', 'REDOUBT_REBUILD_MB_PER_S', 'REDOUBT_SCRUB_MB_PER_S', 'REDOUBT_QUARANTINE_AFTER', 'REDOUBT_MAX_OPEN_BRANCHES', 'REDOUBT_MAX_CONNECTIONS', 'REDOUBT_MAX_UNAUTHENTICATED', 'REDOUBT_ARCHIVE_BASE_MB', 'REDOUBT_ARCHIVE_AUDIT_SECONDS', 'REDOUBT_DISK_KEEP_FREE_PERCENT', 'REDOUBT_CACHE_WARMING', 'REDOUBT_LOG_WINDOW_MB', 'REDOUBT_LEASE_MS', 'REDOUBT_HORIZON_AGE_MS', 'REDOUBT_REPLICA_SKIP', 'REDOUBT_SHIPMENTS_IN_FLIGHT', 'REDOUBT_PAGE_TIMEOUT_MS', 'REDOUBT_STOP_TIMEOUT_MS', 'REDOUBT_ANY_ARCHITECTURE', 'REDOUBT_GATEWAY_MAX_CLIENTS', 'REDOUBT_GATEWAY_MAX_LOGINS', 'REDOUBT_GATEWAY_MAX_STARTUP_BYTES', 'REDOUBT_GATEWAY_MAX_AUTH_BYTES', 'REDOUBT_GATEWAY_MAX_MESSAGE_BYTES', 'REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS', 'REDOUBT_GATEWAY_WAIT_TIMEOUT_MS', 'REDOUBT_GATEWAY_STOP_DELAY_MS', 'REDOUBT_GATEWAY_STOP_TIMEOUT_MS', 'REDOUBT_STREAM_BATCH_BYTES', 'REDOUBT_STREAM_SNAPSHOT_WORKERS']))[0])"
                       message: this name in spec.settings is misspelt, or Redoubt sets it itself; remove it, or write a name that docs/reference/configuration.md lists under Settings
                     - rule: "!has(self.REDOUBT_LOG_RETENTION_MB) || (self.REDOUBT_LOG_RETENTION_MB >= 0 && self.REDOUBT_LOG_RETENTION_MB <= 2147483647)"
                       message: REDOUBT_LOG_RETENTION_MB is out of range; write a number from 0 to 2147483647
@@ -784,6 +814,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -791,8 +822,9 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                     releasePodAfter:
-                      description: How long the primary sleeps before its pod is deleted, such as 30m, or never. A client then waits for a new pod, and unlogged tables are emptied. A cluster with replicas keeps the pod.
+                      description: How long the primary sleeps before its pod is deleted, such as 30m, or never. A client then waits for a new pod. A cluster with replicas keeps the pod.
                       type: string
                       default: 1h
                       maxLength: 32
@@ -876,15 +908,17 @@ spec:
                       type: string
                       default: 10Gi
                       maxLength: 24
-                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                       x-kubernetes-validations:
-                        - rule: quantity(self).compareTo(quantity('64Mi')) >= 0
+                        - *sizeForm
+                        - rule: "!isQuantity(self) || quantity(self).compareTo(quantity('64Mi')) >= 0"
                           message: spec.storage.size is too small for WAL and pages; write at least 64Mi
                     pool:
                       description: A StoragePool that holds the copies in place of storage pods, as NAME or NAMESPACE/NAME. size is then a quota. When it changes, the copies move; a single copy cannot.
                       type: string
                       maxLength: 104
-                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          message: write a StoragePool as NAME or NAMESPACE/NAME
                     autoGrow:
                       description: Expands all volumes when one has less than 20% free, or would be full within an hour. The StorageClass must allow expansion. The size is in status.storageSize.
                       type: object
@@ -894,9 +928,9 @@ spec:
                           description: Largest size to which a volume grows, such as 500Gi.
                           type: string
                           maxLength: 24
-                          pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                           x-kubernetes-validations:
-                            - rule: quantity(self).compareTo(quantity('1Pi')) <= 0
+                            - *sizeForm
+                            - rule: "!isQuantity(self) || quantity(self).compareTo(quantity('1Pi')) <= 0"
                               message: spec.storage.autoGrow.limit is larger than any volume; write at most 1Pi
                         step:
                           description: What one resize adds, as a share of the size from 10% or as a size from 100Mi. On Amazon EBS it is the least, because a volume takes only four changes a day.
@@ -917,8 +951,9 @@ spec:
                       default: topology.kubernetes.io/zone
                       minLength: 1
                       maxLength: 317
-                      pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                       x-kubernetes-validations:
+                        - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                          message: write the key of a label, such as topology.kubernetes.io/zone
                         - rule: self == oldSelf
                           message: spec.storage.topologyKey cannot change, because the copies are placed by it; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     zones:
@@ -930,7 +965,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                            message: write a zone as the nodes are labelled, such as eu-central-1a
                     antiAffinity:
                       description: Preferred lets copies share a node when there are too few nodes. Required never does.
                       type: string
@@ -947,6 +984,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -954,6 +992,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                     podTemplate: *podTemplate
                   x-kubernetes-validations:
                     - rule: "!has(self.pageCopies) || self.copies >= self.pageCopies"
@@ -983,12 +1022,16 @@ spec:
                           type: string
                           default: UTF8
                           maxLength: 32
-                          pattern: ^[A-Za-z0-9_]+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9_]+$')
+                              message: write an encoding such as UTF8
                         locale:
                           description: Operating system locale, which must exist in the compute image. Defaults to C.UTF-8.
                           type: string
                           maxLength: 64
-                          pattern: ^[-A-Za-z0-9_.@]+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-A-Za-z0-9_.@]+$')
+                              message: write a locale such as en_US.UTF-8
                         localeProvider:
                           description: Locale provider. icu supports every language in any image.
                           type: string
@@ -997,7 +1040,9 @@ spec:
                           description: Locale of the provider, such as de-DE for icu or C.UTF-8 for builtin.
                           type: string
                           maxLength: 64
-                          pattern: ^[-A-Za-z0-9_.@=;]+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-A-Za-z0-9_.@=;]+$')
+                              message: write a locale such as de-DE
                       x-kubernetes-validations:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both
@@ -1011,7 +1056,10 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                          x-kubernetes-validations:
+                            - &objectForm
+                              rule: self.matches(r'^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$')
+                              message: write the name of an object, in lower-case letters, digits, dashes and dots
                         method:
                           description: Logical (the default) copies a dump and follows by logical replication. Physical copies a base backup and follows the WAL. It needs the same major version, and must be set when the cluster is created.
                           type: string
@@ -1044,25 +1092,31 @@ spec:
                           description: host:port at which the other server reaches the primary, for reverse. Defaults to the Service <name>-rw.
                           type: string
                           maxLength: 260
-                          pattern: ^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$
+                          x-kubernetes-validations:
+                            - &addressForm
+                              rule: self.matches(r'^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$')
+                              message: write a host and a port, such as db.example.com:5432
                         id:
                           description: A new id cancels what is unfinished, and begins anew.
                           type: string
                           minLength: 1
                           maxLength: 63
-                          pattern: ^[-A-Za-z0-9_.:]+$
+                          x-kubernetes-validations:
+                            - &idForm
+                              rule: self.matches(r'^[-A-Za-z0-9_.:]+$')
+                              message: write letters, digits, dashes, dots, colons and underscores
                         request:
                           description: A new value repeats a check or a refused cutover, and resumes after a failure.
                           type: string
                           minLength: 1
                           maxLength: 63
-                          pattern: ^[-A-Za-z0-9_.:]+$
+                          x-kubernetes-validations: [*idForm]
                         verifyRequest:
                           description: A new value compares every row once the copy has ended. The result is status.import.verification.
                           type: string
                           minLength: 1
                           maxLength: 63
-                          pattern: ^[-A-Za-z0-9_.:]+$
+                          x-kubernetes-validations: [*idForm]
                       x-kubernetes-validations:
                         - rule: "(has(self.id) ? self.id : '') != (has(oldSelf.id) ? oldSelf.id : '') || (has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases))"
                           message: spec.bootstrap.import.databases cannot change under the same id; write another id too, which begins anew
@@ -1104,18 +1158,27 @@ spec:
                               description: Location, as s3://bucket/prefix or azure://account/container/prefix. The bucket or container must exist. Several clusters can share a URL.
                               type: string
                               maxLength: 512
-                              pattern: ^(s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?|azure://[a-z0-9]{3,24}/[a-z0-9][-a-z0-9]{1,61}[a-z0-9](/[-A-Za-z0-9_.=]*[-A-Za-z0-9_=])*/?)$
+                              x-kubernetes-validations:
+                                - &urlForm
+                                  rule: self.matches(r'^(s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?|azure://[a-z0-9]{3,24}/[a-z0-9][-a-z0-9]{1,61}[a-z0-9](/[-A-Za-z0-9_.=]*[-A-Za-z0-9_=])*/?)$')
+                                  message: write s3://bucket/prefix or azure://account/container/prefix
                             endpoint:
                               description: URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000, or of an Azure account's blob service outside the public cloud.
                               type: string
                               maxLength: 512
-                              pattern: ^https?://[^ ?#]+$
+                              x-kubernetes-validations:
+                                - &endpointForm
+                                  rule: self.matches(r'^https?://[^ ?#]+$')
+                                  message: write a URL such as https://minio.example.com:9000
                             region:
                               description: Region, such as eu-central-1. Most servers other than Amazon S3 need none, and Azure takes none.
                               type: string
                               minLength: 1
                               maxLength: 64
-                              pattern: ^[-a-z0-9]+$
+                              x-kubernetes-validations:
+                                - &regionForm
+                                  rule: self.matches(r'^[-a-z0-9]+$')
+                                  message: write a region such as eu-central-1
                             secretName:
                               description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, or with AZURE_STORAGE_KEY for Azure. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).
                               type: string
@@ -1140,17 +1203,20 @@ spec:
                           description: Volume to restore if the archive holds several. It is status.volumeId of the source cluster.
                           type: string
                           maxLength: 36
-                          pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
+                          x-kubernetes-validations:
+                            - &uuidForm
+                              rule: self.matches(r'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
+                              message: write a UUID in lower case, such as 0b9e3c52-7d41-4c8a-9f06-2a5d8e1b7c34
                         lsn:
                           description: Recovery target LSN, such as 0/1A2B3C4. Records that end at or below it are restored.
                           type: string
                           maxLength: 17
-                          pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                          x-kubernetes-validations: [*lsnForm]
                         time:
                           description: Recovery target time, such as 2026-03-01T14:03:00+01:00. Transactions committed until then are restored.
                           type: string
                           maxLength: 40
-                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                          x-kubernetes-validations: [*timeForm]
                         follow:
                           description: Run as a read-only standby cluster that keeps replaying the archive until spec.promote is set. Until then, it has the source's roles and passwords, and the Service <name>-r serves reads.
                           type: boolean
@@ -1207,7 +1273,7 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
-                      pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                      x-kubernetes-validations: [*objectForm]
                     method:
                       description: An export is always Logical.
                       type: string
@@ -1240,25 +1306,25 @@ spec:
                       description: host:port at which the other server reaches the primary. Defaults to the Service <name>-rw.
                       type: string
                       maxLength: 260
-                      pattern: ^([-A-Za-z0-9_.]+|\[[0-9A-Fa-f:.]+\]):[1-9][0-9]{0,4}$
+                      x-kubernetes-validations: [*addressForm]
                     id:
                       description: A new id cancels what is unfinished, and begins anew.
                       type: string
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[-A-Za-z0-9_.:]+$
+                      x-kubernetes-validations: [*idForm]
                     request:
                       description: A new value repeats a check or a refused cutover, and resumes after a failure.
                       type: string
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[-A-Za-z0-9_.:]+$
+                      x-kubernetes-validations: [*idForm]
                     verifyRequest:
                       description: A new value compares every row once the copy has ended. The result is status.import.verification.
                       type: string
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[-A-Za-z0-9_.:]+$
+                      x-kubernetes-validations: [*idForm]
                   x-kubernetes-validations:
                     - rule: "(has(self.id) ? self.id : '') != (has(oldSelf.id) ? oldSelf.id : '') || (has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases))"
                       message: spec.export.databases cannot change under the same id; write another id too, which begins anew
@@ -1272,7 +1338,7 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 63
-                      pattern: ^[-A-Za-z0-9_.:]+$
+                      x-kubernetes-validations: [*idForm]
                     snapshot:
                       description: Name of a DatabaseSnapshot of this cluster.
                       type: string
@@ -1282,17 +1348,17 @@ spec:
                       description: Recovery target LSN, such as 0/1A2B3C4. Records that end at or below it are restored. Requires spec.objectStore.
                       type: string
                       maxLength: 17
-                      pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                      x-kubernetes-validations: [*lsnForm]
                     time:
                       description: Recovery target time, such as 2026-03-01T14:03:00+01:00. Transactions committed until then are restored. Requires spec.objectStore.
                       type: string
                       maxLength: 40
-                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                      x-kubernetes-validations: [*timeForm]
                     volumeId:
                       description: Volume that holds the recovery target, if the target precedes an earlier in-place restore. status.restore.volumeId names the previous volume.
                       type: string
                       maxLength: 36
-                      pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
+                      x-kubernetes-validations: [*uuidForm]
                   x-kubernetes-validations:
                     - rule: '(has(self.snapshot) ? 1 : 0) + (has(self.lsn) ? 1 : 0) + (has(self.time) ? 1 : 0) == 1'
                       message: spec.restoreTo must name one recovery target; write one of snapshot, lsn and time
@@ -1332,7 +1398,7 @@ spec:
                       description: Location, as s3://bucket/prefix or azure://account/container/prefix. The bucket or container must exist. Several clusters can share a URL.
                       type: string
                       maxLength: 512
-                      pattern: ^(s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?|azure://[a-z0-9]{3,24}/[a-z0-9][-a-z0-9]{1,61}[a-z0-9](/[-A-Za-z0-9_.=]*[-A-Za-z0-9_=])*/?)$
+                      x-kubernetes-validations: [*urlForm]
                     verify:
                       description: Cron schedule of test restores, in UTC, such as "0 3 * * 0" or @daily. Each restores the archive into a scratch cluster <name>-verify with one copy, reports in status.verify, and deletes that cluster.
                       type: string
@@ -1348,23 +1414,27 @@ spec:
                       description: ID, ARN or alias of the KMS key for serverSideEncryption. Defaults to the key that AWS manages.
                       type: string
                       maxLength: 2048
-                      pattern: ^[!-~]+$
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[!-~]+$')
+                          message: write the ID, ARN or alias of a key, without spaces
                     verifyTimeout:
                       description: Time after which a test restore fails, in minutes, hours or days, such as 90m. Defaults to 6h.
                       type: string
                       maxLength: 4
-                      pattern: ^[1-9][0-9]{0,2}[mhd]$
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9][0-9]{0,2}[mhd]$')
+                          message: write minutes, hours or days, such as 90m or 6h
                     endpoint:
                       description: URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000, or of an Azure account's blob service outside the public cloud.
                       type: string
                       maxLength: 512
-                      pattern: ^https?://[^ ?#]+$
+                      x-kubernetes-validations: [*endpointForm]
                     region:
                       description: Region, such as eu-central-1. Most servers other than Amazon S3 need none, and Azure takes none.
                       type: string
                       minLength: 1
                       maxLength: 64
-                      pattern: ^[-a-z0-9]+$
+                      x-kubernetes-validations: [*regionForm]
                     secretName:
                       description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, or with AZURE_STORAGE_KEY for Azure. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).
                       type: string
@@ -1399,7 +1469,9 @@ spec:
                   description: Length of the point-in-time recovery window, in days or hours, such as 35d. Objects that the window does not need are deleted. By default, everything is kept.
                   type: string
                   maxLength: 6
-                  pattern: ^[1-9][0-9]{0,4}[dh]$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[1-9][0-9]{0,4}[dh]$')
+                      message: write days or hours, such as 35d or 12h
                 tls:
                   description: TLS for client connections, which is always enabled. By default, the cluster's own CA signs the server certificate, and ca.crt in the Secret <name>-app verifies it.
                   type: object
@@ -1431,7 +1503,9 @@ spec:
                       items:
                         type: string
                         maxLength: 253
-                        pattern: ^(\*\.)?[a-zA-Z0-9]([-a-zA-Z0-9]{0,61}[a-zA-Z0-9])?(\.[a-zA-Z0-9]([-a-zA-Z0-9]{0,61}[a-zA-Z0-9])?)*$|^[0-9a-fA-F:.]+$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^(\*\.)?[a-zA-Z0-9]([-a-zA-Z0-9]{0,61}[a-zA-Z0-9])?(\.[a-zA-Z0-9]([-a-zA-Z0-9]{0,61}[a-zA-Z0-9])?)*$|^[0-9a-fA-F:.]+$')
+                            message: write a host name or an IP address, without a scheme or a port
                   x-kubernetes-validations:
                     - rule: '!(has(self.issuerRef) && has(self.secretName))'
                       message: spec.tls names an issuer and a Secret with a certificate; write issuerRef or secretName, not both
@@ -1805,7 +1879,10 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        x-kubernetes-validations:
+                          - &labelValueForm
+                            rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: write letters and digits, with dashes, dots and underscores only between them
                       x-kubernetes-validations:
                         - rule: self.all(k, !k.startsWith('redoubt.dev/') && !k.startsWith('app.kubernetes.io/'))
                           message: labels that begin with redoubt.dev/ or app.kubernetes.io/ are Redoubt's own, by which Services find pods; choose another prefix in spec.podMetadata.labels
@@ -1829,13 +1906,13 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 512
-                      pattern: ^\S+$
+                      x-kubernetes-validations: [*imageForm]
                     compute:
                       description: Image of the compute pods. It must contain the PostgreSQL version of spec.postgres.version.
                       type: string
                       minLength: 1
                       maxLength: 512
-                      pattern: ^\S+$
+                      x-kubernetes-validations: [*imageForm]
                     pullPolicy:
                       description: Image pull policy of the pods.
                       type: string
@@ -1866,7 +1943,7 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        x-kubernetes-validations: [*labelValueForm]
                     loadHistory:
                       description: How long samples of the active sessions are kept, from 1h to 7d, or "off" in quotes. Defaults to 7d. A change replaces the replicas, and then the primary.
                       type: string
@@ -1899,9 +1976,9 @@ spec:
                       description: What the history may take on each copy, such as 10Gi. The window is shortened to fit. Defaults to a quarter of the volume.
                       type: string
                       maxLength: 24
-                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                       x-kubernetes-validations:
-                        - rule: quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                        - *sizeForm
+                        - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
                           message: spec.history.maxSize is out of range; write a size from 64Mi to 1Pi, such as 10Gi
             status:
               description: State of the cluster, as last observed by the operator.

@@ -4,7 +4,7 @@ metadata:
   name: poolclaims.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -51,17 +51,19 @@ spec:
                   description: Namespace and name of the StoragePool.
                   type: string
                   maxLength: 104
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: write a StoragePool as NAMESPACE/NAME
                     - rule: self == oldSelf
                       message: spec.pool cannot change; remove the edit
                 size:
                   description: The quota that it asks for.
                   type: string
                   maxLength: 24
-                  pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                   x-kubernetes-validations:
-                    - rule: quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                    - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                      message: write a quantity such as 10Gi or 500Mi
+                    - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
                       message: spec.size is out of range; write 1Mi to 1Pi
                 node:
                   description: The node that has the copy.
@@ -71,7 +73,9 @@ spec:
                   description: Names its stay on that node.
                   type: string
                   maxLength: 36
-                  pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
+                      message: write a UUID in lower case, such as 0b9e3c52-7d41-4c8a-9f06-2a5d8e1b7c34
                 run:
                   description: How the copy runs. Absent while it is stopped.
                   type: object

@@ -4,7 +4,7 @@ metadata:
   name: storagepools.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -53,10 +53,11 @@ spec:
                   description: Size of each node's persistent volume. When it is lowered, the nodes are replaced by smaller ones.
                   type: string
                   maxLength: 24
-                  pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                   default: 100Gi
                   x-kubernetes-validations:
-                    - rule: quantity(self).compareTo(quantity('1Gi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                    - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                      message: write a quantity such as 10Gi or 500Mi
+                    - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('1Gi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
                       message: spec.size is out of range; write 1Gi to 1Pi
                 storageClassName:
                   description: StorageClass of the volumes. Defaults to the default StorageClass. When it changes, the nodes are replaced.
@@ -78,7 +79,9 @@ spec:
                   items:
                     type: string
                     maxLength: 63
-                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                        message: write lower-case letters and digits, with dashes only between them
                 endpoints:
                   description: Values that clusters may have as an object store's endpoint. Stores without one, at AWS and Azure, are always allowed.
                   type: array
@@ -87,7 +90,9 @@ spec:
                   items:
                     type: string
                     maxLength: 512
-                    pattern: ^https?://\S+$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^https?://\S+$')
+                        message: write a URL such as https://minio.example.com:9000
                 drain:
                   description: Nodes to empty and remove. Each gets a replacement unless nodes is lowered too.
                   type: array
@@ -96,7 +101,9 @@ spec:
                   items:
                     type: string
                     maxLength: 63
-                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?-node-[0-9]{1,6}$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?-node-[0-9]{1,6}$')
+                        message: write a node of the pool, such as shared-node-0
                 discard:
                   description: Placements of status.unclaimed to delete, with their data.
                   type: array
@@ -105,15 +112,18 @@ spec:
                   items:
                     type: string
                     maxLength: 36
-                    pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
+                        message: write a UUID in lower case, such as 0b9e3c52-7d41-4c8a-9f06-2a5d8e1b7c34
                 topologyKey:
                   description: Label that holds a Kubernetes node's zone. Its clusters must have the same. Immutable.
                   type: string
                   default: topology.kubernetes.io/zone
                   minLength: 1
                   maxLength: 317
-                  pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                   x-kubernetes-validations:
+                    - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                      message: write the key of a label, such as topology.kubernetes.io/zone
                     - rule: self == oldSelf
                       message: spec.topologyKey cannot change, because the nodes are placed by it; make another pool, and move the clusters there
                 zones:
@@ -125,7 +135,9 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 63
-                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                        message: write a zone as the nodes are labelled, such as eu-central-1a
                 resources:
                   description: CPU and memory of each node.
                   type: object
@@ -137,6 +149,10 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - &memoryForm
+                          rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
+                          message: write memory as a quantity such as 512Mi or 4Gi
                     limits:
                       description: Resource limits of the container.
                       type: object
@@ -144,6 +160,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         anyOf: [{type: integer}, {type: string}]
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations: [*memoryForm]
                 gateway:
                   description: The gateways of the clusters that set spec.gateway.shared. They run while there is such a cluster.
                   default: {}
@@ -167,6 +184,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                         limits:
                           description: Resource limits of the container.
                           type: object
@@ -174,12 +192,15 @@ spec:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
                 image:
                   description: Image of the nodes and gateways. Defaults to the operator's storage image.
                   type: string
                   minLength: 1
                   maxLength: 512
-                  pattern: ^\S+$
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^\S+$')
+                      message: write the name of an image, without spaces
                 pullSecrets:
                   description: Names of Secrets with registry credentials.
                   type: array
@@ -226,7 +247,9 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: write letters and digits, with dashes, dots and underscores only between them
               x-kubernetes-validations:
                 - rule: "has(self.zones) ? has(oldSelf.zones) && self.zones == oldSelf.zones : !has(oldSelf.zones)"
                   message: spec.zones cannot change, because a copy stays in its zone; make another pool, and move the clusters there
@@ -300,6 +323,9 @@ spec:
                       owner:
                         description: Namespace and name of its last PoolClaim.
                         type: string
+                      empty:
+                        description: True if it has never held data.
+                        type: boolean
                 observedGeneration:
                   description: Generation of the spec that the status describes.
                   type: integer

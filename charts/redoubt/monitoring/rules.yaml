@@ -257,7 +257,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} holds a table, whose consumers get no events"
+          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} holds a table, whose events may not add up to its rows"
           runbook_url: RUNBOOKS/RedoubtStreamTableHeld.md
       - alert: RedoubtStreamDown
         expr: max without (instance, pod) (redoubt_cluster_stream_ready) == 0 unless on (namespace, stream) redoubt_stream_stopped == 1

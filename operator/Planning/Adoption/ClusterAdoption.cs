@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Planning.Resizing;
 using Redoubt.Operator.Planning.Tenants;
@@ -29,7 +30,7 @@ public static class ClusterAdoption
     public static ClusterPlan? Plan(ClusterSnapshot seen)
     {
         var cluster = seen.Cluster;
-        if (!IsPending(cluster) || ObjectRecord.On(cluster) is not { HasPast: true } record)
+        if (!IsPending(cluster) || ObjectRecord.On(cluster) is not { HasPast: true } record || OriginRecord.Contradicts(seen))
         {
             return null;
         }

@@ -16,6 +16,10 @@ internal static class FinishedRequests
 
     public static bool HasRestore(PlanDraft draft, string id) => draft.Claims.Any(claim => claim.Metadata.Annotation(RestoredTo) == id);
 
+    /// <summary>Whether a request counts as finished only because it came with the manifest that has adopted retained claims.</summary>
+    public static bool IsSkipped(PlanDraft draft, string id) => id == draft.RestoredTo && draft.IsAdopted && !HasRestore(draft, id)
+        && LastRestore(draft) != id && ObjectRecord.On(draft.Cluster).IsRestored != true;
+
     public static void RecordRestore(PlanDraft draft)
     {
         if (LastRestore(draft) is { } id)
@@ -45,8 +49,14 @@ internal static class FinishedRequests
             return finished;
         }
 
+        // The user has chosen these claims over the volume that the request has made.
+        if (draft.OldStatus.VolumeId is null && draft.Spec.RestoreTo is { } waived && ObjectRecord.On(draft.Cluster).IsNew == true)
+        {
+            return waived.Id;
+        }
+
         return VolumeLedger.Of(draft.Name, draft.Snapshot.Claims).Where(volume => volume.Generation <= draft.StorageGeneration)
             .SelectMany(volume => volume.Claims).Select(claim => claim.Metadata.Annotation(RestoredTo)).LastOrDefault(id => id is not null)
-            ?? (madeBy is null ? null : finished);
+            ?? (madeBy is null && draft.IsAdopted ? null : finished);
     }
 }

@@ -39,14 +39,24 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
                 snapshot, $"Waiting for the storage of the kept volume {unlisted.Id}, which may hold this snapshot. {anew}", now));
         }
 
+        // Whoever applies a name again may want a snapshot of now, and would roll back to the orphan's time.
+        bool isAsOldAsCluster = snapshot.CreationTimestamp() <= cluster.CreationTimestamp() + ClusterAdoption.Quiet;
+        if (found is not null && !record.HasPast && !isAsOldAsCluster && found.Name != Names.StoredSnapshotPrefix + snapshot.Uid())
+        {
+            return new(Refusal: SnapshotPhases.WaitsFor(
+                snapshot,
+                $"Storage holds an earlier snapshot of this name. {anew}. To adopt the earlier one: "
+                + $"kubectl annotate dbsnap {name} --overwrite {RecordAnnotation.Key}={ObjectRecord.Restored}",
+                now));
+        }
+
         if (found is not null)
         {
             return new((volume.Id, found));
         }
 
         // A user's snapshot of 0.3.0 has no trace of its past but that it came with its cluster.
-        bool cameWithCluster = ObjectRecord.On(cluster).IsRestored == true
-            && snapshot.CreationTimestamp() <= cluster.CreationTimestamp() + ClusterAdoption.Quiet;
+        bool cameWithCluster = ObjectRecord.On(cluster).IsRestored == true && isAsOldAsCluster;
         return isNew || !(record.HasPast || cameWithCluster) ? new() : new(Refusal: SnapshotPhases.NotStored(
             snapshot,
             $"The object comes from a backup, and no volume of {cluster.Name()} holds its snapshot"

@@ -58,17 +58,11 @@ public static class BranchBuilder
         };
     }
 
-    /// <summary>Turns a Secret with the cluster's address into one that selects the branch there.</summary>
+    /// <summary>Makes a Secret the branch's. Its key <c>options</c> selects the branch for a role whose user name does not.</summary>
     public static V1Secret Credentials(DatabaseBranch branch, string name, V1Secret secret)
     {
-        string options = $"-c redoubt.branch={branch.Metadata.Name}";
         secret.Metadata = Metadata(branch, name);
-        secret.Data["options"] = Encoding.UTF8.GetBytes(options);
-        foreach (var (key, separator) in ((string, char)[])[("uri", '?'), ("jdbc-uri", '&')])
-        {
-            secret.Data[key] = [.. secret.Data[key], .. Encoding.UTF8.GetBytes($"{separator}options={Uri.EscapeDataString(options)}")];
-        }
-
+        secret.Data["options"] = Encoding.UTF8.GetBytes($"-c redoubt.branch={branch.Metadata.Name}");
         return secret;
     }
 

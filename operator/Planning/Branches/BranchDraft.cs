@@ -46,6 +46,9 @@ internal sealed class BranchDraft(BranchView view)
 
     public bool NeedsScript { get; set; }
 
+    /// <inheritdoc cref="BranchPlan.Stopping"/>
+    public string? Stopping { get; set; }
+
     public TimeSpan? CheckAgainAfter { get; private set; }
 
     /// <summary>Its own pods, oldest first.</summary>

@@ -42,9 +42,9 @@ public static class BranchHostPlan
             new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.GatewayBranches)] });
     }
 
-    /// <summary>Further names in the cluster's own certificate, for clients that select a branch by the server name.</summary>
+    /// <summary>Further names in the cluster's own certificate: the branches' Service, and the server names that select a branch.</summary>
     internal static IEnumerable<string> Hosts(PlanDraft draft) => draft.HostsBranches && draft.Spec.GatewayInForce() is not null
-        ? GatewayBuilder.Domains(draft.Cluster).Select(domain => "*." + domain)
+        ? [.. GatewayBuilder.Domains(draft.Cluster).Select(domain => "*." + domain), .. Names.BranchHosts(draft.Cluster)]
         : [];
 
     /// <summary>Why the cluster cannot get another volume, which would have none of its branches; null: it has none.</summary>

@@ -15,4 +15,7 @@ public sealed record BranchPlan(
 {
     /// <summary>Whether to plan again with <see cref="BranchView.Script"/>, which no cache has.</summary>
     public bool NeedsScript { get; init; }
+
+    /// <summary>A terminating pod whose successor waits for it.</summary>
+    public string? Stopping { get; init; }
 }

@@ -190,7 +190,11 @@ public static class BranchPlanner
                 .. conditions.Build(hasEnded ? null : ShortfallOf(draft)),
             ],
         };
-        return new BranchPlan(draft.Steps, status, draft.Call, draft.Events, draft.CheckAgainAfter) { NeedsScript = draft.NeedsScript };
+        return new BranchPlan(draft.Steps, status, draft.Call, draft.Events, draft.CheckAgainAfter)
+        {
+            NeedsScript = draft.NeedsScript,
+            Stopping = draft.Stopping,
+        };
     }
 
     private static Shortfall? ShortfallOf(BranchDraft draft) => Shortfall.Worst(

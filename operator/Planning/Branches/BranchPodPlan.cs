@@ -75,10 +75,22 @@ internal static class BranchPodPlan
         {
             Keep(draft, current, demand);
         }
-        else if (mayRun)
+        else if (mayRun && !AwaitsCleanStop(draft))
         {
             Start(draft, newest + 1, ended, isWanted: BranchDemand.Plan(demand) is [BranchDemand.Step.Start]);
         }
+    }
+
+    /// <summary>A new pod would fence one that still saves its unlogged tables.</summary>
+    private static bool AwaitsCleanStop(BranchDraft draft)
+    {
+        if (draft.Pods is [.., var pod] && IsOfVolume(draft, pod) && Report(draft, pod) is var report
+            && CleanStopWait.HasUnsavedTables(report) && draft.Waits(CleanStopWait.Left(pod, report, draft.View.Now)))
+        {
+            draft.Stopping = pod.Name();
+        }
+
+        return draft.Stopping is not null;
     }
 
     private static bool IsOfVolume(BranchDraft draft, V1Pod pod) => pod.Metadata.Label(Names.VolumeLabel) == draft.Status.VolumeId;
@@ -178,6 +190,14 @@ internal static class BranchPodPlan
         if (pod.Trouble() is var (reason, message))
         {
             draft.Fail(BranchPhases.Waiting, reason, message);
+        }
+        else if (report is { IsReachable: true, Compute: { State: ProcessStates.Unresponsive } frozen })
+        {
+            draft.Fail(BranchPhases.Waiting, "ComputeSilent", $"In {pod.Name()}, {frozen.Message}");
+        }
+        else if (report is { IsReachable: true, Compute.State: ProcessStates.Isolated })
+        {
+            draft.NotReady(BranchPhases.Waiting, "QuorumMissing", $"{pod.Name()} reaches no write quorum");
         }
         else if (report?.Compute is { State: ProcessStates.Failed, Message: { Length: > 0 } failure })
         {

@@ -22,8 +22,8 @@ internal static class BranchSecretsPlan
     {
         // The gateway shows the cluster's certificate.
         string authorities = BranchDraft.Text(draft.ClusterSecret(Names.AppSecret(draft.Spec.Cluster)), TlsIdentity.AuthoritiesFile) ?? "";
-        Keep(draft, Names.SuperuserSecret(draft.Name), password => SecretBuilder.Superuser(draft.Cluster, password, authorities));
-        Keep(draft, Names.AppSecret(draft.Name), password => SecretBuilder.App(draft.Cluster, password, authorities));
+        Keep(draft, Names.SuperuserSecret(draft.Name), "postgres", "postgres", authorities);
+        Keep(draft, Names.AppSecret(draft.Name), draft.Cluster.Spec.Database.Owner, draft.Cluster.Spec.Database.Name, authorities);
         draft.Status = draft.Status with { SecretName = draft.Secret(Names.AppSecret(draft.Name))?.Metadata.Name };
     }
 
@@ -81,8 +81,12 @@ internal static class BranchSecretsPlan
 
     private static string? Password(BranchDraft draft, string secret) => SecretsPlan.PasswordIn(draft.Secret(secret));
 
-    private static void Keep(BranchDraft draft, string name, Func<string, V1Secret> build) =>
-        draft.Put(BranchBuilder.Credentials(draft.Branch, name, build(Password(draft, name) ?? draft.View.NewPassword())));
+    private static void Keep(BranchDraft draft, string name, string role, string database, string authorities)
+    {
+        string password = Password(draft, name) ?? draft.View.NewPassword();
+        var secret = SecretBuilder.Credentials(draft.Cluster, name, role, password, database, authorities, draft.Name);
+        draft.Put(BranchBuilder.Credentials(draft.Branch, name, secret));
+    }
 
     /// <summary>When the certificates in a Secret are due; long ago if they are missing or of another CA.</summary>
     private static DateTime RenewalOf(V1Secret? secret, string signer) =>

@@ -22,7 +22,7 @@ public static class ClaimBuilder
             metadata.Labels[Names.ZoneLabel] = zone;
         }
 
-        if (cluster.Status?.Restore is { Copied: false } restore && restore is { RootVolumeId: not null } or { Id: null, Pin: not null })
+        if (cluster.Status?.Restore is { Copied: false } restore && restore is { RootVolumeId: not null } or { Id: null, Follows: null })
         {
             metadata.Annotations[Names.RestoreAnnotation] = KubernetesJson.Serialize(restore);
         }
@@ -51,7 +51,7 @@ public static class ClaimBuilder
     /// <summary>Its major version of PostgreSQL; null: it does not say.</summary>
     public static int? VersionOf(V1PersistentVolumeClaim claim) => Part(claim, "pg-");
 
-    /// <summary>Where its upgraded or cloned volume still copies pages from; null: it does not say.</summary>
+    /// <summary>Where its upgraded, cloned or restored volume still copies pages from; null: it does not say.</summary>
     public static RestoreStatus? RestoreOf(V1PersistentVolumeClaim claim)
     {
         try

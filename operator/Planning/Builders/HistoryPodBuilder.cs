@@ -61,7 +61,7 @@ public static class HistoryPodBuilder
         spec.Volumes.First(v => v.Name == "tmp").EmptyDir.SizeLimit = null;
 
         var compute = spec.Containers[0];
-        List<V1EnvVar> own = [.. PodParts.Env(OwnVariables(cluster, knowsAuthority))];
+        List<V1EnvVar> own = [.. PodParts.Env(OwnVariables(cluster))];
         spec.Containers =
         [
             compute with
@@ -123,7 +123,7 @@ public static class HistoryPodBuilder
         return new ContainerResources { Requests = requests, Limits = limits };
     }
 
-    private static IEnumerable<KeyValuePair<string, string>> OwnVariables(DatabaseCluster cluster, bool knowsAuthority) =>
+    private static IEnumerable<KeyValuePair<string, string>> OwnVariables(DatabaseCluster cluster) =>
     [
         // The volume itself: a command spills into this folder only if it exists.
         new(Variables.DataDir, "/var/lib/redoubt"),
@@ -133,7 +133,7 @@ public static class HistoryPodBuilder
             LiveHost = Names.ClientHost(cluster),
             LivePort = Ports.Postgres,
             LivePasswordFile = $"{LiveFolder}/{PasswordFile}",
-            LiveCaFile = knowsAuthority ? $"{LiveFolder}/{TlsIdentity.AuthoritiesFile}" : null,
+            LiveTlsDir = LiveFolder,
             Database = cluster.Spec.Database.Name,
         }.ToVariables(),
     ];

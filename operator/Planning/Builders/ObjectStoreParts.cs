@@ -60,12 +60,14 @@ public static class ObjectStoreParts
     }
 
     /// <summary>The pod that finds a moment in an archive. It ends with the answer, or with a sentence.</summary>
-    public static V1Pod Finder(DatabaseCluster cluster, RestoreSpec restore, long? userId, string image, string? prove = null)
+    /// <remarks>With <paramref name="earlierOf"/> it looks for an <see cref="EarlierArchive"/> of that name instead.</remarks>
+    public static V1Pod Finder(
+        DatabaseCluster cluster, RestoreSpec restore, long? userId, string image, string? prove = null, string? earlierOf = null)
     {
+        string name = earlierOf is null ? Names.RestoreObject(cluster.Metadata.Name) : Names.ArchiveCheck(cluster.Metadata.Name);
         return PodParts.Hashed(cluster, new V1Pod
         {
-            Metadata = Owners.Owned(cluster, Names.RestoreObject(cluster.Metadata.Name), Names.Restore)
-                .WithIdentityFor(restore.ObjectStore),
+            Metadata = Owners.Owned(cluster, name, Names.Restore).WithIdentityFor(restore.ObjectStore),
             Spec = PodParts.Spec(cluster, userId) with
             {
                 RestartPolicy = "Never",
@@ -87,6 +89,7 @@ public static class ObjectStoreParts
                             .. Optional(Variables.RestoreTime, restore.Time),
                             .. Optional(Variables.RestoreFollow, restore.Follow == true ? "on" : null),
                             .. Optional(Variables.RestoreProve, prove),
+                            .. Optional(Variables.Cluster, earlierOf),
                             .. Optional(Variables.RestoreUnverified, cluster.Metadata.Annotation(LocatedTarget.AllowUnverified) == "yes" ? "on" : null),
                             PodParts.Env(Variables.AnswerFile, "/dev/termination-log"),
                             PodParts.Env(Variables.LogFormat, "json"),

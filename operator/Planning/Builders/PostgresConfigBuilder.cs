@@ -25,6 +25,9 @@ public static class PostgresConfigBuilder
     /// <summary>PostgreSQL keeps at least 80 MiB of log files beside the pages that it uses.</summary>
     public const long LeastCacheMb = 256;
 
+    /// <summary>Stands for the parameters that cannot be written. It is no valid line, so the agent refuses the whole file.</summary>
+    internal const string RefusedLine = "refused_by_the_operator";
+
     // The unix socket is inside the pod, where only the agent is.
     private const string OwnFirst = """
         local all         all               trust
@@ -81,6 +84,10 @@ public static class PostgresConfigBuilder
     /// <summary>A hash of all that is in it.</summary>
     public static string HashOf(V1ConfigMap config) => PodParts.Hash(string.Join('\0', config.Data.OrderBy(d => d.Key, StringComparer.Ordinal).Select(d => d.Key + '\0' + d.Value)));
 
+    /// <summary>The parameters that are refused without asking PostgreSQL.</summary>
+    internal static IReadOnlyList<RejectedParameter> Refused(PostgresSpec spec) =>
+        [.. ParameterText.Of(spec).Rejected.UnionBy(SynchronousStandbys.Unadmitted(spec), p => p.Name)];
+
     private static string Parameters(DatabaseClusterSpec spec, bool isLogical, bool imports)
     {
         var parameters = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["password_encryption"] = "scram-sha-256" };
@@ -111,6 +118,6 @@ public static class PostgresConfigBuilder
             ImportParameters.Raise(parameters, spec.Postgres.Version);
         }
 
-        return ParametersFile.Write(parameters);
+        return ParametersFile.Write(parameters) + (Refused(spec.Postgres).Count > 0 ? RefusedLine + "\n" : "");
     }
 }

@@ -46,8 +46,9 @@ public static class ScratchClusterBuilder
         decimal bytes = new ResourceQuantity(spec.Storage.Size).ToDecimal() * shards;
         spec.Storage.StartAt(new ResourceQuantity(bytes, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString());
 
-        // It has no clients, and its alerts would be noise.
-        (spec.Roles, spec.Databases, spec.Postgres.PgHba) = (null, null, null);
+        // It has the source's data and passwords, and must admit nobody. Its alerts would be noise.
+        spec.Postgres.PgHba = ["host all all all reject"];
+        (spec.Roles, spec.Databases) = (null, null);
         (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());
         (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas) = (null, null, null);
 

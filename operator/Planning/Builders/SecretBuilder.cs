@@ -17,13 +17,12 @@ public static class SecretBuilder
     /// <param name="cluster">The cluster.</param>
     /// <param name="password">Password of the role.</param>
     /// <param name="authorities">By what a client can verify the server, PEM; empty when that is the user's own matter.</param>
-    /// <param name="before">A Secret whose connection strings stay as they are, because the password is not in force yet; null: they follow the password.</param>
-    public static V1Secret Superuser(DatabaseCluster cluster, string password, string authorities, V1Secret? before = null) =>
-        Credentials(cluster, Names.SuperuserSecret(cluster.Metadata.Name), "postgres", password, "postgres", authorities, before);
+    public static V1Secret Superuser(DatabaseCluster cluster, string password, string authorities) =>
+        Credentials(cluster, Names.SuperuserSecret(cluster.Metadata.Name), "postgres", password, "postgres", authorities);
 
     /// <inheritdoc cref="Superuser"/>
-    public static V1Secret App(DatabaseCluster cluster, string password, string authorities, V1Secret? before = null) =>
-        Credentials(cluster, Names.AppSecret(cluster.Metadata.Name), cluster.Spec.Database.Owner, password, cluster.Spec.Database.Name, authorities, before);
+    public static V1Secret App(DatabaseCluster cluster, string password, string authorities) =>
+        Credentials(cluster, Names.AppSecret(cluster.Metadata.Name), cluster.Spec.Database.Owner, password, cluster.Spec.Database.Name, authorities);
 
     /// <summary>Passwords of the declared roles that may log in, by their names.</summary>
     public static V1Secret Roles(DatabaseCluster cluster, IReadOnlyDictionary<string, string> passwords) => new()
@@ -48,10 +47,10 @@ public static class SecretBuilder
     ];
 
     /// <summary>Asks cert-manager for the certificate that clients are shown. Its Secret has our labels, so that we hear of it.</summary>
-    public static Certificate Requested(DatabaseCluster cluster, IssuerReference issuer)
+    public static Certificate Requested(DatabaseCluster cluster, IssuerReference issuer, IEnumerable<string> moreHosts)
     {
         string name = Names.ServerCertificate(cluster.Metadata.Name);
-        var hosts = Hosts(cluster).ToLookup(h => IPAddress.TryParse(h, out _));
+        var hosts = Hosts(cluster).Union(moreHosts).ToLookup(h => IPAddress.TryParse(h, out _));
         return new Certificate
         {
             Metadata = Owners.Owned(cluster, name),
@@ -110,11 +109,14 @@ public static class SecretBuilder
         return metadata;
     }
 
-    private static V1Secret Credentials(DatabaseCluster cluster, string name, string user, string password, string database, string authorities, V1Secret? before)
+    /// <summary>A role's Secret. That of a branch has the address that serves only branches, and a user name that selects it there.</summary>
+    internal static V1Secret Credentials(
+        DatabaseCluster cluster, string name, string user, string password, string database, string authorities, string? branch = null)
     {
         // The agent takes a file's last line end for none of the password, and a verifier for what it is: nobody can connect with it.
         var shown = password.StartsWith("SCRAM-SHA-256$", StringComparison.Ordinal) ? null : Escaped(password.TrimEnd('\r', '\n'));
-        var host = Names.ClientHost(cluster);
+        var host = branch is null ? Names.ClientHost(cluster) : Names.BranchHosts(cluster)[0];
+        user = branch is null ? user : Names.BranchUser(cluster, user, branch);
         var values = new Dictionary<string, string>
         {
             ["username"] = user,
@@ -122,20 +124,12 @@ public static class SecretBuilder
             ["host"] = host,
             ["port"] = Ports.Postgres.ToString(),
             ["dbname"] = database,
-            ["uri"] = $"postgresql://{Escaped(user)}{(shown is null ? "" : ":" + shown)}@{host}:{Ports.Postgres}/{Escaped(database)}",
-            ["jdbc-uri"] = $"jdbc:postgresql://{host}:{Ports.Postgres}/{Escaped(database)}?user={Escaped(user)}{(shown is null ? "" : "&password=" + shown)}",
+            ["uri"] = $"postgresql://{Escaped(user)}{(shown is null ? "" : ":" + shown)}@{host}:{Ports.Postgres}/{Escaped(database)}?sslmode=require",
+            ["jdbc-uri"] = $"jdbc:postgresql://{host}:{Ports.Postgres}/{Escaped(database)}?user={Escaped(user)}{(shown is null ? "" : "&password=" + shown)}&sslmode=require",
         };
         if (authorities.Length > 0)
         {
             values[TlsIdentity.AuthoritiesFile] = authorities;
-        }
-
-        foreach (var key in (string[])["uri", "jdbc-uri"])
-        {
-            if (before?.Data is { } old && old.TryGetValue(key, out var value))
-            {
-                values[key] = Encoding.UTF8.GetString(value);
-            }
         }
 
         return new V1Secret

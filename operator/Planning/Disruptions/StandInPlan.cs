@@ -12,7 +12,7 @@ internal static class StandInPlan
 {
     /// <summary>Whether the primary should be switched over because its node goes. One that sleeps has no clients to spare.</summary>
     public static bool MustLeave(PlanDraft draft, V1Pod primary) => draft.Drains.IsLeaving(primary) && CanBeRelieved(draft, primary)
-        && draft.ReportOf(primary)?.Compute?.State != ProcessStates.Sleeping;
+        && draft.ReportOf(primary)?.Compute?.State != ProcessStates.Sleeping && !NeedsCleanStop(draft, primary);
 
     /// <summary>Whether the primary is leaving a drained node now, or will as soon as a replica that has a node has started.</summary>
     public static bool IsSwitchingOver(PlanDraft draft)
@@ -51,6 +51,12 @@ internal static class StandInPlan
             return false;
         }
 
+        // The stand-in has brought a node. It goes before the primary does, so that it cannot take over.
+        if (!lacksNode && NeedsCleanStop(draft, primary))
+        {
+            return true;
+        }
+
         draft.StandIns = Math.Max(draft.StandIns, 1);
         foreach (var pod in replicas.Except(current).Where(pod => pod.Spec.NodeName is null))
         {
@@ -63,6 +69,10 @@ internal static class StandInPlan
     /// <summary>Whether a stand-in is wanted, and an autoscaler may still be adding its node.</summary>
     public static bool MayGetNode(PlanDraft draft) =>
         draft.StandIns > 0 && !draft.Replicas.Any(pod => pod.IsLiving() && BudgetPlan.IsHopeless(draft, pod));
+
+    /// <summary>A promotion empties unlogged tables. Only a user who has asked for replicas has accepted that.</summary>
+    private static bool NeedsCleanStop(PlanDraft draft, V1Pod primary) =>
+        draft.Spec.Replicas == 0 && CleanStopWait.HasUnsavedTables(draft.ReportOf(primary));
 
     private static bool CanBeRelieved(PlanDraft draft, V1Pod primary) =>
         draft.Serves(primary) && !draft.IsFollowing && !Imports.ImportHealth.IsImporting(draft) && !BudgetPlan.IsPinned(draft);

@@ -25,7 +25,7 @@ internal static class HandoverPlan
     {
         var report = replica is not null && draft.ReportOf(replica) is { IsReachable: true } answer ? answer.Compute : null;
         return new Handover.View(
-            state, replica is not null, report, StopsFirst: old is not null && MayHaveSessions(draft, old),
+            state, replica is not null, report, StopsFirst: old is not null && MustStopUnfenced(draft, old, replica),
             CanPrepare: report is not { OrderNonce: null } && Refused(draft) is null);
     }
 
@@ -112,9 +112,10 @@ internal static class HandoverPlan
         return !draft.Waits(promoted + LabelDelay - draft.Snapshot.Now);
     }
 
-    /// <summary>Whether the pod may have sessions to save, and a kubelet that would tell it to.</summary>
-    private static bool MayHaveSessions(PlanDraft draft, V1Pod primary) =>
-        draft.Spec.GatewayInForce() is not null && !draft.IsFollowing && draft.NodeTrouble(primary) is null;
+    /// <summary>Whether the pod may have sessions or unlogged tables to save, and a kubelet that would tell it to.</summary>
+    private static bool MustStopUnfenced(PlanDraft draft, V1Pod primary, V1Pod? replica) =>
+        (draft.Spec.GatewayInForce() is not null || (replica is null && CleanStopWait.HasUnsavedTables(draft.ReportOf(primary))))
+        && !draft.IsFollowing && draft.NodeTrouble(primary) is null;
 
     private static V1Pod? Primary(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
 }

@@ -85,6 +85,10 @@ internal static class PodHealth
         return witness.IsHeard && (pod.IsReady() || draft.NodeTrouble(pod) is not null);
     }
 
+    /// <summary>The primary says that it lacks a write quorum, whatever the copies tell the operator.</summary>
+    public static bool PrimaryIsIsolated(this PlanDraft draft) => draft.Primary is { } name
+        && draft.Snapshot.Reports.GetValueOrDefault(name) is { IsReachable: true, Compute.State: ProcessStates.Isolated };
+
     /// <summary>Whether the last status had this pod as a primary that is ready.</summary>
     public static bool WasServing(this PlanDraft draft, V1Pod pod) => draft.OldStatus.Primary == pod.Metadata.Name
         && draft.OldStatus.Conditions?.Any(c => c is { Type: Control.Resources.ConditionTypes.Ready, Status: "True" }) == true;

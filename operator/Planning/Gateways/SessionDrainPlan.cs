@@ -1,5 +1,3 @@
-using k8s.Models;
-using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning.Gateways;
@@ -7,32 +5,29 @@ namespace Redoubt.Operator.Planning.Gateways;
 /// <summary>
 /// With gateways, a primary that is replaced as planned goes before its successor comes. Its agent has the sessions saved when it gets
 /// SIGTERM, which needs a PostgreSQL that is not fenced yet. The pod's deletion is all that an operator needs to go on after a restart.
+/// The same holds for unlogged tables, unless a replica takes over: a promotion empties them.
 /// </summary>
 internal static class SessionDrainPlan
 {
-    /// <summary>For an agent that does not say that it stops. One that does writes a checkpoint first, and has its grace period.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
-
     /// <summary>Whether the successor waits for a primary that has been deleted or evicted, by whomever.</summary>
     public static bool IsAwaited(PlanDraft draft)
     {
-        if (draft.Spec.GatewayInForce() is null || draft.IsFollowing
-            || draft.ComputePods is not [.., { Metadata.DeletionTimestamp: { } deadline, Status.Phase: "Running" } pod]
-            || pod.IsTerminal() || draft.NodeTrouble(pod) is not null
-            || draft.ReportOf(pod) is { IsReachable: false } or { Compute.Drained: true })
+        if (draft.IsFollowing || draft.ComputePods is not [.., var pod] || draft.NodeTrouble(pod) is not null)
         {
             return false;
         }
 
-        var asked = deadline - TimeSpan.FromSeconds(pod.Metadata.DeletionGracePeriodSeconds ?? 0);
-        bool isStopping = draft.ReportOf(pod)?.Compute?.State == ProcessStates.Stopping;
-        if (!draft.Waits((isStopping ? deadline : asked + Limit) - draft.Snapshot.Now))
+        var report = draft.ReportOf(pod);
+        bool drains = draft.Spec.GatewayInForce() is not null && report?.Compute?.Drained != true;
+        bool saves = CleanStopWait.HasUnsavedTables(report) && ReplicaPlan.Successor(draft) is null;
+        if (!(drains || saves) || !draft.Waits(CleanStopWait.Left(pod, report, draft.Snapshot.Now)))
         {
             return false;
         }
 
         draft.Draining = pod.Metadata.Name;
-        draft.Activities.Add($"Waiting until {pod.Metadata.Name} has handed its sessions to the gateways");
+        string work = drains ? "handed its sessions to the gateways" : "saved its unlogged tables";
+        draft.Activities.Add($"Waiting until {pod.Metadata.Name} has {work}");
         return true;
     }
 }

@@ -60,7 +60,7 @@ internal sealed class ClaimAdmission(PoolView view)
         : _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) ? null
         : PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
 
-    private static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
+    public static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
 
     private static bool IsReserved(PoolClaim claim) => claim.Metadata.Label(Names.ReservedLabel) is not null;
 

@@ -89,7 +89,9 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
         else if (node is { LeavesBecause: not null, IsUp: false } && IsUnused(node))
         {
             draft.Problems.Add(new Problem(
-                "DrainStalled", $"No cluster uses {node.Name}, but it cannot be asked what else it has: {place} delete pvc {node.Name}"));
+                "DrainStalled",
+                $"No PoolClaim names {node.Name}, but it cannot be asked what else it has: see {place} describe pod {node.Name}. "
+                + "It stays until it answers, or until its volume is deleted, which loses all that is on it"));
         }
         else if (node is { Pod: null, Disk.Metadata.DeletionTimestamp: not null })
         {

@@ -12,7 +12,8 @@ internal sealed class NodeSet(PoolView view)
 
     /// <summary>Oldest first. Those that are new have no objects yet.</summary>
     /// <param name="isEnding">The pool is deleted, and nothing needs it.</param>
-    public List<PoolNode> Read(bool isEnding)
+    /// <param name="mayAdd">Whether nodes that leave are replaced.</param>
+    public List<PoolNode> Read(bool isEnding, bool mayAdd)
     {
         var records = view.Disks.Select(disk => disk.Metadata).Concat(view.Services.Select(service => service.Metadata)).ToList();
         var nodes = records.Where(record => record.DeletionTimestamp is null || record.Finalizers?.Contains(PoolNames.Finalizer) == true)
@@ -28,7 +29,7 @@ internal sealed class NodeSet(PoolView view)
         var zones = nodes.Select(node => node.Zone).Concat(Zones.Known(NodeBuilder.AsCluster(view.Pool).Spec, view.Machines))
             .Distinct().Take(nodes.Exists(node => node.Zone.Length == 0) ? 1 : PoolNames.MostZones).DefaultIfEmpty("").ToList();
         var taken = records.Select(record => record.Name).Concat(view.Pods.Select(pod => pod.Name()));
-        for (int number = taken.Select(PoolNames.NumberOf).Append(-1).Max() + 1; !isEnding && Staying().Count() < Spec.Nodes; number++)
+        for (int number = taken.Select(PoolNames.NumberOf).Append(-1).Max() + 1; mayAdd && Staying().Count() < Spec.Nodes; number++)
         {
             string name = PoolNames.Node(view.Pool.Name(), number);
             if (Spec.Drain?.Contains(name) != true && view.Claims.All(claim => claim.Spec.Node != name))

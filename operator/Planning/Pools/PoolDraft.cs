@@ -23,7 +23,9 @@ internal sealed class PoolDraft
         var inside = _claims.Values.Select(claim => (claim.Cluster(), claim.Volume())).ToHashSet();
         Volumes = [.. view.Volumes.Where(volume => inside.Contains((ObjectKey.Of(volume.Cluster), volume.Id)))];
         IsEnding = Pool.DeletionTimestamp() is not null && ClaimsOn.Count == 0 && view.Answers.Values.All(one => one.Tenants.Count == 0);
-        Nodes = new NodeSet(view).Read(IsEnding);
+        IsCutOff = Pool.DeletionTimestamp() is not null && view.Disks.Count > 0 && _claims.Keys.Except(view.Released).Any()
+            && view.Disks.All(disk => disk.DeletionTimestamp() is not null) && !view.Pods.Any(pod => pod.IsLiving());
+        Nodes = new NodeSet(view).Read(IsEnding, mayAdd: !IsEnding && !IsCutOff);
         _nodes = Nodes.ToDictionary(node => node.Name);
         Members = [.. Nodes.Where(node => node is { LeavesBecause: null, Answer: not null }).Select(node => node.Member())];
     }
@@ -34,6 +36,9 @@ internal sealed class PoolDraft
 
     /// <summary>It is deleted, and holds nothing. Until then a deleted pool serves and repairs as before.</summary>
     public bool IsEnding { get; }
+
+    /// <summary>It is deleted with its pods and volumes, as by its namespace, and clusters need them. No node can start.</summary>
+    public bool IsCutOff { get; }
 
     public List<PoolNode> Nodes { get; }
 

@@ -26,6 +26,14 @@ internal static class PoolPlanner
             draft.Steps.Add(new PlanStep.SetFinalizer(true, new OperatorClaim(view.Options.Name, view.Now).ToString()));
         }
 
+        if (draft.IsCutOff)
+        {
+            // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
+            new ClaimPlan(draft).Plan();
+            draft.Status = PoolStatusPlan.Tell(draft);
+            return draft;
+        }
+
         draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
         Surround(draft);
         new ClaimPlan(draft).Plan();

@@ -55,6 +55,16 @@ internal static class PoolSecrets
             return null;
         }
 
+        if (draft.View.Claims.FirstOrDefault(claim => claim.Status?.QuotaBytes is not null) is { } placed)
+        {
+            // A new key and empty disks would take the names that the old ones need.
+            draft.Problems.Add(new Problem(
+                "KeyLost",
+                $"An earlier pool of this name has the data of {placed.Cluster()}: restore its PersistentVolumeClaims, and then "
+                + $"Secret {name}. If they are lost, give this pool another name, and restore the clusters from their archives"));
+            return null;
+        }
+
         var made = Secret(draft, name, new() { [Id] = Guid.NewGuid().ToString(), [Key] = RandomNumberGenerator.GetHexString(64) });
         (made.Immutable, made.Metadata.Finalizers) = (true, [PoolNames.Finalizer]);
         draft.Steps.Add(new PlanStep.Create(made, "the pool needs a key"));

@@ -9,7 +9,9 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>What a pool's status says.</summary>
 internal static class PoolStatusPlan
 {
-    private const int ListedUnclaimed = 100;
+    public const int ListedUnclaimed = 100;
+
+    private const string Runbook = "docs/operating/deleted.md";
 
     public static StoragePoolStatus Tell(PoolDraft draft)
     {
@@ -45,8 +47,7 @@ internal static class PoolStatusPlan
                 State = node.LeavesBecause is not null ? "Draining" : node.Answer is null ? "Down" : "Ready",
                 Copies = draft.ClaimsOn[node.Name].Count(),
             }),
-            Unclaimed = draft.Unclaimed.Count == 0 ? null
-                : [.. draft.Unclaimed.OrderBy(copy => copy.Placement, StringComparer.Ordinal).Take(ListedUnclaimed)],
+            Unclaimed = draft.Unclaimed.Count == 0 ? null : [.. Listed(draft.Unclaimed)],
             ObservedGeneration = pool.Generation(),
             Conditions =
             [
@@ -56,13 +57,24 @@ internal static class PoolStatusPlan
         };
     }
 
+    /// <summary>One copy of each volume comes first, because a new cluster looks here for the data of its name.</summary>
+    private static IEnumerable<UnclaimedCopy> Listed(List<UnclaimedCopy> all) =>
+        all.OrderBy(copy => (copy.Empty, copy.Placement)).GroupBy(copy => copy.Volume).SelectMany(copies => copies.Index())
+            .OrderBy(each => each.Index).Select(each => each.Item).Take(ListedUnclaimed);
+
     private static void TellOfCopies(PoolDraft draft, List<ObjectKey> clusters)
     {
         if (draft.Pool.DeletionTimestamp() is not null && clusters.Count > 0)
         {
             string some = string.Join(", ", clusters.Take(3)) + (clusters.Count > 3 ? $" and {clusters.Count - 3} more" : "");
-            draft.Problems.Insert(0, new Problem(
-                "InUse", $"The pool serves on while it has copies of {some}: move them out, or delete them and their PoolClaims"));
+            draft.Problems.Insert(0, draft.IsCutOff
+                ? new Problem(
+                    "NamespaceDeleted",
+                    $"The pool is down, because it was deleted with its pods and volumes. Those volumes still hold the data of {some}: "
+                    + $"keep their PoolClaims and all finalizers, and bring the pool back as {Runbook} says")
+                : new Problem(
+                    "InUse", $"The pool is deleted, and stays while it has copies of {some}: move them out, or take the deletion back "
+                    + $"as {Runbook} says"));
         }
 
         if (draft.Unclaimed is [var first, ..] all)
@@ -70,7 +82,8 @@ internal static class PoolStatusPlan
             draft.Problems.Add(new Problem(
                 "UnclaimedCopies",
                 $"No PoolClaim names {Plural.Of(all.Count, "copy", "copies")}, such as {first.Owner} on {first.Node}: "
-                + "restore the claims, or delete that data by copying the placements from status.unclaimed to spec.discard"));
+                + "restore the claims, or create that cluster again. "
+                + "They are kept unless spec.discard names them, which loses their data"));
         }
     }
 }

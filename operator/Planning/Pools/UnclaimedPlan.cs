@@ -64,7 +64,14 @@ internal sealed class UnclaimedPlan(PoolDraft draft)
     {
         foreach (var (node, copy) in _left)
         {
-            draft.Unclaimed.Add(new() { Node = node.Name, Volume = copy.Id.Volume, Placement = copy.Id.Placement, Owner = copy.Owner });
+            draft.Unclaimed.Add(new()
+            {
+                Node = node.Name,
+                Volume = copy.Id.Volume,
+                Placement = copy.Id.Placement,
+                Owner = copy.Owner,
+                Empty = ClaimAdmission.HasData(copy) ? null : true,
+            });
             if (IsDiscarded(copy))
             {
                 draft.Orders.Add(new NodeOrder(node, copy.Id));

@@ -19,6 +19,7 @@ internal static class CopyClaims
         claim.Metadata.Name = disk.Name;
         claim.Metadata.Labels[Names.RoleLabel] = role;
         DefaultHistory.Mark(draft, claim);
+        OriginRecord.Mark(draft, disk, claim);
         decimal met = Math.Min(VolumeSizes.Of(draft.Spec.Storage.Size), claim.Requested());
         claim.Metadata.Annotations[SpecSize] = Math.Max(met, SpecSizeOf(disk.Claim)).ToString(CultureInfo.InvariantCulture);
         if (disk.Claim is not null && claim.Spec.StorageClassName is not null)

@@ -52,6 +52,11 @@ internal static class ReleasePlan
             return status with { PodKeptBy = "the cluster has replicas" };
         }
 
+        if (draft.ReportOf(pod)?.Compute?.UnsavedUnlogged == true)
+        {
+            return status with { PodKeptBy = "its unlogged tables could not be saved to storage" };
+        }
+
         if (draft.UpgradeNeedsPrimary
             || draft.Upgrade?.Phase is UpgradePhases.Rehearsing or UpgradePhases.Preparing or UpgradePhases.Pausing)
         {

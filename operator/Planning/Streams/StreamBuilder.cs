@@ -49,7 +49,6 @@ internal sealed class StreamBuilder
         (spec.Bootstrap, spec.Compute.Resources) = (new BootstrapSpec(), _stream.Spec.Reader.Resources ?? UsualResources());
         if (_stream.Spec.Reader.CacheSize is { } size)
         {
-            KeepSlotLimit(spec);
             spec.Compute.CacheSize = size;
         }
 
@@ -146,17 +145,6 @@ internal sealed class StreamBuilder
     private static ContainerResources UsualResources() =>
         new() { Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("100m"), ["memory"] = new("256Mi") } };
 
-    /// <summary>By default the primary gives a slot a quarter of its cache. A reader with another cache would warn too late.</summary>
-    private static void KeepSlotLimit(DatabaseClusterSpec spec)
-    {
-        const string Name = "max_slot_wal_keep_size";
-        if (!ParameterText.Of(spec.Postgres).Good.ContainsKey(Name))
-        {
-            long mb = Math.Max(PostgresConfigBuilder.LeastCacheMb, PostgresConfigBuilder.CacheMb(spec)) / 4;
-            (spec.Postgres.Parameters ??= new Dictionary<string, JsonElement>())[Name] = JsonSerializer.SerializeToElement(mb);
-        }
-    }
-
     /// <summary>Its port has another name than a replica's, so that no monitor scrapes it as one.</summary>
     private static V1Container AsReader(V1Container replica)
     {
@@ -188,7 +176,7 @@ internal sealed class StreamBuilder
             Primary = $"{Names.ReadWriteService(_cluster.Name())}.{_cluster.Namespace()}.svc:{Ports.Postgres}",
             Gateway = _cluster.Spec.GatewayInForce() is null ? null : $"{Names.ClientHost(_cluster)}:{Ports.Postgres}",
             SuperuserPasswordFile = $"{PrimaryFolder}/{PasswordFile}",
-            ServerTlsDir = KnowsServerAuthority() ? PrimaryFolder : null,
+            ServerTlsDir = PrimaryFolder,
             ReaderSocket = Socket,
             KafkaSecretsDir = !Drops && KafkaSecret.Of(_stream.Spec).Count > 0 ? KafkaFolder : null,
             HttpListen = $"$(POD_IP):{Ports.StreamHttp}",

@@ -27,7 +27,7 @@ internal static class StreamChecks
     /// <summary>Why no new pod can publish what the spec says; null: one can, or the references have to be read first.</summary>
     public static Problem? AgainstPod(StreamDraft draft, StreamDefinition definition)
     {
-        if (StreamRules.ProblemOf(definition) is { } invalid)
+        if ((StreamRules.ProblemOf(definition) ?? StreamRules.LoginProblem(definition)) is { } invalid)
         {
             return new Problem("SpecInvalid", invalid);
         }

@@ -16,6 +16,8 @@ internal sealed class TenantPlan(PlanDraft draft)
     /// <summary>Reasons: the pool does not take the cluster; it does not serve one of its copies as asked.</summary>
     public const string Refused = "PoolRefused", Unserved = "PoolCopyFailing";
 
+    private const string AwaitsDns = "waits for a check of the DNS server";
+
     public ObjectKey? Wanted => draft.Cluster.WantedPool();
 
     /// <summary>Where new disks go. A pool that refuses the cluster does not keep a lost copy from getting a dedicated one.</summary>
@@ -31,7 +33,10 @@ internal sealed class TenantPlan(PlanDraft draft)
 
     /// <summary>Why no copy is put into the wanted pool; null: nothing is against it.</summary>
     public Problem? Obstacle => Wanted is null || Against() is not { } why ? null
-        : new Problem(Refused, $"StoragePool {Wanted} {why}", Blocks: !draft.WasOpened) { IsTransient = Pool?.Status?.Nodes is null };
+        : new Problem(Refused, $"StoragePool {Wanted} {why}", Blocks: !draft.WasOpened)
+        {
+            IsTransient = Pool?.Status?.Nodes is null || why == AwaitsDns,
+        };
 
     /// <summary>A compute of a new release must not come before its storage.</summary>
     public bool AreNodesCurrent => draft.Snapshot.Pools.Where(pool => draft.Claims.Any(claim => claim.InPool() == ObjectKey.Of(pool)))
@@ -104,7 +109,15 @@ internal sealed class TenantPlan(PlanDraft draft)
         { Spec: var spec } when !IsInside && spec.Nodes < draft.Shape.Copies =>
             $"has {spec.Nodes} nodes for {draft.Shape.Copies} copies: raise its spec.nodes, or create the cluster with 3 copies",
         { Status: null or { Nodes: null } } => "has no nodes yet",
-        var pool => AgainstStores(pool),
+        { Spec: var spec } when !IsInside && draft.Spec.Storage.StorageClassName is { } own && own != spec.StorageClassName =>
+            $"does not use the StorageClass {own}: remove spec.storage.storageClassName to accept the pool's",
+        { Status.Zones: { } zones } when !IsInside && draft.Spec.Storage.Zones is { } own && zones.Except(own).Any() =>
+            $"has nodes in {string.Join(", ", zones.Except(own))}: add that to spec.storage.zones, or remove the field",
+        var pool when AgainstStores(pool) is { } why => why,
+        _ when IsInside || draft.Snapshot.ResolvesPooledCopies == true => null,
+        _ when draft.Snapshot.ResolvesPooledCopies is null => AwaitsDns,
+        _ => "cannot be used, because a test name that the operator publishes in an EndpointSlice does not resolve. kube-dns reads no "
+            + "EndpointSlices: use a DNS server that does, such as CoreDNS, or remove spec.storage.pool",
     };
 
     private string? AgainstStores(StoragePool pool) => new[] { draft.Spec.ObjectStore, draft.Origin.Store }

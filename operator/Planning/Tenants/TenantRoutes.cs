@@ -43,29 +43,35 @@ internal static class TenantRoutes
         }
     }
 
-    /// <summary>The addresses are those of the nodes' Services, which outlast their pods. So a restart needs no operator.</summary>
-    private static V1EndpointSlice Hosts(PlanDraft draft, string name, List<PoolClaim> claims)
+    /// <summary>Adds host names to the cluster's headless Service.</summary>
+    public static V1EndpointSlice Slice(DatabaseCluster cluster, string name, string addressType, List<V1Endpoint> endpoints)
     {
-        var holders = draft.KeptVolumes.Append(draft).SelectMany(volume => volume.Disks).Select(copy => copy.Holder).ToHashSet();
-        var metadata = Owners.Owned(draft.Cluster, name, Names.Storage);
-        metadata.Labels["kubernetes.io/service-name"] = Names.StorageService(draft.Name);
+        var metadata = Owners.Owned(cluster, name, Names.Storage);
+        metadata.Labels["kubernetes.io/service-name"] = Names.StorageService(cluster.Name());
         metadata.Labels["endpointslice.kubernetes.io/managed-by"] = Names.ManagedBy;
         return new V1EndpointSlice
         {
             Metadata = metadata,
-            AddressType = claims[0].Status!.ServiceAddress!.Contains(':', StringComparison.Ordinal) ? "IPv6" : "IPv4",
+            AddressType = addressType,
             Ports = [new() { Name = "grpc", Port = Ports.StorageGrpc, Protocol = "TCP" }],
-            Endpoints =
-            [
-                .. claims.Where(claim => holders.Contains(claim.Name()) || claim.Metadata.Label(Names.ReservedLabel) is not null)
-                    .Select(claim => new V1Endpoint
-                    {
-                        Hostname = CopyDisks.FirstName(claim.Name()),
-                        Addresses = [claim.Status!.ServiceAddress],
-                        Conditions = new() { Ready = true },
-                    }),
-            ],
+            Endpoints = endpoints,
         };
+    }
+
+    /// <summary>The addresses are those of the nodes' Services, which outlast their pods. So a restart needs no operator.</summary>
+    private static V1EndpointSlice Hosts(PlanDraft draft, string name, List<PoolClaim> claims)
+    {
+        var holders = draft.KeptVolumes.Append(draft).SelectMany(volume => volume.Disks).Select(copy => copy.Holder).ToHashSet();
+        return Slice(draft.Cluster, name, claims[0].Status!.ServiceAddress!.Contains(':', StringComparison.Ordinal) ? "IPv6" : "IPv4",
+        [
+            .. claims.Where(claim => holders.Contains(claim.Name()) || claim.Metadata.Label(Names.ReservedLabel) is not null)
+                .Select(claim => new V1Endpoint
+                {
+                    Hostname = CopyDisks.FirstName(claim.Name()),
+                    Addresses = [claim.Status!.ServiceAddress],
+                    Conditions = new() { Ready = true },
+                }),
+        ]);
     }
 
     /// <summary>Its tenants call the storage pods that it still has, and those of the cluster whose pages it copies.</summary>

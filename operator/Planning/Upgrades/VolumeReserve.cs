@@ -15,6 +15,12 @@ namespace Redoubt.Operator.Planning.Upgrades;
 internal static class VolumeReserve
 {
     private const decimal Headroom = 1.25m, Mebibyte = 1 << 20;
+    private const string CheckAnnotation = "redoubt.dev/checks-claim";
+
+    /// <summary>Exit status of a check.</summary>
+    private const int HasData = 3;
+
+    private static readonly TimeSpan CheckTime = TimeSpan.FromMinutes(2);
 
     /// <returns>Whether every placeholder runs, or the pool has promised the space.</returns>
     public static bool Make(PlanDraft draft)
@@ -76,7 +82,8 @@ internal static class VolumeReserve
     /// <summary>Deletes the placeholders, and the claims unless the switch is still to come.</summary>
     public static void Release(PlanDraft draft, bool keepsClaims)
     {
-        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() == Names.Reserve && !p.IsTerminating()))
+        var claims = draft.ReservedClaims.Where(c => c.Metadata.DeletionTimestamp is null).Select(c => c.Uid()).ToList();
+        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() == Names.Reserve && !claims.Exists(uid => uid == CheckedBy(p))))
         {
             draft.DeletePod(pod, "its place is needed no longer, or by its storage pod");
         }
@@ -87,13 +94,58 @@ internal static class VolumeReserve
         }
     }
 
-    /// <summary>A label from a backup may be older than the switch, so only the old volume's storage proves that they are empty.</summary>
-    public static void DeleteClaims(PlanDraft draft)
+    /// <summary>
+    /// A label from a backup may be older than the switch. So a claim goes only when the old copies rule that out, and a pod has found its
+    /// disk empty. A pool makes that check for its own claims, and one that was never bound has no disk.
+    /// </summary>
+    /// <returns>Whether a check is under way.</returns>
+    public static bool DeleteClaims(PlanDraft draft)
     {
+        bool isChecking = false;
         foreach (var claim in draft.ReservedClaims.Where(c => c.Metadata.DeletionTimestamp is null && SuccessorPlan.IsRuledOut(draft)))
         {
-            draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Uid(), null, "its upgrade has ended"));
+            var check = draft.Snapshot.Pods.FirstOrDefault(pod => CheckedBy(pod) == claim.Uid());
+            if (claim is PooledClaim or { Spec.VolumeName: null, Status.Phase: null or "Pending" } || check?.Status?.Phase == "Running")
+            {
+                draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Uid(), null, "its upgrade has ended"));
+            }
+            else if (check is null)
+            {
+                draft.Create(Check(draft, claim), $"it checks that the disk of {claim.Name()} is empty");
+                isChecking |= !draft.IsRefused(Names.Reserve);
+            }
+            else
+            {
+                isChecking |= Awaits(draft, claim, check);
+            }
         }
+
+        return isChecking;
+    }
+
+    /// <summary>The uid of the claim whose disk a pod checks; null: none.</summary>
+    public static string? CheckedBy(V1Pod pod) => pod.Metadata.Annotation(CheckAnnotation);
+
+    private static bool Awaits(PlanDraft draft, V1PersistentVolumeClaim claim, V1Pod check)
+    {
+        bool hasData = check.Ended()?.ExitCode == HasData;
+        if (!hasData && check.Trouble() is null && draft.Waits(check.CreationTimestamp() + CheckTime - draft.Snapshot.Now))
+        {
+            return true;
+        }
+
+        if (!hasData && check.IsTerminal())
+        {
+            draft.DeletePod(check, "it has ended without an answer");
+        }
+
+        string finding = hasData ? "its disk has data, perhaps commits from after a switch that Kubernetes has forgotten"
+            : $"its disk could not be checked ({check.Trouble()?.Message ?? $"see kubectl describe pod {check.Name()}"})";
+        draft.Problems.Add(new Problem(
+            "RetainedVolumesDiffer",
+            $"{claim.Name()} was reserved for a major upgrade, and stays because {finding}. "
+            + $"To delete it: kubectl {draft.Place} delete pvc {claim.Name()}"));
+        return false;
     }
 
     /// <summary>Every copy of a new volume begins with all pages, also where the old one has them in shards.</summary>
@@ -106,18 +158,35 @@ internal static class VolumeReserve
         return needed > VolumeSizes.Of(size) ? VolumeSizes.Text(Math.Ceiling(needed / Mebibyte) * Mebibyte) : size;
     }
 
-    private static V1Pod Placeholder(PlanDraft next, CopyState copy, string name)
+    /// <summary>A pod that runs only if no storage process has ever used the claim.</summary>
+    private static V1Pod Check(PlanDraft draft, V1PersistentVolumeClaim claim)
+    {
+        var pod = Idle(draft, draft.Copies[0], $"{claim.Name()}-check");
+        var spec = pod.Spec;
+        pod.SetAnnotation(CheckAnnotation, claim.Uid());
+        spec.Volumes[0].PersistentVolumeClaim.ClaimName = claim.Name();
+        spec.RestartPolicy = "Never";
+        string script = $"[ ! -e {StoragePodBuilder.DataDir} ] || exit {HasData}";
+        spec.InitContainers = [spec.Containers[0] with { Name = "check", Command = ["/bin/sh", "-c", script] }];
+
+        // The disk decides where it runs.
+        (spec.Affinity, spec.TopologySpreadConstraints) = (null, null);
+        return pod;
+    }
+
+    /// <summary>The storage pod of a copy with only its claim, and a process that does nothing.</summary>
+    private static V1Pod Idle(PlanDraft volume, CopyState copy, string name)
     {
         var pod = StoragePodBuilder.Build(
-            next.Cluster, next.Snapshot.Options.RunAsUser, copy.Index, copy.Zone, next.VolumeId, next.StorageImage);
+            volume.Cluster, volume.Snapshot.Options.RunAsUser, copy.Index, copy.Zone, volume.VolumeId, volume.StorageImage);
         var (spec, storage) = (pod.Spec, pod.Spec.Containers[0]);
-        pod.Metadata = Owners.Owned(next.Cluster, name, Names.Reserve);
-        PodMetadataPlan.Put(next.Cluster, pod.Metadata);
+        pod.Metadata = Owners.Owned(volume.Cluster, name, Names.Reserve);
+        PodMetadataPlan.Put(volume.Cluster, pod.Metadata);
         (spec.Hostname, spec.Subdomain, spec.InitContainers, spec.TerminationGracePeriodSeconds) = (null, null, null, 1);
         spec.Volumes = [spec.Volumes[0]];
         spec.Containers =
         [
-            PodParts.Container(next.Cluster) with
+            PodParts.Container(volume.Cluster) with
             {
                 Name = Names.Reserve,
                 Image = storage.Image,
@@ -127,9 +196,15 @@ internal static class VolumeReserve
                 VolumeMounts = [storage.VolumeMounts[0]],
             },
         ];
+        return pod;
+    }
+
+    private static V1Pod Placeholder(PlanDraft next, CopyState copy, string name)
+    {
+        var pod = Idle(next, copy, name);
 
         // They keep apart as the storage pods will, because a local volume stays on its first node.
-        var apart = spec.Affinity.PodAntiAffinity;
+        var apart = pod.Spec.Affinity.PodAntiAffinity;
         var own = apart.RequiredDuringSchedulingIgnoredDuringExecution is [var required, ..] && next.Spec.Storage.AntiAffinity == "Required"
             ? required : apart.PreferredDuringSchedulingIgnoredDuringExecution[0].PodAffinityTerm;
         own.LabelSelector = new V1LabelSelector

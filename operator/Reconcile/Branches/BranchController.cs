@@ -33,7 +33,7 @@ internal sealed class BranchController
         _queue = new WorkQueue<ObjectKey>(services.Time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(10));
         (_expectations, _refusals) = (new Expectations(services.Time), new Refusals(services.Time));
         _records = new RecordKeeper(services.Api, _expectations, services.Time, services.Log);
-        _executor = new PlanExecutor(services.Api, _caches, _expectations, _refusals, orders, new Repeats(services.Time), services.Log);
+        _executor = new PlanExecutor(services.Api, _caches, _expectations, _refusals, orders, services.Time, services.Log);
     }
 
     public void Enqueue(ObjectKey branch) => _queue.Add(branch);
@@ -61,7 +61,8 @@ internal sealed class BranchController
     private static object Facts(DatabaseCluster? cluster) => (
         cluster?.Metadata.Uid, cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp, InventoryPlan.Losses(cluster),
         cluster is null ? null : OperatorClaim.On(cluster)?.Operator, cluster?.Status?.VolumeId, cluster?.Status?.Restoring is null,
-        cluster?.Status?.LastGoodComputeImage, cluster?.Status?.LastGoodAgentImage, cluster?.Status?.Restore?.Copied);
+        cluster?.Status?.LastGoodComputeImage, cluster?.Status?.LastGoodAgentImage, cluster?.Status?.Restore?.Copied,
+        cluster?.Status?.Gateway?.StoragePool);
 
     private static bool IsSame(object? a, object b) =>
         a is not null && JsonNode.DeepEquals(JsonNode.Parse(KubernetesJson.Serialize(a)), JsonNode.Parse(KubernetesJson.Serialize(b)));
@@ -128,7 +129,7 @@ internal sealed class BranchController
             plan = BranchPlanner.Plan(view with { Script = await _observer.ReadScriptAsync(branch, cancel) });
         }
 
-        _monitor.Track(key, view.Pods, busy: plan.Status?.Phase is BranchPhases.Waking or BranchPhases.Detaching);
+        _monitor.Track(key, view.Pods, busy: plan.Status?.Phase is BranchPhases.Waking or BranchPhases.Detaching, draining: plan.Stopping);
         try
         {
             await _executor.DoAsync(branch, plan.Steps, cancel);

@@ -36,7 +36,7 @@ internal sealed partial class PoolController(
         Follow(caches.Services, PoolOf);
         Follow(caches.Secrets, file => [.. PoolOf(file), .. ReadersOf(file)]);
         Follow(caches.ConfigMaps, ReadersOf);
-        var executor = new PlanExecutor(api, caches, _expectations, _refusals, agents, new Repeats(time), log);
+        var executor = new PlanExecutor(api, caches, _expectations, _refusals, agents, time, log);
         var worker = new QueueWorker(
             _queue, new Repeats(time), (key, token) => ReconcileAsync(key, executor, token), (key, e, n) => Failed(log, key, e, n));
         await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => worker.RunAsync(cancel)));

@@ -44,7 +44,7 @@ internal sealed class StreamController
         _queue = new WorkQueue<ObjectKey>(time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(10));
         (_expectations, _refusals) = (new Expectations(time), new Refusals(time));
         _records = new RecordKeeper(api, _expectations, time, log);
-        _executor = new PlanExecutor(api, caches, _expectations, _refusals, orders, new Repeats(time), log);
+        _executor = new PlanExecutor(api, caches, _expectations, _refusals, orders, time, log);
     }
 
     /// <summary>Runs until cancelled.</summary>

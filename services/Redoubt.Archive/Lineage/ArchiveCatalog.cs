@@ -76,6 +76,45 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         return current is [var only] ? only : null;
     }
 
+    /// <summary>
+    /// Lists the volumes, and finds those with a base backup that a cluster of this name may have had last, newest first. There are several
+    /// if clusters of that name have run at the same time. A volume whose record cannot be read may be that cluster's, under a key that
+    /// was lost with it.
+    /// </summary>
+    public async Task<List<string>> LastOfAsync(string cluster, CancellationToken cancellation)
+    {
+        await ListAsync(cancellation).ConfigureAwait(false);
+        var found = new List<(string Volume, bool IsCurrent, DateTimeOffset? Began)>();
+        foreach (string volume in Volumes)
+        {
+            var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
+            if ((record?.Cluster ?? cluster) == cluster && await Open(volume).BasesAsync(cancellation).ConfigureAwait(false) is [_, ..])
+            {
+                bool isCurrent = record is not null && await SuccessorAsync(volume, cancellation).ConfigureAwait(false) is null;
+                found.Add((volume, isCurrent, record?.Began));
+            }
+        }
+
+        if (found.OrderByDescending(each => (each.IsCurrent, each.Began)).ToList() is not [var newest, .. var others])
+        {
+            return [];
+        }
+
+        List<string> last = [newest.Volume];
+        foreach (var other in others)
+        {
+            if (newest.Began is not { } began || (other.IsCurrent && await RanAfterAsync(other.Volume, began).ConfigureAwait(false)))
+            {
+                last.Add(other.Volume);
+            }
+        }
+
+        return last;
+
+        async Task<bool> RanAfterAsync(string volume, DateTimeOffset time) =>
+            (await ArchiveEnd.ReadAsync(Open(volume), cancellation).ConfigureAwait(false)).Time > time;
+    }
+
     /// <summary>Why the end of a volume without a successor may not be its cluster's last state; null: it is.</summary>
     public async Task<string?> DoubtOfEndAsync(RestorePoint end, CancellationToken cancellation) =>
         await AlternativeAsync(end.Base.Volume, TransactionTime.ToMoment(end.Time), DateTimeOffset.UtcNow, cancellation)

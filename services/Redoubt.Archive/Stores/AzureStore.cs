@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using System.Xml;
 using Azure;
 using Azure.Identity;
@@ -111,7 +112,7 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
             "the identity lacks a permission; give it the role Storage Blob Data Contributor on the container",
         RequestFailedException { Status: > 0 } failed => $"{FirstLine(e).TrimEnd('.')} ({failed.ErrorCode ?? $"HTTP {failed.Status}"})",
         AuthenticationFailedException => $"the workload identity got no token: {FirstLine(e.GetBaseException()).Split(" Trace ID:")[0]}",
-        AggregateException or RequestFailedException when e.InnerException is { } inner => Reason(inner),
+        AggregateException or RequestFailedException or AuthenticationException when e.InnerException is { } inner => Reason(inner),
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } inner } => Reason(inner),
 
         // The SDK does not check that a listing's XML has the elements that it reads.

@@ -9,6 +9,9 @@ public sealed class FolderStore(string root) : IObjectStore
 {
     private const string Unfinished = ".part";
 
+    /// <summary>The folder.</summary>
+    public string Root => root;
+
     /// <inheritdoc/>
     public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation)
     {

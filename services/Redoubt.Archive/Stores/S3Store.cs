@@ -59,7 +59,7 @@ public sealed class S3Store : IObjectStore
 
         try
         {
-            _client = access.Credentials is { } folder ? new AmazonS3Client(new FileCredentials(folder), config) : new AmazonS3Client(config);
+            _client = access.Credentials is { } folder ? new PortableS3Client(new FileCredentials(folder), config) : new PortableS3Client(config);
         }
         catch (AmazonClientException e)
         {
@@ -105,14 +105,15 @@ public sealed class S3Store : IObjectStore
     /// <inheritdoc/>
     public async IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + prefix, StartAfter = after.Length == 0 ? null : _prefix + after };
+        string? startAfter = after.Length == 0 ? null : _prefix + after;
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + prefix, StartAfter = startAfter };
         ListObjectsV2Response page;
         do
         {
             page = await AskAsync(prefix, deadline => _client.ListObjectsV2Async(request, deadline.Token), cancellation).ConfigureAwait(false);
 
             // In a versioned bucket SeaweedFS lists the key that it was to start after.
-            foreach (var found in (page.S3Objects ?? []).Where(o => string.CompareOrdinal(o.Key, request.StartAfter) > 0))
+            foreach (var found in (page.S3Objects ?? []).Where(o => string.CompareOrdinal(o.Key, startAfter) > 0))
             {
                 yield return new StoredObject(found.Key[_prefix.Length..], found.Size ?? 0, found.LastModified ?? default)
                 {
@@ -120,6 +121,8 @@ public sealed class S3Store : IObjectStore
                 };
             }
 
+            // S3Proxy refuses a request that has both.
+            request.StartAfter = null;
             request.ContinuationToken = page.NextContinuationToken;
         }
         while (page.IsTruncated == true);

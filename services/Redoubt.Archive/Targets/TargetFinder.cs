@@ -16,7 +16,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// How the user can accept a base backup that an earlier release wrote after a gap, which is refused until then; null: it is accepted.
+    /// How the user can accept a base backup that may mix two histories, which is refused until then; null: it is accepted.
     /// </summary>
     public string? ConsentBy { get; init; }
 
@@ -59,7 +59,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         {
             var point = await (target switch
             {
-                RecoveryTarget.AtTime at => AtTimeAsync(archive, at.Time, isAncestor: holder != volume, cancellation),
+                RecoveryTarget.AtTime at => AtTimeAsync(archive, at.Time, cancellation),
                 RecoveryTarget.AtLsn at => planner.AtLsnAsync(at.Lsn, cancellation),
                 RecoveryTarget.Standby => planner.AtCheckpointAsync(cancellation),
                 _ => planner.EndAsync(cancellation),
@@ -94,7 +94,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         }
 
         string warning = ArchiveTrust.Describe(manifest.At, manifest.At);
-        if (ConsentBy is not null && await trust.FollowsGapAsync(manifest.At, manifest.Groups, cancellation).ConfigureAwait(false))
+        if (ConsentBy is not null)
         {
             throw new ArchiveException($"{warning}; if the disks were never put back, {ConsentBy}");
         }
@@ -186,8 +186,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     }
 
     /// <summary>Waits while the archive is being written and is about to reach the time.</summary>
-    private async Task<RestorePoint> AtTimeAsync(
-        VolumeArchive archive, DateTimeOffset time, bool isAncestor, CancellationToken cancellation)
+    private async Task<RestorePoint> AtTimeAsync(VolumeArchive archive, DateTimeOffset time, CancellationToken cancellation)
     {
         for (bool isFirst = true; ; isFirst = false)
         {
@@ -199,13 +198,6 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             }
 
             var heartbeat = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false);
-            if (heartbeat is null && !isAncestor && await catalog.RecordAsync(archive.Volume, cancellation).ConfigureAwait(false) is null)
-            {
-                notice($"This archive was written by an earlier release, and does not tell whether it is complete until {Show(time)}; "
-                    + "all that it holds is restored.");
-                return point;
-            }
-
             var newest = TransactionTime.ToMoment(point.Time);
             var due = heartbeat?.Time > newest ? heartbeat.Next : newest;
             bool hasStopped = heartbeat?.Time > newest && heartbeat.Next == heartbeat.Time && heartbeat.Time < time;

@@ -6,7 +6,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary>Options that say how an archive is read.</summary>
 internal static class ArchiveOptions
 {
-    public static Option<string?> Key() => new("--archive-key") { Description = "File with the archive's encryption key, as 64 hexadecimal digits (default: no encryption)." };
+    public static Option<string?> Key() => new("--archive-key") { Description = "Archive's key, 64 hex digits (default: unencrypted)." };
 
     /// <summary>In hours.</summary>
     public static Option<int?> Retention()

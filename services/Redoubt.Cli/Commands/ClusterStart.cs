@@ -21,9 +21,15 @@ internal static class ClusterStart
     public static async Task<int> StartAsync(
         ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation, Manifest? manifest = null)
     {
+        spec = LocalAuth.AtStart(spec);
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         spec = await ClusterPlacement.PrepareAsync(spec, paths, cancellation);
         await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
+        if (await ClusterBuild.DescribeChangeAsync(spec, paths, cancellation) is { } change)
+        {
+            Console.WriteLine(change);
+        }
+
         StoredFormats.RemoveSharedSecret(paths);
         spec = spec with { FormerArchive = null };
         spec.Save(paths.Spec);
@@ -47,7 +53,19 @@ internal static class ClusterStart
         catch (CliException e) when (LockFile.IsHeld(paths.Lock))
         {
             isComplete = false;
-            await Console.Error.WriteLineAsync($"{e.Message.TrimEnd('.')}. Its copies serve where they are; run up again to go on.");
+            Console.Error.WriteLine($"{e.Message.TrimEnd('.')}. Its copies serve where they are; run up again to go on.");
+        }
+
+        if (status.Endpoints is { PassFile: null } && paths.TryLoad() is { } spec && !LocalAuth.AsStarted(spec, paths).Trusts)
+        {
+            Console.Error.WriteLine("The superuser's password is not known here, so commands cannot log in; "
+                + $"write it into {new SecretFolder(paths).SuperuserPassword}, and run up again.");
+        }
+
+        if (await DeclaredDatabase.MissingAsync(manifest, status, cancellation) is { } missing)
+        {
+            isComplete = false;
+            Console.Error.WriteLine(missing);
         }
 
         return Math.Max(Print(status), isComplete ? 0 : CliException.Failed);
@@ -65,9 +83,6 @@ internal static class ClusterStart
     {
         string log = paths.LogOf("supervisor");
         var start = Detached(log, "supervise", "--dir", paths.Folder);
-
-        // The supervisor does not look for PostgreSQL again: offline, that would repeat the failed download.
-        start.Environment[$"REDOUBT_PG_BIN_{spec.Postgres}"] = await PostgresBinaries.EnsureAsync(spec.Postgres, null, cancellation);
         long before = File.Exists(log) ? new FileInfo(log).Length : 0;
         using (var shell = Process.Start(start)!)
         {
@@ -181,6 +196,16 @@ internal static class ClusterStart
 
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
 
+    /// <summary>A sentence for each thing that the manifest or an option asks for, and that clients do not find.</summary>
+    private static IEnumerable<string> Missing(ClusterStatus status) => status.Processes.SelectMany(process => process switch
+    {
+        { Role: ProcessRoles.Primary, DeclarationsMissing: { } missing } => missing,
+        { Role: ProcessRoles.Replica or ProcessRoles.Gateway, State: not (ProcessStates.Ready or ProcessStates.Sleeping) }
+            when status.Phase == ClusterPhases.Degraded && !StartWatch.IsStarting(process) =>
+            [$"{process.Name} does not serve: {process.Message ?? process.State}"],
+        _ => [],
+    }).Select(sentence => $"Missing: {sentence.TrimEnd('.')}.");
+
     /// <summary>Prints each parameter's warning once, though primary and replicas all have it, and what a copy holds back.</summary>
     public static void PrintWarnings(ClusterStatus status, TextWriter to)
     {
@@ -192,6 +217,11 @@ internal static class ClusterStart
         foreach (string feature in status.Processes.SelectMany(p => p.DisabledFeatures ?? []).Distinct())
         {
             to.WriteLine($"Warning: {feature}.");
+        }
+
+        if (status.Processes.Select(p => p.ChangedBySql).FirstOrDefault(c => c is not null) is { } changes)
+        {
+            to.WriteLine($"Warning: {Control.Postgres.DeclaredObjects.DescribeChanges(changes)}.");
         }
 
         if (status.Processes.Select(p => p.HeldSubscriptions).FirstOrDefault(h => h is not null) is { } held)
@@ -254,13 +284,15 @@ internal static class ClusterStart
             Console.Error.WriteLine($"Not applied: {parameter}");
         }
 
+        string[] missing = [.. Missing(status)];
+        Array.ForEach(missing, Console.Error.WriteLine);
         if (Refused(status) == 0)
         {
-            return 0;
+            return missing.Length == 0 ? 0 : CliException.Failed;
         }
 
         Console.Error.WriteLine(
-            "PostgreSQL keeps its previous parameters; fix the manifest and run ./redoubt up -f again.");
+            "PostgreSQL keeps its last accepted settings; fix the manifest and run ./redoubt up -f again.");
         return CliException.Failed;
     }
 }

@@ -1,18 +1,17 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Diagnostics;
-using System.Text.RegularExpressions;
 using Redoubt.CommandLine;
 using Redoubt.Local;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cli.Commands;
 
 /// <summary><c>./redoubt psql</c>.</summary>
-internal static partial class PsqlCommand
+internal static class PsqlCommand
 {
     public static Command Create()
     {
@@ -32,28 +31,28 @@ internal static partial class PsqlCommand
                     $"psql takes {word} for a database of the cluster {ClusterOptions.DefaultName}; for the cluster {word}, write --name {word}.");
             }
 
-            var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), parsed.GetValue(branch), cancellation));
+            string? user = UserIn(parsed.GetValue(arguments) ?? []);
+            var server = LocalDatabase.Parse(await UriCommand.FindAsync(
+                paths, parsed.GetValue(replica), parsed.GetValue(branch), user ?? ClusterLogins.Superuser, cancellation));
             int? major = parsed.GetValue(branch) is not { } named ? null
                 : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, named), cancellation)).Branches[0].Postgres;
             string psql = PostgresBinaries.RequireClient("psql", major ?? ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
 
             // As defaults, not as an argument: beside -d, psql would take a URI for a user's name and connect elsewhere.
             var start = new ProcessStartInfo(psql, parsed.GetValue(arguments) ?? []);
-            start.Environment["PGHOST"] = uri.Host;
-            start.Environment["PGPORT"] = $"{uri.Port}";
-            start.Environment["PGUSER"] = uri.UserInfo.Split(':')[0];
-            start.Environment["PGDATABASE"] = Uri.UnescapeDataString(uri.AbsolutePath[1..]);
-            if (BranchUri.OptionsOf(uri) is { } options)
+            start.Environment["PGHOST"] = server.Host;
+            start.Environment["PGPORT"] = $"{server.Port}";
+            start.Environment["PGUSER"] = server.Username;
+            start.Environment["PGDATABASE"] = server.Database;
+            if (server.Password is not null && (user is null || !start.Environment.ContainsKey("PGPASSWORD")))
             {
-                RequireOptionsKept(start.ArgumentList);
-                start.Environment["PGOPTIONS"] = $"{options} {Environment.GetEnvironmentVariable("PGOPTIONS")}".TrimEnd();
-                start.Environment["PGPASSWORD"] = start.ArgumentList.Any(NamesUser) && Environment.GetEnvironmentVariable("PGPASSWORD") is { } own
-                    ? own : BranchUri.PasswordOf(uri);
+                start.Environment["PGPASSWORD"] = server.Password;
             }
-            else if (new SecretFolder(paths).PassFile is { } passFile && !start.ArgumentList.Any(NamesUser))
+
+            var proof = start.Environment.ContainsKey("PGSSLMODE") ? null : new ClusterLogins(paths).ProofFolder;
+            foreach (var (variable, value) in server.RequireProof(proof).ProofVariables())
             {
-                start.Environment["PGPASSFILE"] = passFile;
-                start.Environment.Remove("PGPASSWORD");
+                start.Environment[variable] = value;
             }
 
             start.Environment.Remove("PGHOSTADDR");
@@ -65,18 +64,11 @@ internal static partial class PsqlCommand
         return command;
     }
 
-    private static bool NamesUser(string argument) =>
-        argument.StartsWith("-U", StringComparison.Ordinal) || argument.StartsWith("--username", StringComparison.Ordinal);
-
-    /// <summary>Options in a connection string replace PGOPTIONS, and the session would be in the parent.</summary>
-    private static void RequireOptionsKept(IList<string> arguments)
+    /// <summary>The role that psql's own option names; null: none.</summary>
+    private static string? UserIn(string[] arguments) => arguments.Select((argument, i) => argument switch
     {
-        if (arguments.Where((_, i) => i == 0 || arguments[i - 1] is not ("-c" or "--command" or "-v" or "--set")).Any(OwnOptions().IsMatch))
-        {
-            throw new CliException("The keyword options in a connection string would replace the branch; set PGOPTIONS instead.", CliException.WrongUsage);
-        }
-    }
-
-    [GeneratedRegex(@"^(-d|--dbname=)?(postgres(ql)?://.*[?&]|\s*(\w+\s*=\s*('[^']*'|\S*)\s+)*)options\s*=", RegexOptions.NonBacktracking)]
-    private static partial Regex OwnOptions();
+        "-U" or "--username" => arguments.ElementAtOrDefault(i + 1),
+        ['-', 'U', .. var user] => user,
+        _ => argument.Split('=', 2) is ["--username", var user] ? user : null,
+    }).LastOrDefault(user => user is [_, ..]);
 }

@@ -30,7 +30,7 @@ internal static class RestoreCommand
         var follow = new Option<bool>("--follow") { Description = "Run as a read-only standby cluster that keeps replaying the archive until ./redoubt promote." };
         var file = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest for the new cluster, or - for standard input. Without --from, its spec.bootstrap.restore names the archive." };
         var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: key file of the source archive, or none, if --archive-key is for the new cluster's archive (default: --archive-key)." };
-        var unverified = new Option<bool>("--allow-unverified") { Description = "Accept a base backup that release 0.3.0 or older wrote after a gap in the WAL. It has wrong rows if the disks were put back." };
+        var unverified = new Option<bool>("--allow-unverified") { Description = "Accept a base backup that release 0.3.0 or older wrote after a gap or a retention. It has wrong rows if the disks were put back." };
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432, or the previous port)." };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
@@ -72,6 +72,11 @@ internal static class RestoreCommand
                 return await StartRestoredAsync(paths, parsed.GetValue(detach), cancellation);
             }
 
+            if (puts && !parsed.IsGiven(from))
+            {
+                MissingArchive.Refuse(paths, target);
+            }
+
             var before = puts ? await InPlaceRestore.RequireAsync(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths, cancellation) : null;
             if (!puts)
             {
@@ -96,7 +101,7 @@ internal static class RestoreCommand
             RestoreRequest request;
             if (asked is null)
             {
-                spec = before ?? new ClusterSpec { Name = made!, Volume = default, HasDefaultHistory = true };
+                spec = before ?? new ClusterSpec { Name = made!, Volume = default, HasDefaultHistory = true, Builds = source?.Builds };
                 spec = spec with { Volume = Guid.NewGuid(), Port = parsed.GetValue(port) ?? spec.Port };
                 spec.Validate();
                 string url = parsed.GetValue(from) ?? source?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
@@ -154,10 +159,12 @@ internal static class RestoreCommand
             }
             else
             {
+                // Before there is a cluster, so that the command can be repeated.
+                _ = await ClusterBuild.ResolveAsync(spec, paths, Console.WriteLine, cancellation);
                 ArchiveRestore.Write(paths, spec, archive, point);
             }
 
-            return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
+            return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation, manifest);
         });
         return command;
     }

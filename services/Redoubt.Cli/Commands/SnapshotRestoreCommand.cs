@@ -48,7 +48,8 @@ internal static class SnapshotRestoreCommand
                     Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies,
                     Port = request.Port ?? of.Port,
                 };
-                return await ClusterStart.StartAsync(await SnapshotRestore.PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation), paths, parsed.GetValue(detach), cancellation);
+                described = await SnapshotRestore.PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation);
+                return await ClusterStart.StartAsync(described, paths, parsed.GetValue(detach), cancellation, request.Manifest);
             }
 
             parsed.WarnNoEffect("without --file: the new cluster has no archive", key);

@@ -36,9 +36,12 @@ internal static class UpCommand
         var restoreKey = SharedOptions.Text(
             "--restore-key", "FILE", "Key for spec.bootstrap (default: --archive-key).");
         var retention = ArchiveOptions.Retention();
+        var startOver = new Option<bool>("--start-over") { Description = "Start anew, and leave earlier data of this name." };
         var peer = SharedOptions.Text("--peer", "URL|none", "Archive of the peer, for demote (default: none).");
         var peerKey = SharedOptions.Text("--peer-key", "FILE|none", "Its key (default: --archive-key).");
         var tls = ClusterOptions.Tls();
+        var auth = new Option<string?>("--auth") { Description = $"Default: ${LocalAuth.Variable}, or password." };
+        auth.AcceptOnlyFromAmong(LocalAuth.Password, LocalAuth.Trust);
         var gateway = new Option<string?>("--gateway")
         {
             Description = "Keep sessions through switchovers, restarts and sleep (default: off, or on with an option below).",
@@ -51,7 +54,7 @@ internal static class UpCommand
         var pool = SharedOptions.Text(
             "--pool", "N|off", "Let the sessions of each database and role share N backends (default: off).");
         var reads = SharedOptions.Text(
-            "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions of one request, or with redoubt.replica_transactions; auto: also statements that only read.");
+            "--reads", "MODE", "Reads that go to replicas. primary (default): none; read-only: read-only transactions; auto: also statements that only read.");
         var history = SharedOptions.Text(
             "--history", "DURATION|off", "Keep the past for this long, for branches, diff and undo (default for a new cluster: 24h).");
         var historyMaxSize = SharedOptions.Text(
@@ -65,9 +68,9 @@ internal static class UpCommand
             "Start a cluster, and create it if it does not exist. The defaults are for a new cluster; one that exists keeps its settings.\n\n"
             + "Example: ./redoubt up --copies 3 --port 5433 --detach")
         {
-            { "Cluster", name, dir, manifest, postgres, port, replicas, tls, detach },
+            { "Cluster", name, dir, manifest, postgres, port, replicas, auth, tls, detach },
             { "Storage", copies, pageCopies, pageShards, groups, storagePool, storageSize },
-            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey, peer, peerKey },
+            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey, startOver, peer, peerKey },
             { "Gateway", gateway, gatewayPort, sleepAfter, pool, reads },
         };
         command.SetAction(async (parsed, cancellation) =>
@@ -86,6 +89,7 @@ internal static class UpCommand
                 Replicas = parsed.GetValue(replicas),
                 Port = parsed.GetValue(port),
                 Tls = parsed.GetValue(tls) is { } word ? word == "on" : null,
+                Auth = parsed.GetValue(auth),
                 Gateway = parsed.IsGiven(gateway) ? parsed.GetValue(gateway) != "off" : null,
                 GatewayPort = parsed.GetValue(gatewayPort),
                 SleepAfter = parsed.GetValue(sleepAfter),
@@ -97,6 +101,7 @@ internal static class UpCommand
                 Archive = parsed.GetValue(archive),
                 ArchiveKey = parsed.GetValue(key),
                 RestoreKey = parsed.GetValue(restoreKey),
+                StartsOver = parsed.GetValue(startOver),
                 RetentionHours = parsed.GetValue(retention),
                 Peer = parsed.GetValue(peer),
                 PeerKey = parsed.GetValue(peerKey),
@@ -110,14 +115,16 @@ internal static class UpCommand
     private static async Task<int> RunAsync(UpRequest request, bool isNamed, ClusterPaths paths, bool detach, CancellationToken cancellation)
     {
         _ = await InPlaceRestore.ResumeAsync(paths, request: null, cancellation);
-        var existing = ClusterSpec.Load(paths.Spec);
+        var existing = ClusterSpec.Load(paths.Spec) is { } stored ? LocalAuth.AsStarted(stored, paths) : null;
         request = ManifestBootstrap.AssignKeys(request);
         using var secrets = request.Manifest is null ? null : new DesiredSecrets(request, existing, paths);
         request = request with { Secrets = secrets };
         var spec = DesiredSpec.Of(existing, request, paths);
+        _ = LocalAuth.AtStart(spec); // a wrong variable is refused before anything is written
         await (existing is null ? Task.CompletedTask : DesiredPool.CheckAsync(existing, spec, paths, cancellation));
         if (request.Manifest is not null)
         {
+            KubernetesOnly.Require(request.Manifest, isNew: existing is null);
             StreamCompatibility.Require(request.Manifest, spec, paths);
         }
 

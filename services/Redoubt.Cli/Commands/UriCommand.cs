@@ -14,12 +14,15 @@ internal static class UriCommand
     public static Command Create()
     {
         var (name, dir, replica, branch) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica(), SharedOptions.Branch());
+        var user = SharedOptions.Text(
+            "--user", "ROLE", "With its password, if known (default: postgres; in a masked branch, an ordinary role).");
         var command = new Command("uri", "Print a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
         {
-            name, dir, replica, branch,
+            name, dir, replica, branch, user,
         };
-        command.SetAction(async (parsed, cancellation) => Console.WriteLine(
-            await FindAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), parsed.GetValue(branch), cancellation)));
+        command.SetAction(async (parsed, cancellation) => Console.WriteLine(await FindAsync(
+            ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), parsed.GetValue(branch), parsed.GetValue(user),
+            cancellation)));
         return command;
     }
 
@@ -28,11 +31,17 @@ internal static class UriCommand
 
     /// <summary>The URI of the application's database if the cluster has one, on the gateway, the primary, a replica or a branch.</summary>
     /// <exception cref="CliException">The cluster does not run, or has no such replica or branch.</exception>
-    public static async Task<string> FindAsync(ClusterPaths paths, int? replica, string? branch, CancellationToken cancellation)
+    public static async Task<string> FindAsync(
+        ClusterPaths paths, int? replica, string? branch, string? user, CancellationToken cancellation)
     {
+        if (user is "")
+        {
+            throw new CliException("--user is empty; name a role, or leave it out.", CliException.WrongUsage);
+        }
+
         if (branch is not null)
         {
-            var request = replica is null ? new BranchRequest(BranchVerb.Show, BranchOptions.RequireName(branch))
+            var request = replica is null ? new BranchRequest(BranchVerb.Show, BranchOptions.RequireName(branch)) { User = user }
                 : throw new CliException("A branch has no replicas; give --branch or --replica.", CliException.WrongUsage);
             return (await BranchCalls.AskAsync(paths, request, cancellation)).Branches[0].Uri;
         }
@@ -43,6 +52,8 @@ internal static class UriCommand
                 ?? status.Endpoints!.Replicas.ElementAtOrDefault(number) // after a failover the former primary stands in its place
                 ?? throw new CliException(
                     $"There is no replica-{number}; ./redoubt replica list lists them.", CliException.WrongUsage);
-        return LocalDatabase.InDatabase(uri, ClusterSpec.Load(paths.Spec)?.AppDatabase, status.Endpoints!.PassFile);
+        var spec = ClusterSpec.Load(paths.Spec)!;
+        user ??= ClusterLogins.Superuser;
+        return LocalDatabase.InDatabase(LocalDatabase.As(uri, user, new ClusterLogins(paths).PasswordOf(user, spec)), spec.AppDatabase);
     }
 }

@@ -23,7 +23,7 @@ internal static class VerifyClusterCommand
         var output = ClusterOptions.Output();
         var branch = SharedOptions.Branch();
         var command = new Command(
-            "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and run amcheck.\n\nExample: ./redoubt verify cluster -o json")
+            "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and check tables, indexes and sequences.\n\nExample: ./redoubt verify cluster -o json")
         {
             name, dir, branch, output,
         };
@@ -77,16 +77,28 @@ internal static class VerifyClusterCommand
             throw new CliException($"The verification did not finish ({reason.TrimEnd('.')}); see ./redoubt status, and try again.");
         }
 
+        var report = verifier.Report;
         if (json)
         {
-            var result = new { verifier.PagesCompared, verifier.Mismatches, verifier.AmcheckErrors, Lsn = verifier.At.ToString() };
+            var result = new
+            {
+                report.PagesCompared, report.Mismatches, report.AmcheckErrors, report.BrinErrors, report.Warnings,
+                Lsn = verifier.At.ToString(), report.Messages, report.Fixes, NotChecked = report.NotChecked.Entries,
+            };
             Console.WriteLine(JsonSerializer.Serialize(result, ClusterSpec.Json));
         }
         else
         {
-            Console.WriteLine($"{verifier.PagesCompared} pages compared at {verifier.At}, {verifier.Mismatches} mismatches, {verifier.AmcheckErrors} amcheck errors");
+            foreach (object line in report.NotChecked.Entries.Concat<object>(report.Fixes))
+            {
+                Console.WriteLine(line);
+            }
+
+            Console.WriteLine(
+                $"{report.PagesCompared} pages compared at {verifier.At}, {report.Mismatches} mismatches, "
+                + $"{report.AmcheckErrors} amcheck errors, {report.BrinErrors} BRIN errors, {report.Warnings} warnings");
         }
 
-        return verifier.Mismatches == 0 && verifier.AmcheckErrors == 0 ? 0 : CliException.Failed;
+        return report.Faults == 0 ? 0 : CliException.Failed;
     }
 }

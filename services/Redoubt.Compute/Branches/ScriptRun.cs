@@ -39,6 +39,17 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
                 {
                     return error;
                 }
+
+                // Also after a script that has committed in an earlier run, which may have ended before this.
+                try
+                {
+                    using var session = await OpenAsync(script.Database, cancellation).ConfigureAwait(false);
+                    await session.RunAsync(DerivedData.Vacuum, cancellation).ConfigureAwait(false);
+                }
+                catch (Npgsql.PostgresException e) when (!IsOfServer(e))
+                {
+                    return $"the vacuum after a script failed: {Describe(e)}";
+                }
             }
 
             return null;
@@ -61,7 +72,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         error.SqlState is PostgresErrorCodes.IoError or PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown
             or PostgresErrorCodes.CannotConnectNow;
 
-    /// <summary>The status and clients that have not logged in see it, so the value that a data exception quotes is left out.</summary>
+    /// <summary>The status shows it, so the value that a data exception quotes is left out.</summary>
     private static string Describe(Npgsql.PostgresException error)
     {
         string text = error.MessageText;
@@ -86,9 +97,15 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         {
             var statements = ScriptText.Parse(script.Sql);
             await RollBackPreparedAsync(connection, cancellation).ConfigureAwait(false);
+            var unmasked = await UnmaskedAsync(script, connection, cancellation).ConfigureAwait(false);
             using var session = await OpenAsync(script.Database, cancellation).ConfigureAwait(false);
-            await session.RunAsync("SET event_triggers = on", cancellation).ConfigureAwait(false); // not earlier: login triggers stay off
             await session.RunAsync("BEGIN", cancellation).ConfigureAwait(false);
+            foreach (string sql in unmasked.SelectMany(OtherDatabases.Close).Append(OtherDatabases.Reopen))
+            {
+                await session.RunAsync(sql, cancellation).ConfigureAwait(false);
+            }
+
+            await session.RunAsync("SET event_triggers = on", cancellation).ConfigureAwait(false); // not earlier: login triggers stay off
             await session.RunAsync($"INSERT INTO pg_catalog.pg_shseclabel VALUES (0, 0, {Mark(script)}, 'done')", cancellation)
                 .ConfigureAwait(false);
             foreach (var statement in statements)
@@ -102,7 +119,19 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
             }
 
             (running, place) = (null, "at its commit");
-            await session.RunAsync("COMMIT", cancellation).ConfigureAwait(false);
+            await session.RunAsync("SET CONSTRAINTS ALL IMMEDIATE", cancellation).ConfigureAwait(false); // deferred triggers may write
+            place = "at a materialized view, which it can empty with REFRESH MATERIALIZED VIEW … WITH NO DATA";
+            foreach (string sql in DerivedData.Statements)
+            {
+                await session.RunAsync(sql, cancellation).ConfigureAwait(false);
+            }
+
+            place = "at its commit";
+            foreach (string sql in OrdinaryRole.Statements(options.AppUser).Append("COMMIT"))
+            {
+                await session.RunAsync(sql, cancellation).ConfigureAwait(false);
+            }
+
             logger.ScriptRan(script.Id, statements.Count, UserText.Quote(script.Database));
             return null;
         }
@@ -113,6 +142,27 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         catch (Npgsql.PostgresException e) when (!IsOfServer(e))
         {
             return $"{whose} failed {(running is null ? place : $"at line {running.LineAt(e.Position)}")}: {Describe(e)}";
+        }
+    }
+
+    /// <summary>The databases with originals that a script does not reach.</summary>
+    private async Task<List<string>> UnmaskedAsync(BranchScript script, NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        var unmasked = new List<string>();
+        foreach (var (name, isOpen) in await QueryAsync(connection, OtherDatabases.Candidates, cancellation).ConfigureAwait(false))
+        {
+            if (name != script.Database && (isOpen != "true" || await HasDataAsync(name).ConfigureAwait(false)))
+            {
+                unmasked.Add(name);
+            }
+        }
+
+        return unmasked;
+
+        async Task<bool> HasDataAsync(string database)
+        {
+            await using var inside = await login.OpenInAsync(database, cancellation).ConfigureAwait(false);
+            return await inside.ScalarAsync<string>(OtherDatabases.HasData, cancellation).ConfigureAwait(false) is not null;
         }
     }
 

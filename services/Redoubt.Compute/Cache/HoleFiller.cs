@@ -213,7 +213,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         return page[FlagsAt] == flags;
     }
 
-    private int Write(int begin, int end, Span<byte> pages)
+    private int Write(int begin, int end, ReadOnlySpan<byte> pages)
     {
         if (begin == end)
         {

@@ -10,15 +10,22 @@ internal sealed class KnownRelations(ForkSizes atStart)
     private readonly Dictionary<RelFileLocator, LoggedSince> _logged = [];
     private readonly Dictionary<RelFileLocator, LoggedSince> _unlogged = [];
     private readonly HashSet<RelFileLocator> _goneSinceStart = [];
+    private bool? _hadUnlogged;
 
     /// <summary>The logged relations that <see cref="SetLogged"/> has named.</summary>
     public IReadOnlyDictionary<RelFileLocator, LoggedSince> Changed => _logged;
+
+    /// <summary>True also if all unlogged relations have been dropped.</summary>
+    public bool MayHaveUnlogged => _unlogged.Count > 0 || (_hadUnlogged ??= atStart.InitForks().Length > 0);
 
     public bool IsLogged(in RelFileLocator rel, out LoggedSince since) => _logged.TryGetValue(rel, out since)
         || (atStart.IndexOf(rel, Fork.Main) >= 0 && !atStart.IsUnlogged(rel) && !_goneSinceStart.Contains(rel));
 
     public bool MayBeUnlogged(in RelFileLocator rel, ulong at) =>
         _unlogged.TryGetValue(rel, out var since) ? since.Lsn <= at : atStart.IsUnlogged(rel);
+
+    /// <summary>Whether an unlogged relation of that name was created since the start.</summary>
+    public bool IsNewUnlogged(in RelFileLocator rel) => _unlogged.ContainsKey(rel);
 
     public void SetLogged(in RelFileLocator rel, LoggedSince since) => _logged[rel] = since;
 
@@ -41,7 +48,9 @@ internal sealed class KnownRelations(ForkSizes atStart)
     {
         foreach (var fork in Of(template).All)
         {
-            (fork.Fork == Fork.Main ? _logged : _unlogged)[new RelFileLocator(database, fork.Rel.RelNumber)] = since;
+            // The copy of a sequence's page has the LSN and the unused values of the original.
+            (fork.Fork == Fork.Main ? _logged : _unlogged)[new RelFileLocator(database, fork.Rel.RelNumber)] =
+                since with { SequenceEnd = _logged.GetValueOrDefault(fork.Rel).SequenceEnd };
         }
     }
 

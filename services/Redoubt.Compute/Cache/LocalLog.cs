@@ -18,6 +18,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
 {
     private readonly string _folder = Path.Combine(root, "pg_wal");
     private ulong _gone;
+    private ulong _heldFrom = ulong.MaxValue;
     private Lsn _discardedAt;
 
     /// <summary>Any thread may read it: the files may lack the log before it.</summary>
@@ -25,6 +26,12 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
 
     /// <summary>How many bytes of the newest log <see cref="Discard"/> leaves. Without it or its answer, that leaves all.</summary>
     public Func<long?>? WantedBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Storage keeps the log from here on for this server, so slots do not need it in the files. Any thread may set it.</summary>
+    public Lsn HeldFrom { get => new(Volatile.Read(ref _heldFrom)); set => Volatile.Write(ref _heldFrom, value.Value); }
+
+    /// <summary>Where PostgreSQL's oldest file begins; invalid: it has none.</summary>
+    public Lsn Oldest => Files() is [var oldest, ..] ? oldest.Start : Lsn.Invalid;
 
     /// <summary>True where slots hold no log here, because their decoders get it from storage again.</summary>
     public bool IgnoresSlots { get; init; }
@@ -48,7 +55,8 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             return 0;
         }
 
-        if (!evenOfSlots && !IgnoresSlots && NeededBySlots(Gone) is var needed && needed < upTo)
+        if (!evenOfSlots && !IgnoresSlots && NeededBySlots(Gone) is var needed && needed < upTo
+            && (needed < HeldFrom || facts.HasSeenHugeRecord))
         {
             upTo = WalAddress.PageStart(needed);
         }
@@ -66,13 +74,14 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             return 0;
         }
 
-        _discardedAt = current;
         if (WantedBytes?.Invoke() is not { } wanted || current.Value <= (ulong)wanted + WalAddress.SegmentSize)
         {
             return 0;
         }
 
-        // A slot that begins in discarded log counts too: it reads that from storage.
+        _discardedAt = current;
+
+        // Storage has the log of every slot. Local files only serve their consumers faster.
         ulong needed = Math.Min(current.Value - Math.Max((ulong)wanted, WalAddress.SegmentSize), NeededBySlots(Lsn.Invalid).Value);
         Lsn upTo = WalAddress.SegmentStart(new Lsn(needed));
         return upTo > Gone ? FreeUpTo(upTo, long.MaxValue) : 0;
@@ -117,7 +126,14 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             }
         }
 
-        return first > Gone ? first : Gone;
+        if (first >= Gone)
+        {
+            return first;
+        }
+
+        // It has what came before the former beginning, and pgshim would serve that for the new one.
+        File.Delete(Path.Combine(_folder, ".earlier"));
+        return Gone;
     }
 
     private long Free(string path, Lsn start, Lsn upTo)
@@ -174,7 +190,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
     }
 
     /// <summary>From where on. A slot whose log has gone, before <paramref name="from"/>, holds none, until PostgreSQL sees that.</summary>
-    private Lsn NeededBySlots(Lsn from)
+    public Lsn NeededBySlots(Lsn from)
     {
         string slots = Path.Combine(root, KeptFile.Slots);
         var needed = new Lsn(ulong.MaxValue);

@@ -67,11 +67,13 @@ public sealed class LogFacts
             HasSeenHugeRecord = true;
         }
 
-        if (record.Part == RecordPart.First && record.IsOfPrepared)
+        if (record.Part == RecordPart.First && record.IsPrepare)
         {
+            // Its first part does not say which transaction it is, so it stays until a checkpoint. The key is no transaction's ID.
+            Lsn end = WalAddress.RecordEnd(record.Start, BinaryPrimitives.ReadUInt32LittleEndian(record.Bytes));
             lock (_gate)
             {
-                _prepared[0] = (record.Start, new Lsn(ulong.MaxValue)); // its parts do not say where it ends
+                _prepared[~record.Start.Value] = (record.Start, end);
             }
         }
 
@@ -178,6 +180,24 @@ public sealed class LogFacts
         lock (_gate)
         {
             return Holds(created, record.Start.Value) || _relations.MayBeUnlogged(created, record.Start.Value);
+        }
+    }
+
+    /// <inheritdoc cref="KnownRelations.MayHaveUnlogged"/>
+    internal bool MayHaveUnlogged()
+    {
+        lock (_gate)
+        {
+            return _relations.MayHaveUnlogged;
+        }
+    }
+
+    /// <inheritdoc cref="KnownRelations.IsNewUnlogged"/>
+    internal bool IsNewUnlogged(in RelFileLocator rel)
+    {
+        lock (_gate)
+        {
+            return _relations.IsNewUnlogged(rel);
         }
     }
 

@@ -4,8 +4,8 @@ using Redoubt.Control.Postgres;
 namespace Redoubt.Compute.Cache;
 
 /// <summary>
-/// Keeps PostgreSQL's own log files to an eighth of the disk: nothing here needs them for long, and pages have the better use for the room. A replication slot
-/// whose consumer does not come may hold a quarter; PostgreSQL gives it up then, before the disk is full and every commit waits.
+/// Keeps PostgreSQL's own log files to an eighth of the disk: nothing here needs them for long, and pages have the better use for the room. A replica's slot
+/// whose consumer does not come may hold a quarter; PostgreSQL gives it up then. Storage keeps the log of a primary's slots.
 /// </summary>
 internal static class LogOnDisk
 {
@@ -21,11 +21,12 @@ internal static class LogOnDisk
     /// <summary>What must be set besides the user's parameters.</summary>
     /// <param name="user">Those.</param>
     /// <param name="disk">Bytes that there are for everything.</param>
-    public static IEnumerable<(string Name, string Value)> Parameters(IReadOnlyDictionary<string, string> user, long disk)
+    /// <param name="isReplica">Its slots have only this disk.</param>
+    public static IEnumerable<(string Name, string Value)> Parameters(IReadOnlyDictionary<string, string> user, long disk, bool isReplica)
     {
         long most = Most(disk) >> 20;
         string? asked = user.GetValueOrDefault("max_wal_size");
-        if (disk < long.MaxValue && !user.ContainsKey("max_slot_wal_keep_size"))
+        if (isReplica && disk < long.MaxValue && !user.ContainsKey("max_slot_wal_keep_size"))
         {
             yield return ("max_slot_wal_keep_size", string.Create(CultureInfo.InvariantCulture, $"{Math.Max(2 * Least, (disk >> 20) / ShareOfSlots)}MB"));
         }
@@ -53,8 +54,6 @@ internal static class LogOnDisk
                 "max_wal_size" when isLowered => $"it is lowered to {most}MB, an eighth of the compute's disk; raise spec.compute.cacheSize for more",
                 "min_wal_size" when isLowered && mib > Least => $"it is lowered to {Least}MB, because max_wal_size is limited by the compute's disk",
                 "wal_recycle" when isLowered && ParameterValue.IsOn(value) => "it is turned off, because max_wal_size is limited by the compute's disk",
-                "wal_keep_size" when mib > most => $"WAL beyond {most}MB, an eighth of the compute's disk, is dropped when space is short; use a replication slot",
-                "max_slot_wal_keep_size" when mib < 0 || mib > disk >> 20 => "a slot still loses its WAL when the compute's disk is full, or beyond an eighth of the storage volume",
                 _ => null,
             };
             if (warning is not null)

@@ -234,14 +234,21 @@ internal sealed class GatewayLinks : IAsyncDisposable
         string state = _status.State == ProcessStates.Ready && _reader is null ? ProcessStates.Recovering : _status.State;
         return new ComputeState(_options.Name, (long)_status.Epoch, state, _options.Port)
         {
-            Message = state != ProcessStates.Ready && _status.Message is { Length: > 0 } message ? message : null,
+            // Clients see both before they log in, and a failure can quote rows or settings.
+            Message = state switch
+            {
+                ProcessStates.Ready => null,
+                ProcessStates.Failed => "its status says why",
+                _ => _status.Message is { Length: > 0 } message ? message : null,
+            },
             Connections = _connections,
             Policy = _policy,
             LeaseMs = _options.LeaseMs,
             Route = _options.Branch,
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
             GatewayVolume = _settings.Volume,
-            Refusal = _options.IsReplica ? "this is a standby cluster; connect to the primary one" : _status.ScriptError,
+            Refusal = _options.IsReplica ? "this is a standby cluster; connect to the primary one"
+                : _status.ScriptError is null ? null : "its script has failed, and its status says why",
             Pool = PoolPolicy.Of(_settings),
             Reads = _options.Branch is null ? _settings.Reads : GatewayReads.Primary,
         };

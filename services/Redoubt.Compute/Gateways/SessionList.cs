@@ -19,6 +19,7 @@ internal static class SessionList
         {
             writer.Write(session.ProcessId);
             writer.Write(session.Port);
+            writer.Write(session.BackendPid);
             Array.ForEach([session.Oids, session.LoggedIn, session.TransactionBegan, session.QueryBegan, session.Changed], writer.Write);
             writer.Write((byte)session.Activity);
             writer.Write(session.IsElsewhere);

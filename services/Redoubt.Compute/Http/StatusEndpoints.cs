@@ -71,6 +71,7 @@ public static class StatusEndpoints
         var parameters = status.Parameters; // Once: it may be replaced meanwhile.
         var streams = writer?.Streams.SelectMany(g => g).ToArray() ?? [];
         string state = status.Sleep.Shown(status.State);
+        ulong? vdl = writer?.Vdl ?? status.Replica?.Vdl ?? (status.IsReplica ? null : status.LastVdl);
         return new ComputeReport
         {
             Name = name,
@@ -78,11 +79,12 @@ public static class StatusEndpoints
             State = state,
             SleepingMs = state == ProcessStates.Sleeping ? status.Sleep.SleepingMs ?? 0 : null,
             Drained = status.IsDrained ? true : null,
+            UnsavedUnlogged = !status.IsReplica && status.HasUnsavedUnlogged?.Invoke() == true ? true : null,
             KnowsPageCopies = true,
             KeptAwakeBy = status.Sleep.KeptAwakeBy,
             Message = Reason(status, parameters),
             Epoch = (long)status.Epoch,
-            Vdl = new Lsn(writer?.Vdl ?? status.Replica?.Vdl ?? status.Sleep.Vdl).ToString(),
+            Vdl = vdl is null ? null : new Lsn(vdl.Value).ToString(),
             ReplayLsn = status.Replica?.ReplayLsn.ToString(),
             LagBytes = (long?)status.Replica?.LagBytes,
             LagMs = status.Replica?.LagMs,
@@ -106,6 +108,9 @@ public static class StatusEndpoints
             ParametersHash = parameters.Hash,
             AdministrationProblem = status.AdministrationProblem,
             DeclarationProblem = status.DeclarationProblem,
+            DeclarationsReadAt = status.IsReplica ? null : status.Declarations?.ReadAt,
+            DeclarationsMissing = status is { IsReplica: false, Declarations.Missing: [_, ..] missing } ? missing : null,
+            ChangedBySql = status is { IsReplica: false, ChangedBySql.Count: > 0 } ? status.ChangedBySql : null,
             ScriptError = status.ScriptError,
             TlsProblem = status.TlsProblem,
             StandbyProblem = status.StandbyProblem,

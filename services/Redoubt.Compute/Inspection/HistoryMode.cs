@@ -97,7 +97,7 @@ internal static class HistoryMode
         LivePort = settings.Number(Variables.HistoryLivePort, 1, 65535),
         LiveUser = settings.Optional(Variables.HistoryLiveUser),
         LivePasswordFile = settings.Optional(Variables.HistoryLivePasswordFile),
-        LiveCaFile = settings.ExistingFile(Variables.HistoryLiveCaFile),
+        LiveTlsDir = settings.Optional(Variables.HistoryLiveTlsDir),
         Database = settings.Optional(Variables.HistoryDatabase),
     };
 

@@ -21,7 +21,6 @@ internal sealed class Inspector : IBranchServer
     /// <summary>No other compute opens the branch, so a short lease could only end a command on a busy machine.</summary>
     private const int LeaseMs = 600_000;
 
-    private const UnixFileMode OpenToPostgres = (UnixFileMode)0b111_001_001;
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private readonly CancellationTokenSource _stop = new();
@@ -56,14 +55,7 @@ internal sealed class Inspector : IBranchServer
     public static async Task<IBranchServer> StartAsync(
         ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)
     {
-        string folder = Path.Combine(root.DataDir, branch.Volume[..8]);
-        bool isNew = !Directory.Exists(root.DataDir);
-        Directory.CreateDirectory(folder);
-        foreach (string made in isNew ? [root.DataDir, folder] : new[] { folder })
-        {
-            File.SetUnixFileMode(made, OpenToPostgres);
-        }
-
+        string folder = PrivateFiles.CreateFolder(Path.Combine(root.DataDir, branch.Volume[..8]), account);
         var options = root with
         {
             Inspects = true,

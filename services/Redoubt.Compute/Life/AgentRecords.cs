@@ -7,6 +7,7 @@ using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Peers;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
@@ -19,6 +20,8 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">The agent's.</param>
 internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
 {
+    private Lsn _shipped;
+
     /// <summary>For records after which no PostgreSQL starts in this run, so that nobody needs their facts.</summary>
     public static AgentRecords At(ControlState control, ComputeOptions options, VolumeWriter writer, ILogger logger) => new(
         options, writer, new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, [])),
@@ -55,14 +58,37 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
     }
 
     /// <summary>
-    /// Drops slots whose log is gone. A later compute, whose storage may have that log again, must not go on with them, because nobody has
-    /// kept dead rows for them meanwhile.
+    /// Invalidates slots whose log is gone. A later compute, whose storage may have that log again, must not go on with them, because
+    /// nobody has kept dead rows for them meanwhile.
     /// </summary>
-    public async Task DropLostSlotsAsync(BootstrapData data, EarlierLog log, CancellationToken stop)
+    public async Task InvalidateLostSlotsAsync(BootstrapData data, EarlierLog log, CancellationToken stop)
     {
-        foreach (var path in await new SlotsAtStart(log, control, logger).TakeLostAsync(data.Files, stop).ConfigureAwait(false))
+        var slots = new SlotsAtStart(log, control, logger);
+        foreach (var (path, state) in await slots.InvalidateLostAsync(data.Files, stop).ConfigureAwait(false))
         {
-            ShipNext(KeptFile.Gone(control, path));
+            ShipNext(KeptFile.Here(control, path, state.Span));
+        }
+    }
+
+    /// <summary>
+    /// Ends the current WAL file if storage lacks its beginning, as in a new cluster or a branch. Standbys and <c>pg_receivewal</c> read
+    /// every file from its beginning.
+    /// </summary>
+    public async Task EndPartialFileAsync(EarlierLog log, CancellationToken stop)
+    {
+        if (options.Inspects)
+        {
+            return;
+        }
+
+        // The file is rebuilt from storage, which must have the agent's own records by then.
+        await writer.WhenDurableAsync(_shipped).WaitAsync(stop).ConfigureAwait(false);
+        Lsn start = WalAddress.SegmentStart(control.Lsn);
+        var end = new Lsn(Math.Min(control.Lsn.Value, start.Value + WalAddress.PageSize));
+        if (start < end && (start.Value <= VdlRecovery.FirstRecord
+            || await log.ReadAsync(control, start, end, Lsn.Invalid, stop).ConfigureAwait(false) is null))
+        {
+            ShipNext(control.MakeSwitch());
         }
     }
 
@@ -110,5 +136,6 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
         var groups = router.GroupsOf(record.AsRead) | 1;
         writer.Add(LogEntryKind.WalRecord, record.Start, record.End, groups, record.Bytes, Stopwatch.GetTimestamp());
         writer.Ship();
+        _shipped = record.End;
     }
 }

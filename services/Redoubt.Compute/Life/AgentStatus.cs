@@ -36,6 +36,9 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>The primary stops for good, and no gateway's session has a backend on it any more.</summary>
     public bool IsDrained { get; set; }
 
+    /// <summary>Whether the directory may have unlogged tables that storage lacks; null: it has none.</summary>
+    public Func<bool>? HasUnsavedUnlogged { get; set; }
+
     /// <summary>Why the gateway file is not in force; empty when it is.</summary>
     public string GatewayProblem { get; set; } = string.Empty;
 
@@ -57,6 +60,9 @@ public sealed class AgentStatus : ServerStatus
 
     /// <summary>The log's way out of the present life; null between lives.</summary>
     public VolumeWriter? Writer { get; set; }
+
+    /// <summary>The VDL when the last <see cref="Writer"/> closed; null before.</summary>
+    internal ulong? LastVdl { get; set; }
 
     /// <summary>How far a replica is; null on a primary and between lives.</summary>
     public ReplicaProgress? Replica { get; set; }

@@ -1,7 +1,6 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
-using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Life;
 
@@ -16,7 +15,7 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
 {
     private const int LongestWait = 16; // looks
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
-    private string _known = Read(options);
+    private string _known = ConfigurationFiles.Read(options);
     private int _wait;
     private int _left;
 
@@ -43,11 +42,11 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
     /// </summary>
     public async Task LookAsync(CancellationToken cancellationToken)
     {
-        string now = Read(options);
+        string now = ConfigurationFiles.Read(options);
         bool isNew = now != _known;
-        if (_wait == 0 && status.DeclarationProblem.Length > 0)
+        if (_wait == 0 && status.AdministrationProblem.Length + status.DeclarationProblem.Length > 0)
         {
-            _wait = _left = 1; // from the start of the server
+            _wait = _left = 1; // not from a reload
         }
 
         if (status.State != ProcessStates.Ready || (!isNew && (_wait == 0 || --_left > 0)))
@@ -58,27 +57,5 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
         _known = now;
         _wait = await reload(cancellationToken).ConfigureAwait(false) ? 0 : isNew || _wait == 0 ? 1 : Math.Min(2 * _wait, LongestWait);
         _left = _wait;
-    }
-
-    /// <summary>The contents of all these files.</summary>
-    internal static string Read(ComputeOptions options) => string.Join(
-        '\0',
-        new[] { options.ParametersFile, options.HbaFile, options.SuperuserPasswordFile, options.AppPasswordFile, options.DeclaredFile, options.DiskSizeFile }
-            .Concat(options.RolePasswordsDir is { } roles && Directory.Exists(roles) ? Directory.GetFiles(roles).Order(StringComparer.Ordinal) : [])
-            .Concat(options.ServerTlsDir is not { } tls ? []
-                : new[] { TlsIdentity.CertificateFile, TlsIdentity.KeyFile, TlsIdentity.AuthoritiesFile }.Select(f => Path.Combine(tls, f)))
-            .Select(One));
-
-    internal static string One(string? path)
-    {
-        try
-        {
-            return path is null ? string.Empty : File.ReadAllText(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // In the middle of being swapped; the next look sees it.
-            return string.Empty;
-        }
     }
 }

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Life;
 /// <summary>
 /// Gives those who follow the log from the start of a file what earlier computes wrote of the file in which this one's log begins: the page of the
 /// checkpoint before PostgreSQL starts, because it writes that page again with all that is on it, and the rest beside the log while it runs. Replication slots
-/// get older files too.
+/// get their oldest file too, of which storage may have only a part.
 /// </summary>
 /// <param name="log">Reads it from storage.</param>
 /// <param name="control">Of the bootstrap.</param>

@@ -15,6 +15,8 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">For who reads log.</param>
 internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 {
+    private const int MostAskings = 60;
+    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SummariesTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Where that is.</summary>
@@ -43,16 +45,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             throw await TooOldAsync($"storage does not reach back to {at}", default, cancellationToken).ConfigureAwait(false);
         }
 
-        var points = await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false);
-        var control = await volume.ControlAsync(at.Value, cancellationToken).ConfigureAwait(false);
-        if (points is null || control is null)
-        {
-            throw at.Value < await volume.EarliestAsync(cancellationToken).ConfigureAwait(false)
-                ? await TooOldAsync($"storage's WAL does not reach back to {at}", default, cancellationToken).ConfigureAwait(false)
-                : new NoSuchMomentException($"too few copies have the WAL at {at} and shortly before; "
-                    + "name a later point or a snapshot, or try again if some are down");
-        }
-
+        var (points, control) = await AskCopiesAsync(at, cancellationToken).ConfigureAwait(false);
         if (control.ForeignTimeline is not null)
         {
             throw new NoSuchMomentException($"{at} is before the cutover of the physical import; name a later point");
@@ -66,6 +59,39 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         }
 
         return new ReplicaStart(control, [control.BeginStandbyThatStays(DateTimeOffset.UtcNow)]);
+    }
+
+    /// <summary>Asks again while copies start, a call is late, or a primary raises the epoch. Only a write quorum's answers are final.</summary>
+    private async Task<(GroupPosition[] Points, ControlState Control)> AskCopiesAsync(Lsn at, CancellationToken cancellationToken)
+    {
+        for (int asked = 0, askedOfQuorum = 0; ; asked++)
+        {
+            if (await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false) is { } points
+                && await volume.ControlAsync(at.Value, cancellationToken).ConfigureAwait(false) is { } control)
+            {
+                return (points, control);
+            }
+
+            if (at.Value < await volume.EarliestAsync(cancellationToken).ConfigureAwait(false))
+            {
+                throw await TooOldAsync($"storage's WAL does not reach back to {at}", default, cancellationToken).ConfigureAwait(false);
+            }
+
+            askedOfQuorum = volume.HearsWriteQuorum ? askedOfQuorum + 1 : 0;
+            if (askedOfQuorum > MostAskings)
+            {
+                throw new NoSuchMomentException($"too few copies have the WAL at {at} and shortly before; "
+                    + "name a later point or a snapshot, or try again if some are down");
+            }
+
+            if (asked == 0)
+            {
+                logger.WaitsForCopies(at);
+            }
+
+            await Task.Delay(AskAgain, cancellationToken).ConfigureAwait(false);
+            await volume.LookAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>An LSN at which just those transactions have committed that had at a time.</summary>

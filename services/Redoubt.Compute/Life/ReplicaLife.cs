@@ -3,6 +3,7 @@ using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Follow;
+using Redoubt.Compute.Health;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Postgres;
@@ -143,6 +144,7 @@ internal sealed class ReplicaLife(
         var switches = Purpose?.Switches(_files, Parameters());
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, switches, status).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
+        _ = new FreezeWatch(_server, options.PgData, status, logger).RunAsync();
         await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
         if (_files.SaysReady)
         {
@@ -213,19 +215,31 @@ internal sealed class ReplicaLife(
     {
         try
         {
-            if (_server is not null && ReadyAt != 0
-                && await settings.ChangeAsync(() => Task.FromResult<RejectedParameter?>(null), cancellationToken).ConfigureAwait(false))
+            if (_server is not null && ReadyAt != 0)
             {
+                await settings.ChangeAsync(HbaComplaintAsync, cancellationToken).ConfigureAwait(false);
                 _files.WriteConfiguration(_directory, settings, Parameters());
                 _server.Reload();
             }
 
             return true;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ConfigurationException)
+        catch (Exception e) when (Administration.IsFailure(e))
         {
             logger.AdministrationFailed($"The configuration is not applied yet: {e.Message}");
             return false;
+        }
+
+        async Task<RejectedParameter?> HbaComplaintAsync()
+        {
+            if (options.HbaFile is null)
+            {
+                return null;
+            }
+
+            await using var connection = await new AgentLogin(_files, options.Port, _names!).OpenAsync(cancellationToken).ConfigureAwait(false);
+            _files.WriteConfiguration(_directory, settings, Parameters());
+            return await Access.HbaCheck.ComplaintAsync(connection, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -409,7 +423,7 @@ internal sealed class ReplicaLife(
         options.Terms.Hear(TermRecord.Find(data.Files));
         _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, isBranch: false, data.Files);
         Purpose?.Complete(data, _directory, _files);
-        await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
+        await settings.SettleAsync(controlFile, data.Files, stop).ConfigureAwait(false);
         minimums.Begin(_control, data.Prepared.Count, data.Origins.Count, settings.InForce);
         _names = new CatalogNames(options.PgData, fetcher);
         _facts = new LogFacts(_control, data.Forks);

@@ -10,24 +10,26 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">Told of a slot that is lost.</param>
 internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger logger)
 {
-    /// <summary>Takes the slots away whose consumers could not go on, because storage no longer has the log that they need.</summary>
-    /// <param name="files">All small files of the volume.</param>
+    /// <summary>Invalidates the slots whose consumers could not go on, because storage no longer has the log that they need.</summary>
+    /// <param name="files">All small files of the volume; those of such slots are replaced.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The slots' files.</returns>
-    public async Task<IReadOnlyList<string>> TakeLostAsync(List<(string Path, ReadOnlyMemory<byte> Contents)> files, CancellationToken cancellationToken)
+    /// <returns>The new files.</returns>
+    public async Task<List<(string Path, ReadOnlyMemory<byte> Contents)>> InvalidateLostAsync(
+        List<(string Path, ReadOnlyMemory<byte> Contents)> files, CancellationToken cancellationToken)
     {
-        var lost = new List<string>();
+        var lost = new List<(string Path, ReadOnlyMemory<byte> Contents)>();
         foreach (var (path, state) in files.Where(f => KeptFile.SlotOf(f.Path) is not null))
         {
             Lsn restart = KeptFile.RestartOf(state.Span);
             if (restart.IsValid && restart < control.Lsn && await log.IsGoneAsync(restart, cancellationToken).ConfigureAwait(false))
             {
-                lost.Add(path);
-                logger.Warn($"replication slot {KeptFile.SlotOf(path)} is gone: storage no longer has the WAL from {restart} on, which it needs");
+                lost.Add((path, KeptFile.Invalidated(state.Span)));
+                logger.Warn($"replication slot {KeptFile.SlotOf(path)} is lost: storage no longer has the WAL from {restart} on");
             }
         }
 
-        files.RemoveAll(f => lost.Contains(f.Path));
+        files.RemoveAll(file => lost.Exists(slot => slot.Path == file.Path));
+        files.AddRange(lost);
         return lost;
     }
 
@@ -35,7 +37,7 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
     /// <param name="files">All small files of the volume.</param>
     /// <param name="directory">PostgreSQL's, which does not run yet. What is there already is newer, and stays.</param>
     /// <param name="first">Where the log in the directory begins.</param>
-    /// <returns>Log that they need: a position in each file, from which on it is needed, the newest first, as most consumers are nearly up to date.</returns>
+    /// <returns>Log that they need: from where on in the file in which the log begins, and then in their oldest file. Storage serves those between.</returns>
     public static IReadOnlyList<Lsn> Put(IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files, DataDirectory directory, Lsn first)
     {
         var slots = files.Where(f => KeptFile.SlotOf(f.Path) is not null).ToList();
@@ -50,12 +52,6 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
         }
 
         Lsn oldest = slots.Select(s => KeptFile.RestartOf(s.Contents.Span)).Where(r => r.IsValid && r < first).DefaultIfEmpty(first).MinBy(r => r.Value);
-        var needed = new List<Lsn>();
-        for (Lsn at = oldest; at <= first; at = WalAddress.SegmentStart(at) + WalAddress.SegmentSize)
-        {
-            needed.Insert(0, at);
-        }
-
-        return needed;
+        return oldest < WalAddress.SegmentStart(first) ? [WalAddress.SegmentStart(first), oldest] : [oldest];
     }
 }

@@ -13,7 +13,7 @@ internal static class StandbyAnswer
 {
     /// <inheritdoc cref="PeerNote.Rules"/>
     public static string RulesOf(ComputeOptions options) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(
-        string.Join('\0', new[] { options.HbaFile, options.DeclaredFile }.Select(ConfigurationWatch.One)))));
+        string.Join('\0', new[] { options.HbaFile, options.DeclaredFile }.Select(ConfigurationFiles.One)))));
 
     public static async Task<PeerNote> AddToAsync(
         PeerNote note, ComputeOptions options, AgentStatus status, OwnArchive? archive, CancellationToken stop)
@@ -39,7 +39,7 @@ internal static class StandbyAnswer
         try
         {
             await using var connection = await login.OpenAsync(stop).ConfigureAwait(false);
-            var roles = await new Accounts(options).DifferingAsync(connection, stop).ConfigureAwait(false);
+            var roles = await Accounts.DifferingAsync(options, connection, stop).ConfigureAwait(false);
             return note with { OtherPasswords = roles.Count == 0 ? null : string.Join(", ", roles) };
         }
         catch (Exception e) when (Administration.IsFailure(e))

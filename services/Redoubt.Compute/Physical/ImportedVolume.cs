@@ -110,7 +110,10 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
         }
 
         var end = await backup.StopAsync(cancellation);
-        var record = new PhysicalRecord(PhysicalRecord.CurrentFormat, options.Volume, Stage.Following, end.Value);
+        var record = new PhysicalRecord(PhysicalRecord.CurrentFormat, options.Volume, Stage.Following, end.Value)
+        {
+            BackupStart = control.Lsn.Value,
+        };
         importer.AddFile(PhysicalRecord.Path, record.Encode());
         new ArchitectureGuard(options).AddTo(importer); // the check has found the source's to be the same
         await importer.FinishAsync(control, cancellation);

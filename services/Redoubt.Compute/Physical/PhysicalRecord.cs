@@ -17,6 +17,10 @@ internal sealed partial record PhysicalRecord(int Format, string Volume, Stage S
 
     public const int CurrentFormat = 1;
 
+    /// <summary>Pages up to this LSN are the base backup's, and later ones may come from the source's WAL; 0: not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong BackupStart { get; init; }
+
     /// <summary>Of the order that was cut over; null before.</summary>
     public string? OrderId { get; init; }
 

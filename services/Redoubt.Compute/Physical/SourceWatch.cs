@@ -11,7 +11,6 @@ internal sealed class SourceWatch(Func<PhysicalSource> source)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromSeconds(20);
     private (string? Request, long At)? _last;
-    private bool _hasSucceeded;
 
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
@@ -28,15 +27,12 @@ internal sealed class SourceWatch(Func<PhysicalSource> source)
         limit.CancelAfter(Limit);
         try
         {
-            Warnings = [.. (_hasSucceeded ? Warnings : []).Union(await ClosedSource.TendAsync(source(), limit.Token))];
-            _hasSucceeded = true;
+            Warnings = [.. Warnings.Union(await ClosedSource.TendAsync(source(), limit.Token))];
         }
         catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
         {
             // A source that does not answer may be retired.
             cancellation.ThrowIfCancellationRequested();
-            Warnings = _hasSucceeded || e is not Npgsql.PostgresException refused ? Warnings
-                : [$"The source may refuse logins, because it could not be fenced ({refused.MessageText}); give clients only the cluster."];
         }
 
         _last = (order.Request, Stopwatch.GetTimestamp());

@@ -1,5 +1,6 @@
 using System.Text;
 using Npgsql;
+using Redoubt.Compute.Access;
 using Redoubt.Compute.Configuration;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Scram;
@@ -7,10 +8,10 @@ using Redoubt.Postgres.Scram;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
-/// Sets the passwords of the superuser and of the application's role as their files have them. They travel as SCRAM verifiers, and only when they are not
+/// Sets the passwords of the superuser and of the application's role when their files change. They travel as SCRAM verifiers, and only when they are not
 /// in force already. The superuser is the role with OID 10 whatever its name, the application's the one that carries <see cref="Mark"/>.
 /// </summary>
-public sealed class Accounts(ComputeOptions options)
+internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
 {
     /// <summary>Comment on the application's role, made with the cluster.</summary>
     public const string Mark = Redoubt.Control.Postgres.AppRole.Mark;
@@ -23,59 +24,67 @@ public sealed class Accounts(ComputeOptions options)
     public bool AreConfigured =>
         IsGiven(options.SuperuserPasswordFile) || (options.AppUser is not null && IsGiven(options.AppPasswordFile));
 
-    /// <summary>Sets what is not in force.</summary>
-    /// <returns>What a person has to put right; empty when nothing is.</returns>
+    /// <summary>Sets the passwords whose files have changed.</summary>
     /// <exception cref="PostgresException">A branch would keep a password of its parent.</exception>
-    public async Task<string> ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    public async Task<Findings> ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var problems = new List<string>();
+        var findings = new Findings();
         if (options.SuperuserPasswordFile is { } superuserFile && Password(superuserFile) is { } superuserPassword
             && await FindAsync(connection, SuperuserRow, null, cancellationToken).ConfigureAwait(false) is { } superuser)
         {
-            if (superuser.IsShutOut)
+            bool isNew = await SetOwnAsync(superuser, "superuser", superuserPassword).ConfigureAwait(false);
+            if (superuser.IsShutOut && isNew)
             {
                 await ExecuteAsync(connection, $"ALTER ROLE {Quote.Name(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
             }
-
-            await SetOwnAsync(superuser, superuserPassword).ConfigureAwait(false);
+            else if (superuser.IsShutOut)
+            {
+                findings.Differences.Add($"role '{superuser.Name}' cannot log in");
+            }
         }
 
         if (options.AppUser is { } user && options.AppPasswordFile is { } file && Password(file) is { } password)
         {
             var role = await FindAppAsync(connection, user, cancellationToken).ConfigureAwait(false);
+            if (role is null && applied.ValueOf(new Fact(Fact.Account, "app")) is not null)
+            {
+                findings.Differences.Add($"role '{user}' is dropped");
+                return findings;
+            }
+
             if (role is null)
             {
-                problems.Add($"There is no role '{user}' whose password {file} could be; make it with CREATE ROLE, or leave the password out.");
+                findings.Problems.Add($"There is no role '{user}' whose password {file} could be; make it with CREATE ROLE, or leave the password out.");
+                return findings;
             }
-            else
+
+            await SetOwnAsync(role, "app", password).ConfigureAwait(false);
+            if (role.IsShutOut)
             {
-                await SetOwnAsync(role, password).ConfigureAwait(false);
+                findings.Differences.Add($"role '{role.Name}' cannot log in");
             }
         }
 
-        return string.Join(' ', problems);
+        return findings;
 
-        async Task SetOwnAsync(Role role, byte[] password)
+        async Task<bool> SetOwnAsync(Role role, string account, byte[] password)
         {
-            await SetAsync(connection, role, password, problems, cancellationToken).ConfigureAwait(false);
-            if (options.Branch is not null && problems.Count > 0)
-            {
-                throw new PostgresException(problems[0]);
-            }
+            bool isNew = await SetAsync(connection, role, new Fact(Fact.Account, account), password, findings, cancellationToken).ConfigureAwait(false);
+            return options.Branch is not null && findings.Problems.Count > 0 ? throw new PostgresException(findings.Problems[0]) : isNew;
         }
     }
 
-    /// <summary>Puts the password of a file in force for a role, unless it is; a file that is not there, or holds none, leaves the role alone.</summary>
-    internal static async Task SetFromFileAsync(NpgsqlConnection connection, string name, string file, List<string> problems, CancellationToken cancellationToken)
+    /// <summary>Sets a declared role's password if its file has changed; a file that is not there, or holds none, leaves the role alone.</summary>
+    public async Task SetFromFileAsync(NpgsqlConnection connection, string name, string file, Findings findings, CancellationToken cancellationToken)
     {
         if (File.Exists(file) && Password(file) is { } password && await FindAsync(connection, "rolname = $1", name, cancellationToken).ConfigureAwait(false) is { } role)
         {
-            await SetAsync(connection, role, password, problems, cancellationToken).ConfigureAwait(false);
+            await SetAsync(connection, role, new Fact(Fact.Password, name), password, findings, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The roles that would get another password if this server were the primary. It only reads.</summary>
-    internal async Task<List<string>> DifferingAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    /// <summary>The roles that do not have the password of their file. It only reads.</summary>
+    public static async Task<List<string>> DifferingAsync(ComputeOptions options, NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         List<(Role? Role, string? File)> given =
         [
@@ -91,7 +100,7 @@ public sealed class Accounts(ComputeOptions options)
         foreach (var (role, file) in given)
         {
             if (role is not null && file is not null && Password(file) is { } password
-                && await NewVerifierAsync(connection, role, password, cancellationToken).ConfigureAwait(false) is not null)
+                && await NewVerifierAsync(connection, role.Verifier, password, cancellationToken).ConfigureAwait(false) is not null)
             {
                 differing.Add(role.Name);
             }
@@ -101,7 +110,7 @@ public sealed class Accounts(ComputeOptions options)
     }
 
     private static async Task<Role?> FindAppAsync(NpgsqlConnection connection, string user, CancellationToken cancellationToken) =>
-        await FindAsync(connection, MarkedRow, Mark, cancellationToken).ConfigureAwait(false)
+        (user == Control.Postgres.AppRole.OfMaskedBranch ? null : await FindAsync(connection, MarkedRow, Mark, cancellationToken).ConfigureAwait(false))
         ?? await FindAsync(connection, "rolname = $1", user, cancellationToken).ConfigureAwait(false);
 
     private static bool IsGiven(string? file) => file is not null && new FileInfo(file) is not { Exists: true, Length: 0 };
@@ -113,30 +122,48 @@ public sealed class Accounts(ComputeOptions options)
         return length == 0 ? null : contents[..length];
     }
 
-    /// <returns>Null when the password is in force.</returns>
-    private static async Task<string?> NewVerifierAsync(NpgsqlConnection connection, Role role, byte[] password, CancellationToken cancellationToken)
+    /// <returns>Null when <paramref name="verifier"/> is one of this password.</returns>
+    private static async Task<string?> NewVerifierAsync(NpgsqlConnection connection, string? verifier, byte[] password, CancellationToken cancellationToken)
     {
         string? given = Encoding.UTF8.GetString(password) is var text && ScramVerifier.IsOne(text) ? text : null;
         byte[] prepared = given is null ? await PrepareAsync(connection, password, cancellationToken).ConfigureAwait(false) : [];
-        bool isInForce = given is not null ? role.Verifier == given : ScramVerifier.Matches(role.Verifier, prepared);
-        return isInForce ? null : given ?? ScramVerifier.Create(prepared);
+        bool matches = given is not null ? verifier == given : ScramVerifier.Matches(verifier, prepared);
+        return matches ? null : given ?? ScramVerifier.Create(prepared);
     }
 
-    private static async Task SetAsync(NpgsqlConnection connection, Role role, byte[] password, List<string> problems, CancellationToken cancellationToken)
+    /// <returns>Whether it has set a password.</returns>
+    private async Task<bool> SetAsync(NpgsqlConnection connection, Role role, Fact fact, byte[] password, Findings findings, CancellationToken cancellationToken)
     {
-        if (await NewVerifierAsync(connection, role, password, cancellationToken).ConfigureAwait(false) is not { } verifier)
+        var history = new PasswordHistory(applied, fact, options.Volume);
+        if (await NewVerifierAsync(connection, role.Verifier, password, cancellationToken).ConfigureAwait(false) is not { } verifier)
         {
-            return;
+            applied.Set(fact, role.Verifier!);
+            history.Add(role.Verifier!);
+            return false;
+        }
+
+        foreach (string earlier in history.Unchanged)
+        {
+            if (await NewVerifierAsync(connection, earlier, password, cancellationToken).ConfigureAwait(false) is null)
+            {
+                history.Add(earlier);
+                findings.Differences.Add($"role '{role.Name}' does not have the password of its Secret");
+                return false;
+            }
         }
 
         try
         {
             await ExecuteAsync(
                 connection, $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(verifier)}", cancellationToken).ConfigureAwait(false);
+            applied.Set(fact, verifier);
+            history.Add(verifier);
+            return true;
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient)
         {
-            problems.Add($"The password of role '{role.Name}' cannot be set: {e.MessageText}.");
+            findings.Problems.Add($"The password of role '{role.Name}' cannot be set: {e.MessageText}.");
+            return false;
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Compute.Access;
+using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Postgres.Queries;
@@ -8,39 +10,38 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
-/// The agent's own SQL in one life of PostgreSQL: passwords before anybody else gets in, and reloads. What fails is told in the status and tried again;
-/// it ends nothing.
+/// The agent's own SQL in one life of PostgreSQL: passwords and declarations before anybody else gets in, and reloads. The volume records
+/// what was applied. What fails is told in the status and tried again; it ends nothing.
 /// </summary>
-/// <param name="accounts">Passwords.</param>
-/// <param name="declarations">What else there shall be.</param>
-/// <param name="login">The way in.</param>
-/// <param name="files">Writes the configuration.</param>
-/// <param name="directory">Where the configuration goes.</param>
-/// <param name="settings">What is in force.</param>
-/// <param name="status">Where it is told.</param>
-/// <param name="logger">Where it is logged.</param>
-public sealed class Administration(
-    Accounts accounts, Declarations declarations, AgentLogin login, ServerFiles files, DataDirectory directory, ServerSettings settings, ServerStatus status, ILogger logger) : IAsyncDisposable
+internal sealed class Administration(
+    ComputeOptions options, AppliedFacts applied, AgentLogin login, ServerFiles files, DataDirectory directory, ServerSettings settings,
+    ServerStatus status, ILogger logger) : IAsyncDisposable
 {
+    private static readonly TimeSpan ComparePeriod = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan KnockFor = TimeSpan.FromSeconds(30);
     private readonly SemaphoreSlim _oneAtATime = new(1);
+    private readonly Accounts _accounts = new(options, applied);
     private NpgsqlConnection? _early;
 
-    /// <summary>True when passwords are configured: until they are in force only the agent gets in.</summary>
-    public bool ComesFirst => accounts.AreConfigured && !IsApplied;
+    /// <summary>True when there is something to apply or to record: until then only the agent gets in.</summary>
+    public bool ComesFirst => (HasWishes && !IsApplied) || !settings.IsRecorded;
 
     /// <summary>Passwords and declarations are known to be in force from before a sleep, so the start leaves them alone.</summary>
     public bool IsApplied { get; init; }
+
+    private Declarations Declarations => new(options, login, _accounts, applied);
+
+    private bool HasWishes => _accounts.AreConfigured || !Declarations.AreNone;
 
     /// <summary>Logs in before anybody else; for <see cref="LetInAsync"/>.</summary>
     /// <exception cref="LockedOutException">PostgreSQL lets no superuser in.</exception>
     public async Task EnterAsync(PostgresServer server, CancellationToken cancellationToken) =>
         _early ??= await RetryAsync(server, () => login.OpenAsync(cancellationToken), e => e is not LockedOutException, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Puts the passwords in force, then opens the server to everybody. Returns early when the server ends.</summary>
+    /// <summary>Puts the passwords and declarations in force, then opens the server to everybody. Returns early when the server ends.</summary>
     public async Task LetInAsync(PostgresServer server, CancellationToken cancellationToken)
     {
         await RetryAsync(
@@ -50,9 +51,13 @@ public sealed class Administration(
                 var connection = _early ??= await login.OpenAsync(cancellationToken).ConfigureAwait(false);
                 try
                 {
-                    string problem = IsApplied ? "" : await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+                    status.AdministrationProblem = "";
+                    if (ComesFirst)
+                    {
+                        await ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+                    }
+
                     files.AdmitClients();
-                    status.AdministrationProblem = problem;
                     return true;
                 }
                 finally
@@ -63,38 +68,38 @@ public sealed class Administration(
             },
             _ => true,
             cancellationToken).ConfigureAwait(false);
-        if (status.AdministrationProblem.Length > 0)
+        foreach (string problem in new[] { status.AdministrationProblem, status.DeclarationProblem }.Where(problem => problem.Length > 0))
         {
-            logger.AdministrationFailed(status.AdministrationProblem);
+            logger.AdministrationFailed(problem);
         }
     }
 
-    /// <summary>Makes what is declared, in one attempt: what fails is told in the status, and a reload tries it again while the server serves.</summary>
-    /// <returns>False when nothing is declared, which costs no session.</returns>
-    public async Task<bool> DeclareAsync(CancellationToken cancellationToken)
+    /// <summary>Keeps the reported differences up to date, until the server stops. It costs an idle server no session.</summary>
+    public async Task WatchAsync(Func<ulong> vdl, CancellationToken stop)
     {
-        try
+        for (ulong compared = vdl(); ;)
         {
-            if (IsApplied || declarations.AreNone)
+            await Cadence.WaitAsync(ComparePeriod, stop).ConfigureAwait(false);
+            await _oneAtATime.WaitAsync(stop).ConfigureAwait(false);
+            try
             {
-                status.DeclarationProblem = "";
-                return false;
+                // A problem has reloads of its own.
+                if (vdl() is var now && now != compared && HasWishes && status.AdministrationProblem + status.DeclarationProblem == "")
+                {
+                    await using var connection = await login.OpenAsync(stop).ConfigureAwait(false);
+                    await ApplyAsync(connection, stop).ConfigureAwait(false);
+                    compared = now;
+                }
             }
-
-            await using var connection = await login.OpenAsync(cancellationToken).ConfigureAwait(false);
-            status.DeclarationProblem = await declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+            catch (Exception e) when (IsFailure(e))
+            {
+                // Clients may have taken every connection. The next period tries again.
+            }
+            finally
+            {
+                _oneAtATime.Release();
+            }
         }
-        catch (Exception e) when (IsFailure(e))
-        {
-            status.DeclarationProblem = $"Roles, databases and extensions are not as declared yet: {e.Message}";
-        }
-
-        if (status.DeclarationProblem.Length > 0)
-        {
-            logger.AdministrationFailed(status.DeclarationProblem);
-        }
-
-        return true;
     }
 
     /// <summary>Takes changed files: parameters and pg_hba.conf when PostgreSQL takes all of them, the certificate for clients, then passwords.</summary>
@@ -110,12 +115,16 @@ public sealed class Administration(
             await ReloadAndWaitAsync(server, connection, cancellationToken).ConfigureAwait(false);
             if (taken)
             {
-                status.PendingRestart = await PendingRestartAsync(connection, cancellationToken).ConfigureAwait(false);
+                var pending = await PendingRestartAsync(connection, cancellationToken).ConfigureAwait(false);
+                settings.Reloaded(pending);
+
+                // First the record: whoever sees the list may restart the server, which falls back to it.
+                await RecordSettingsAsync(connection, cancellationToken).ConfigureAwait(false);
+                status.PendingRestart = pending;
                 logger.Reloaded(status.PendingRestart.Count == 0 ? "none" : string.Join(", ", status.PendingRestart));
             }
 
-            status.AdministrationProblem = accounts.AreConfigured ? await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false) : "";
-            status.DeclarationProblem = await declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+            await ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (IsFailure(e) && server.Exited.IsCompleted)
         {
@@ -171,12 +180,44 @@ public sealed class Administration(
             + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
             cancellationToken);
 
+    /// <summary>Applies the changes of the passwords and the declarations, and records them with the settings.</summary>
+    private async Task ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await RecordSettingsAsync(connection, cancellationToken).ConfigureAwait(false);
+        var passwords = _accounts.AreConfigured ? await _accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false) : new();
+        var declared = new Findings();
+        var readAt = DateTimeOffset.UtcNow;
+        try
+        {
+            declared = Declarations.AreNone ? declared : await Declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            declared.Problems.Add($"Roles, databases and extensions are not as declared yet: {e.Message}");
+        }
+
+        if (applied.IsChanged)
+        {
+            await RecordLog.WriteAsync(connection, directory, AppliedFacts.Path, applied.Encode(), cancellationToken).ConfigureAwait(false);
+            applied.IsChanged = false;
+        }
+
+        status.AdministrationProblem = string.Join(' ', passwords.Problems);
+        status.DeclarationProblem = string.Join(' ', declared.Problems);
+        status.ChangedBySql = [.. passwords.Differences, .. declared.Differences];
+        status.Declarations = new(
+            readAt,
+            [.. declared.Problems, .. declared.Dropped.Select(gone => $"The {gone}; create it by SQL, or take it out of the manifest.")]);
+    }
+
+    private Task RecordSettingsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        settings.RecordAsync((path, contents) => RecordLog.WriteAsync(connection, directory, path, contents, cancellationToken));
+
     /// <summary>Writes the files that would be in force and asks what PostgreSQL has against pg_hba.conf, before the postmaster reads it.</summary>
-    private async Task<RejectedParameter?> HbaComplaintAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    private Task<RejectedParameter?> HbaComplaintAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         files.WriteConfiguration(directory, settings);
-        await using var ask = new NpgsqlCommand("SELECT error FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL ORDER BY line_number LIMIT 1", connection);
-        return await ask.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is string error ? new RejectedParameter("pg_hba.conf", "", error) : null;
+        return HbaCheck.ComplaintAsync(connection, cancellationToken);
     }
 
     /// <summary>Logs in. Where clients take every slot as soon as it is free, one try in some seconds would seldom get one.</summary>
@@ -210,7 +251,7 @@ public sealed class Administration(
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!server.Exited.IsCompleted)
                 {
-                    status.AdministrationProblem = $"Passwords are not set yet, and clients are refused until they are: {e.Message}";
+                    status.AdministrationProblem = $"Passwords and settings are not in force yet, and clients are refused until they are: {e.Message}";
                     status.Set(ProcessStates.Recovering, status.AdministrationProblem);
                     logger.AdministrationFailed(status.AdministrationProblem);
                 }

@@ -33,6 +33,10 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
     /// <summary>Databases.</summary>
     public IReadOnlyList<string> Databases() => [.. Rows(Database, 4 + NameLength).Select(Name).Distinct()];
 
+    /// <summary>The names that one database has or had.</summary>
+    public IReadOnlyList<string> NamesOf(uint database) =>
+        [.. Rows(Database, 4 + NameLength).Where(row => Oid(row) == database).Select(Name).Distinct()];
+
     private static uint Oid(byte[] row) => BinaryPrimitives.ReadUInt32LittleEndian(row);
 
     private static string Name(byte[] row)

@@ -22,7 +22,6 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         "pg_stat_tmp", "pg_xact", "pg_logical", "pg_logical/snapshots", "pg_logical/mappings",
     ];
 
-    private const UnixFileMode PrivateFolder = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const int FilesAtOnce = 8;
     private const int MostLeft = 4;
@@ -453,8 +452,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
             MakeFolder(parent);
         }
 
-        Directory.CreateDirectory(folder, PrivateFolder);
-        NativeFile.ChangeOwner(folder, owner);
+        PrivateFiles.CreateFolderOf(folder, owner);
     }
 
     /// <summary>A path from storage stays inside the data directory.</summary>

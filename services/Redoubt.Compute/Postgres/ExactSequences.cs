@@ -12,9 +12,6 @@ namespace Redoubt.Compute.Postgres;
 /// </remarks>
 internal static class ExactSequences
 {
-    /// <summary>Each costs the stop one read.</summary>
-    private const int Most = 10_000;
-
     /// <summary>Reads the pages at once. Each record is made when the one before has been applied.</summary>
     /// <param name="control">State at the end of the WAL, from a control file that says "shut down".</param>
     /// <param name="facts">They have followed all of the server's WAL.</param>
@@ -23,7 +20,7 @@ internal static class ExactSequences
     {
         var tuples = new List<(RelFileLocator Rel, byte[] Tuple)>();
         byte[] page = new byte[PageRedo.PageSize];
-        foreach (var (rel, end) in facts.Sequences().OrderByDescending(sequence => sequence.End.Value).Take(Most))
+        foreach (var (rel, end) in facts.Sequences())
         {
             string path = Path.Combine(root, RelPath.RelationFile(control.Version, rel, Fork.Main));
             if (!File.Exists(path))

@@ -23,8 +23,7 @@ public sealed class InitDb(ComputeOptions options, OsAccount account)
             Directory.Delete(scratch, recursive: true);
         }
 
-        Directory.CreateDirectory(scratch, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        NativeFile.ChangeOwner(scratch, account);
+        PrivateFiles.CreateFolderOf(scratch, account);
         string data = Path.Combine(scratch, "data");
         try
         {

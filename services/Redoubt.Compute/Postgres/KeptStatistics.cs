@@ -15,25 +15,18 @@ internal static class KeptStatistics
     private const string Folder = KeptFile.Statistics;
     internal const string List = Folder + ".list";
     private const int PartLength = 256 << 10;
-    private const long MostBytes = 16 << 20;
 
     /// <summary>Says it in records that continue the log one after the other. A shutdown checkpoint must follow, and nothing else.</summary>
     /// <param name="control">State at the end of the log; the taker of each record applies it.</param>
     /// <param name="root">The data directory.</param>
-    public static IEnumerable<MadeRecord> Records(ControlState control, string root)
+    /// <param name="more">Further files that count as long as the statistics do.</param>
+    public static IEnumerable<MadeRecord> Records(ControlState control, string root, IEnumerable<(string Name, byte[] Contents)> more)
     {
         var list = new StringBuilder();
-        long left = MostBytes;
-        foreach (string file in Directory.GetFiles(Path.Combine(root, Folder)).Append(Path.Combine(root, Prewarm)).Where(File.Exists).Order(StringComparer.Ordinal))
+        var files = Directory.GetFiles(Path.Combine(root, Folder)).Append(Path.Combine(root, Prewarm)).Where(File.Exists)
+            .Order(StringComparer.Ordinal).Select(file => (Path.GetFileName(file), File.ReadAllBytes(file)));
+        foreach (var (name, contents) in more.Concat(files))
         {
-            if (new FileInfo(file).Length > left)
-            {
-                continue;
-            }
-
-            byte[] contents = File.ReadAllBytes(file);
-            left -= contents.Length;
-            string name = Path.GetFileName(file);
             for (int part = 0; part * PartLength < contents.Length; part++)
             {
                 yield return KeptFile.Here(control, PartOf(name, part), contents.AsSpan(part * PartLength, Math.Min(PartLength, contents.Length - (part * PartLength))));
@@ -47,6 +40,9 @@ internal static class KeptStatistics
         BinaryPrimitives.WriteUInt64LittleEndian(said, WalAddress.NextRecordStart(KeptFile.Here(control, List, said).End).Value);
         yield return KeptFile.Here(control, List, said);
     }
+
+    /// <summary>Whether a record is the last of <see cref="Records"/>.</summary>
+    public static bool IsList(MadeRecord record) => KeptFile.Sets(record.AsRead, List, out _);
 
     /// <summary>Only a checkpoint follows statistics that count, so they were kept after this LSN.</summary>
     public static ulong EarliestFor(ulong walEnd) => walEnd - Math.Min(walEnd, WalAddress.PageSize);

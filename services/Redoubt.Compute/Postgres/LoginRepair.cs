@@ -7,9 +7,12 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="names">Names of databases.</param>
 public sealed class LoginRepair(SingleUser singleUser, string data, IReadOnlyDictionary<string, string> environment, CatalogNames names)
 {
-    /// <summary>By OID, because a name may be anything; and a database that lets people in, when there is none.</summary>
+    /// <summary>
+    /// By OID, because a name may be anything; and a database that lets people in, when there is none. The password goes, so that a client
+    /// that was locked out stays out.
+    /// </summary>
     private static readonly string Commands =
-        Sql.Command("UPDATE pg_catalog.pg_authid SET rolcanlogin = true WHERE oid = 10 AND NOT rolcanlogin")
+        Sql.Command("UPDATE pg_catalog.pg_authid SET rolcanlogin = true, rolpassword = NULL WHERE oid = 10 AND NOT rolcanlogin")
         + Sql.Command(
             "UPDATE pg_catalog.pg_database SET datallowconn = true WHERE oid = (SELECT min(oid) FROM pg_catalog.pg_database WHERE datconnlimit <> -2) "
             + "AND NOT EXISTS (SELECT FROM pg_catalog.pg_database WHERE datallowconn AND datconnlimit <> -2)");

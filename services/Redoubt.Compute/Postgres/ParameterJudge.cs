@@ -46,7 +46,8 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
         trial.ComplaintsAsync(
             Parameters.Portable(version, parameters, parameters.Keys.Any(Parameters.IsOfTls) ? trial.SetUpTls() : []) + Parameters.Own(parameters, []),
             cancellationToken,
-            needsHugePages: ParameterValue.IsOn(parameters.GetValueOrDefault("huge_pages")));
+            needsHugePages: ParameterValue.IsOn(parameters.GetValueOrDefault("huge_pages")),
+            hasLibraryParameters: parameters.ContainsKey("shared_preload_libraries") && parameters.Keys.Any(name => name.Contains('.', StringComparison.Ordinal)));
 
     /// <summary>PostgreSQL loads these when a session begins: a name that is wrong keeps everybody out.</summary>
     private async Task RejectLibrariesAsync(Dictionary<string, string> left, List<RejectedParameter> rejected, CancellationToken cancellationToken)
@@ -103,6 +104,6 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
         return fitting;
     }
 
-    [GeneratedRegex(@"parameter ""([^""]+)""")]
+    [GeneratedRegex(@"parameter (?:name )?""([^""]+)""")]
     private static partial Regex ParameterName();
 }

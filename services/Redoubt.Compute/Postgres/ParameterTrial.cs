@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Processes;
@@ -13,7 +14,7 @@ namespace Redoubt.Compute.Postgres;
 /// </summary>
 /// <param name="options">Where the scratch folder can be.</param>
 /// <param name="account">Whom PostgreSQL runs as.</param>
-public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
+public sealed partial class ParameterTrial(ComputeOptions options, OsAccount account)
 {
     private static readonly string[] CheckFolders = ["global", "pg_notify", "pg_subtrans", "pg_xact", "pg_serial", "pg_replslot", "pg_dynshmem"];
     private readonly ServerProgram _program = new(options, account);
@@ -59,7 +60,7 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
     }
 
     /// <summary>What PostgreSQL has against a configuration file; nothing when it takes it.</summary>
-    public async Task<IReadOnlyList<string>> ComplaintsAsync(string configuration, CancellationToken cancellationToken, bool needsHugePages = false)
+    public async Task<IReadOnlyList<string>> ComplaintsAsync(string configuration, CancellationToken cancellationToken, bool needsHugePages = false, bool hasLibraryParameters = false)
     {
         Write("trial.conf", Encoding.UTF8.GetBytes(configuration));
         var (status, error, output) = await RunAsync(["-C", "shared_memory_size"], cancellationToken).ConfigureAwait(false);
@@ -71,7 +72,20 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
         }
 
         var complaints = ServerWords.Complaints(error);
-        return status == 0 ? [] : complaints.Count > 0 ? complaints : [$"postgres -C exited with status {status}"];
+        if (status == 0 && hasLibraryParameters)
+        {
+            // PostgreSQL only warns of a bad value or name among these, and would run with the default. -C hides warnings. Single-user
+            // mode shows them, and then ends because the folder has no WAL.
+            (_, error, _) = await RunAsync(["--single", "-c", "shared_buffers=1MB", "-c", "huge_pages=off", "postgres"], cancellationToken).ConfigureAwait(false);
+            return [.. ServerWords.Complaints(error).Where(complaint => IgnoredSetting().IsMatch(complaint))];
+        }
+
+        if (status == 0)
+        {
+            return [];
+        }
+
+        return complaints.Count > 0 ? complaints : [$"postgres -C exited with status {status}"];
     }
 
     /// <summary>What PostgreSQL has against libraries that sessions load; null when nothing. In-between names in $libdir/plugins are local_preload_libraries'.</summary>
@@ -85,20 +99,20 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
 
     private async Task<(int Status, string Error, string Output)> RunAsync(string[] mode, CancellationToken cancellationToken)
     {
+        int first = mode[0] is "--check" or "--single" ? 1 : 0;
         string[] arguments =
         [
-            .. mode.Where(m => m == "--check"), "-D", Folder, "-c", $"config_file={Path.Combine(Folder, "trial.conf")}", "-c", "listen_addresses=",
+            .. mode.Take(first), "-D", Folder, "-c", $"config_file={Path.Combine(Folder, "trial.conf")}", "-c", "listen_addresses=",
             "-c", "unix_socket_directories=", "-c", "log_line_prefix=", "-c", "log_min_messages=warning", "-c", "log_error_verbosity=default", "-c", "lc_messages=C",
-            .. mode.Where(_ => mode[0] != "--check"),
+            .. mode.Skip(first),
         ];
         return await _program.RunAsync("postgres", arguments, "", new Dictionary<string, string>(), cancellationToken).ConfigureAwait(false);
     }
 
-    private void Make(string folder)
-    {
-        Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        NativeFile.ChangeOwner(folder, account);
-    }
+    [GeneratedRegex("""^(invalid value for|invalid configuration|.* is outside the valid range for) parameter (name )?"[^"]+\.|^parameter "[^"]+\..*" requires""")]
+    private static partial Regex IgnoredSetting();
+
+    private void Make(string folder) => PrivateFiles.CreateFolderOf(folder, account);
 
     private void Write(string name, byte[] contents)
     {

@@ -170,7 +170,7 @@ public sealed class ServerFiles
     /// <exception cref="IOException">There is no room.</exception>
     public void Prepare(ulong epochBefore = 0)
     {
-        Directory.CreateDirectory(_options.DataDir);
+        _ = PrivateFiles.CreateFolder(_options.DataDir, _account);
         Left = LeftMemory.Read(ChangedPages, Locks) is { } left && left.Epoch == epochBefore ? left : null;
         RemoveAbandonedMemory();
         Remake(MemoryFolder);
@@ -280,8 +280,7 @@ public sealed class ServerFiles
             Directory.Delete(folder, recursive: true);
         }
 
-        Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        NativeFile.ChangeOwner(folder, _account);
+        PrivateFiles.CreateFolderOf(folder, _account);
     }
 
     /// <summary>Writes postgresql.conf, pg_hba.conf, pg_ident.conf and what PostgreSQL shows its clients.</summary>
@@ -313,7 +312,7 @@ public sealed class ServerFiles
             .. ofCopy.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
             .. _options.LoadHistory > TimeSpan.Zero && !settings.InForce.ContainsKey(QueryIds) ? new[] { (QueryIds, "on") } : [],
             .. more ?? [],
-            .. LogOnDisk.Parameters(settings.InForce, disk),
+            .. LogOnDisk.Parameters(settings.InForce, disk, _options.IsReplica),
         ];
         directory.WriteFile(OwnParameters, Encoding.UTF8.GetBytes(Parameters.Own(settings.InForce, agent)));
         directory.WriteFile("postgresql.conf", Encoding.UTF8.GetBytes(

@@ -164,6 +164,9 @@ public sealed class ServerOutput(ILogger? log = null)
         }
     }
 
+    /// <summary>Gives the agent's <see cref="Reason"/> for a kill, of which PostgreSQL can say nothing.</summary>
+    internal void NoteKill(string reason) => _reason = reason;
+
     private void Tell(ServerMessage message) => log!.Log(message.Level, default, message, null, static (m, _) => m.ToString());
 
     private void Note(string severity, string origin, string message)

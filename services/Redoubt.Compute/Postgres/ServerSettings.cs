@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using Redoubt.Compute.Access;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
@@ -8,31 +10,36 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
-/// PostgreSQL's parameters and pg_hba.conf that are in force: what the files say, as long as PostgreSQL takes it. A change that it does not take is refused
-/// as a whole and told in the status; the last good set, which is also kept on disk, stays.
+/// PostgreSQL's parameters and pg_hba.conf that are in force: the files, if PostgreSQL accepts them whole, or else the last ones that it
+/// did. No server runs with a part of a set, or with defaults in its place.
 /// </summary>
 /// <remarks>Belongs to the agent, not to one life of PostgreSQL. Not thread-safe: calls follow one another.</remarks>
 public sealed class ServerSettings
 {
-    /// <summary>So often may PostgreSQL end before it is ready, without a parameter that can be blamed, until the whole file is.</summary>
+    /// <summary>So often may PostgreSQL end before it is ready, without a parameter that can be blamed, until the whole set is.</summary>
     private const int PatienceWithDeaths = 3;
     private const string LocalTrust = "local all,replication all trust\nhost all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
 
-    /// <summary>What holds when PostgreSQL does not start with the pg_hba.conf that is given: everybody shows a password.</summary>
-    private const string PasswordsOnly = "host all,replication all all scram-sha-256\n";
-    private static readonly Dictionary<string, string> None = [];
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A refusal can end without a change of the files, as when memory becomes free.</summary>
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(30);
 
     private readonly ComputeOptions _options;
     private readonly ServerStatus _status;
     private readonly ILogger _logger;
     private readonly ParameterTrial _trial;
+    private readonly Dictionary<string, RejectedParameter> _condemnedHba = [];
+    private readonly Dictionary<Source, int> _deaths = [];
     private byte[] _controlFile = [];
-    private Source? _condemned;
-    private string? _condemnedHba;
-    private Source? _suspected;
-    private int _deaths;
     private Source _taken = new("", LocalTrust);
+    private string _running = "";
+
+    /// <summary>The volume's record, which may be that of the volume that it was copied from.</summary>
+    private SettingsRecord? _stored;
+
+    /// <summary>What this agent has last run with. A standby cluster has nothing else, because it writes no record.</summary>
+    private SettingsRecord? _proven;
 
     public ServerSettings(ComputeOptions options, OsAccount account, ServerStatus status, ILogger logger)
     {
@@ -47,99 +54,54 @@ public sealed class ServerSettings
     public ServerTls Tls { get; }
 
     /// <summary>In force, or to be in force when PostgreSQL starts.</summary>
-    public IReadOnlyDictionary<string, string> InForce { get; private set; } = None;
+    public IReadOnlyDictionary<string, string> InForce { get; private set; } = new Dictionary<string, string>();
 
     /// <summary>Its pg_hba.conf, without the agent's own lines.</summary>
     public string Hba => _taken.Hba;
 
-    private string GoodParameters => Path.Combine(_options.DataDir, "good", "parameters.conf");
+    /// <summary>Whether the volume's record has what is in force. A branch keeps none: its cluster accepts stricter sets while it is down.</summary>
+    public bool IsRecorded => _options.Branch is not null || _stored == Current;
 
-    /// <summary>The parameters with which PostgreSQL last started; the good ones may only have been reloaded.</summary>
-    private string StartedParameters => Path.Combine(_options.DataDir, "good", "started.conf");
+    /// <summary>PostgreSQL has not started with its pg_hba.conf. The next start takes another one, or says that there is none.</summary>
+    public bool IsHbaCondemned => _condemnedHba.ContainsKey(Hba);
 
-    private string GoodHba => Path.Combine(_options.DataDir, "good", "pg_hba.conf");
+    private SettingsRecord Current => new(_options.Volume, _taken.Parameters, _taken.Hba, _running);
 
-    /// <summary>Settles what a new cluster begins with: waits until PostgreSQL takes all that the file says.</summary>
-    /// <param name="controlFile">Of the fresh cluster.</param>
+    /// <summary>Settles what PostgreSQL starts with. It waits while no set of parameters and rules, or no certificate, is usable.</summary>
+    /// <param name="controlFile">Any of this version.</param>
+    /// <param name="files">The volume's small files; null for a new cluster.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task SettleNewAsync(byte[] controlFile, CancellationToken cancellationToken)
+    /// <exception cref="ConfigurationException">The server is a history command's, which does not wait.</exception>
+    public async Task SettleAsync(
+        byte[] controlFile, IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)>? files, CancellationToken cancellationToken)
     {
         _controlFile = controlFile;
+        _stored = SettingsRecord.Find(files ?? []);
+        var (state, message) = (_status.State, _status.Message);
         while (true)
         {
-            var source = Read();
-            var (accepted, rejected) = await JudgeAsync(source, cancellationToken).ConfigureAwait(false);
-            Tell(source, rejected);
-            if (rejected.Count == 0)
+            string configuration = ConfigurationFiles.Read(_options);
+            bool hasCertificate = Tls.Look();
+            bool hasSet = await ChooseAsync(isNew: files is null, cancellationToken).ConfigureAwait(false);
+            if (hasSet && hasCertificate)
             {
-                Take(source, accepted);
+                _status.Set(state, message);
                 return;
             }
 
-            _status.Set(ProcessStates.Failed, $"the new cluster waits for its parameters to be fixed: {string.Join("; ", rejected)}");
-            while (Read() == source)
+            string faults = hasSet ? _status.TlsProblem : string.Join("; ", _status.Parameters.Rejected);
+            if (_options.Inspects)
+            {
+                throw new ConfigurationException($"PostgreSQL cannot start until its settings are fixed: {faults}");
+            }
+
+            _status.Set(ProcessStates.Failed, $"nobody can log in until the settings are fixed: {faults}");
+            long began = Stopwatch.GetTimestamp();
+            while (ConfigurationFiles.Read(_options) == configuration && Stopwatch.GetElapsedTime(began) < RetryPeriod)
             {
                 await Task.Delay(LookPeriod, cancellationToken).ConfigureAwait(false);
             }
         }
-    }
-
-    /// <summary>
-    /// Settles what PostgreSQL starts with on a volume that has data: what the files say, unless it is known not to work. Then it is the last good set, and
-    /// without one, because the disk is only a cache, all parameters of the file that PostgreSQL takes.
-    /// </summary>
-    /// <remarks>With an empty disk PostgreSQL is not asked first, which would cost every start: one that then ends before it is ready is the answer.</remarks>
-    public async Task SettleAsync(byte[] controlFile, CancellationToken cancellationToken)
-    {
-        _controlFile = controlFile;
-        var source = Read();
-        RejectedParameter[] hba = [];
-        if (source.Hba == _condemnedHba)
-        {
-            source = source with { Hba = PasswordsOnly };
-            hba = [new RejectedParameter("pg_hba.conf", "", $"PostgreSQL does not start with it: {_status.LastWords}")];
-        }
-
-        bool isSuspected = source == _suspected;
-        if (source == _taken && !isSuspected)
-        {
-            if (_status.Parameters.Hash.Length == 0)
-            {
-                Tell(source, []);
-            }
-
-            return;
-        }
-
-        var good = ReadGood();
-        if (source == good && (!isSuspected || source == _taken))
-        {
-            Tell(source, await TakeGoodAsync(source, isSuspected, cancellationToken).ConfigureAwait(false));
-            return;
-        }
-
-        var (accepted, rejected) = ParseOnly(source);
-        if (isSuspected || good is not null || NeedsTrial(accepted))
-        {
-            (accepted, rejected) = await JudgeAsync(source, cancellationToken, allocates: isSuspected).ConfigureAwait(false);
-        }
-
-        if (rejected.Count == 0 && source == _condemned)
-        {
-            (accepted, rejected) = (None, [DoesNotStart()]);
-        }
-
-        rejected = [.. rejected, .. hba];
-        if (rejected.Count > 0 && good is not null)
-        {
-            rejected = [.. rejected.Union(await TakeGoodAsync(good, isSuspected, cancellationToken).ConfigureAwait(false))];
-        }
-        else
-        {
-            Take(source, accepted);
-        }
-
-        Tell(source, rejected);
     }
 
     /// <summary>Tells in the status what there is to know of the parameters in force, and logs what is new of it.</summary>
@@ -165,41 +127,62 @@ public sealed class ServerSettings
             return true;
         }
 
-        var (accepted, rejected) = await JudgeAsync(source, cancellationToken).ConfigureAwait(false);
-        if (rejected.Count == 0)
+        var rejected = await JudgeAsync(source, allocates: false, cancellationToken).ConfigureAwait(false);
+        if (rejected.Count == 0 || RevokesTrust(Hba, source.Hba))
         {
-            var (taken, inForce) = (_taken, InForce);
-            Take(source, accepted);
-            if (await hbaComplaint().ConfigureAwait(false) is not { } complaint)
+            var before = _taken;
+            var next = rejected.Count == 0 ? source : before with { Hba = source.Hba };
+            RejectedParameter? complaint;
+            Take(next);
+            try
             {
-                Tell(source, []);
-                Keep();
-                return true;
+                complaint = await hbaComplaint().ConfigureAwait(false);
+            }
+            finally
+            {
+                Take(before);
             }
 
-            Take(taken, inForce);
-            rejected = [complaint];
+            if (complaint is null)
+            {
+                Take(next);
+                _proven = Current with { Running = next.Parameters };
+                Tell(source, rejected);
+                return rejected.Count == 0;
+            }
+
+            rejected = [.. rejected, complaint];
         }
 
         Tell(source, rejected);
         return false;
     }
 
+    /// <summary>The running server has read what is in force, and keeps the old values of these parameters until a restart.</summary>
+    public void Reloaded(IReadOnlyList<string> pendingRestart)
+    {
+        var kept = ParametersFile.Read(_running).Parameters.Where(IsPending);
+        _running = ParametersFile.Write(InForce.Where(parameter => !IsPending(parameter)).Concat(kept));
+
+        bool IsPending(KeyValuePair<string, string> parameter) => pendingRestart.Contains(parameter.Key, StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Has the volume keep what a running primary has in force.</summary>
+    public async Task RecordAsync(Func<string, byte[], Task> write)
+    {
+        var record = Current;
+        if (!IsRecorded)
+        {
+            await write(SettingsRecord.Path, record.Encode()).ConfigureAwait(false);
+            _stored = record;
+        }
+    }
+
     /// <summary>PostgreSQL is ready with what is in force.</summary>
     public void Proven()
     {
-        _deaths = 0;
-        _suspected = null;
-        if (ParametersFile.Write(InForce) is var started && started != ReadStarted())
-        {
-            Directory.CreateDirectory(Path.GetDirectoryName(StartedParameters)!);
-            Write(StartedParameters, started);
-        }
-
-        if (_status.Parameters.Rejected.Count == 0)
-        {
-            Keep();
-        }
+        _deaths.Remove(_taken);
+        _proven = Current;
     }
 
     /// <summary>PostgreSQL ended by itself before it was ready.</summary>
@@ -212,99 +195,120 @@ public sealed class ServerSettings
 
         if (_status.LastWords.Contains("pg_hba.conf", StringComparison.Ordinal))
         {
-            _condemnedHba = Read().Hba;
+            _condemnedHba[Hba] = new RejectedParameter("pg_hba.conf", "", $"PostgreSQL does not start with it: {_status.LastWords}");
             return;
         }
 
-        _deaths++;
-        _suspected = Read();
-        if (_deaths >= PatienceWithDeaths)
-        {
-            _condemned = _suspected;
-        }
+        _deaths[_taken] = _deaths.GetValueOrDefault(_taken) + 1;
     }
 
-    private static bool NeedsTrial(IReadOnlyDictionary<string, string> parameters) =>
-        parameters.Any(p => p.Key is "session_preload_libraries" or "local_preload_libraries");
+    /// <summary>A rule that admits without a password does not outlast its removal because a parameter is refused.</summary>
+    private static bool RevokesTrust(string before, string after) => Trusting(before).Except(Trusting(after)).Any();
 
-    private static (IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected) ParseOnly(Source source)
+    private static IEnumerable<string> Trusting(string hba) =>
+        from line in hba.Split('\n')
+        let words = line.Split('#')[0].Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+        where words is [not "local", _, _, .. var rest] && rest.Contains("trust")
+        select string.Join(' ', words);
+
+    /// <summary>PostgreSQL would start with a bad value of these, and then turn sessions away or ignore it.</summary>
+    private static bool NeedsTrial(string name) =>
+        name is "session_preload_libraries" or "local_preload_libraries" || name.Contains('.', StringComparison.Ordinal);
+
+    /// <summary>Takes the first usable of the files, the last accepted set, and that set without its pending changes.</summary>
+    private async Task<bool> ChooseAsync(bool isNew, CancellationToken cancellationToken)
     {
-        var (parameters, malformed) = ParametersFile.Read(source.Parameters);
-        var refused = Parameters.Refused(parameters);
-        return (parameters.Where(p => refused.All(r => r.Name != p.Key)).ToDictionary(), [.. malformed, .. refused]);
+        var source = Read();
+        List<Source> sets = [source];
+
+        // The record of another volume or of the past may have weaker rules. A history command's server admits nobody anyway.
+        bool isCurrent = _stored?.Volume == _options.Volume && _options.AsOf is null;
+        if (((isCurrent || _options.Inspects ? _stored : null) ?? _proven) is { } last)
+        {
+            string hba = _options.HbaFile is null || RevokesTrust(last.Hba, source.Hba) ? source.Hba : last.Hba;
+            sets.AddRange(new Source(last.Parameters, hba), new Source(last.Running, hba));
+        }
+
+        List<RejectedParameter> rejected = [];
+        List<Source> suspects = [];
+        Source? chosen = null;
+        foreach (var set in sets.Distinct())
+        {
+            var faults = await FaultsAsync(set, isTried: isNew || sets.Count > 1, cancellationToken).ConfigureAwait(false);
+            rejected.AddRange(faults);
+            if (faults.Count == 0 && _deaths.GetValueOrDefault(set) >= PatienceWithDeaths)
+            {
+                suspects.Add(set);
+            }
+            else if (faults.Count == 0)
+            {
+                chosen = set;
+                break;
+            }
+        }
+
+        if (chosen is null && suspects.Count > 0)
+        {
+            // No set does better, so the settings may not be the cause. Each gets new attempts.
+            _deaths.Clear();
+            chosen = suspects[0];
+        }
+        else if (suspects.Count > 0)
+        {
+            rejected.Add(new RejectedParameter("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}"));
+        }
+
+        Tell(source, [.. rejected.Distinct()]);
+        if (chosen is not null)
+        {
+            Take(chosen);
+            _running = ParametersFile.Write(InForce);
+        }
+
+        return chosen is not null;
     }
 
-    private async Task<(IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(
-        Source source, CancellationToken cancellationToken, bool allocates = false)
+    /// <remarks>A trial of every start would slow each down. Without one, a start that fails is the answer.</remarks>
+    private async Task<IReadOnlyList<RejectedParameter>> FaultsAsync(Source set, bool isTried, CancellationToken cancellationToken)
+    {
+        var (parameters, malformed) = ParametersFile.Read(set.Parameters);
+        IReadOnlyList<RejectedParameter> faults = [.. malformed, .. Parameters.Refused(parameters)];
+        bool hasFailed = _deaths.ContainsKey(set);
+        bool wasAccepted = set.Parameters == _stored?.Parameters || set.Parameters == _taken.Parameters;
+        if (hasFailed || (!wasAccepted && (isTried || parameters.Keys.Any(NeedsTrial))))
+        {
+            faults = await JudgeAsync(set, allocates: hasFailed, cancellationToken).ConfigureAwait(false);
+        }
+
+        return _condemnedHba.TryGetValue(set.Hba, out var hba) ? [.. faults, hba] : faults;
+    }
+
+    private async Task<IReadOnlyList<RejectedParameter>> JudgeAsync(Source source, bool allocates, CancellationToken cancellationToken)
     {
         _trial.Prepare(_controlFile, allocates);
         var (parameters, malformed) = ParametersFile.Read(source.Parameters);
-        var (accepted, rejected) = await new ParameterJudge(_options.PgVersion, _trial).JudgeAsync(parameters, cancellationToken).ConfigureAwait(false);
-        return (accepted, [.. malformed, .. rejected]);
+        var (_, rejected) = await new ParameterJudge(_options.PgVersion, _trial).JudgeAsync(parameters, cancellationToken).ConfigureAwait(false);
+        return [.. malformed, .. rejected];
     }
 
-    /// <summary>
-    /// Takes the last good set. It was good on a running server, or with another image or other memory: after a start that failed it is judged again,
-    /// and when that does not help, the parameters of the last start that succeeded take its place.
-    /// </summary>
-    /// <returns>What is left out of it.</returns>
-    private async Task<IReadOnlyList<RejectedParameter>> TakeGoodAsync(Source good, bool isSuspected, CancellationToken cancellationToken)
-    {
-        var (accepted, rejected) = isSuspected ? await JudgeAsync(good, cancellationToken, allocates: true).ConfigureAwait(false) : ParseOnly(good);
-        if (_deaths >= PatienceWithDeaths && ReadStarted() is { } started && started != ParametersFile.Write(accepted))
-        {
-            (accepted, rejected) = (ParametersFile.Read(started).Parameters, [.. rejected, DoesNotStart()]);
-        }
-
-        Take(good, accepted);
-        return rejected;
-    }
-
-    private RejectedParameter DoesNotStart() => new("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}");
-
-    private string? ReadStarted() => File.Exists(StartedParameters) ? File.ReadAllText(StartedParameters) : null;
-
-    private void Take(Source source, IReadOnlyDictionary<string, string> parameters)
+    private void Take(Source source)
     {
         _taken = source;
-        InForce = parameters;
+        InForce = ParametersFile.Read(source.Parameters).Parameters;
     }
 
     private void Tell(Source source, IReadOnlyList<RejectedParameter> rejected)
     {
-        _status.Parameters = new ParametersJudgement(source.Hash, rejected);
-        foreach (var parameter in rejected)
+        foreach (var parameter in rejected.Except(_status.Parameters.Rejected))
         {
             _logger.ParameterRefused(parameter.ToString());
         }
+
+        _status.Parameters = new ParametersJudgement(source.Hash, rejected);
     }
-
-    private void Keep()
-    {
-        if (ReadGood() == _taken)
-        {
-            return;
-        }
-
-        Directory.CreateDirectory(Path.GetDirectoryName(GoodParameters)!);
-        File.Delete(GoodHba);
-        Write(GoodParameters, _taken.Parameters);
-        Write(GoodHba, _taken.Hba);
-    }
-
-    private static void Write(string path, string contents)
-    {
-        string temporary = path + ".new";
-        File.WriteAllText(temporary, contents);
-        File.SetUnixFileMode(temporary, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        File.Move(temporary, path, overwrite: true);
-    }
-
-    /// <summary>The last good set; null when this disk has none. The second file is written last, so that there are always both.</summary>
-    private Source? ReadGood() => File.Exists(GoodHba) ? new Source(File.ReadAllText(GoodParameters), File.ReadAllText(GoodHba)) : null;
 
     private Source Read() => new(
-        _options.ParametersFile is { } parameters && File.Exists(parameters) ? File.ReadAllText(parameters) : "",
+        _options.ParametersFile is { } parameters ? File.ReadAllText(parameters) : "",
         _options.HbaFile is { } hba ? File.ReadAllText(hba) : LocalTrust);
 
     private sealed record Source(string Parameters, string Hba)

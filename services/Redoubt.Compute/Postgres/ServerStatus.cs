@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Redoubt.Compute.Access;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Postgres;
@@ -11,14 +12,15 @@ public class ServerStatus
     private ImmutableList<string> _disabled = [];
     private volatile string _state = ProcessStates.Starting;
     private volatile string _message = string.Empty;
+    private volatile string? _frozen;
     private volatile ParametersJudgement _parameters = new("", []);
 
-    /// <summary>Raised after every <see cref="Set"/>.</summary>
+    /// <summary>Raised after every change of <see cref="State"/> or <see cref="Message"/>.</summary>
     public event Action? Changed;
 
-    public string State => _state;
+    public string State => _state == ProcessStates.Ready && _frozen is not null ? ProcessStates.Unresponsive : _state;
 
-    public string Message => _message;
+    public string Message => _frozen ?? _message;
 
     /// <summary>Parameters that wait for a restart.</summary>
     public IReadOnlyList<string> PendingRestart { get; set; } = [];
@@ -48,6 +50,12 @@ public class ServerStatus
     /// <summary>Which declared roles, databases and extensions are not as declared, and why; empty when all are.</summary>
     public string DeclarationProblem { get; set; } = string.Empty;
 
+    /// <summary>Null until the declarations have been applied.</summary>
+    public DeclarationResult? Declarations { get; set; }
+
+    /// <inheritdoc cref="ComputeReport.ChangedBySql"/>
+    public IReadOnlyList<string> ChangedBySql { get; set; } = [];
+
     /// <summary>Why clients are not shown the certificate that is given; empty when they are.</summary>
     public string TlsProblem { get; set; } = string.Empty;
 
@@ -65,6 +73,17 @@ public class ServerStatus
     {
         _message = message;
         _state = state;
+        _frozen = null;
         Changed?.Invoke();
+    }
+
+    /// <summary>Says which process of PostgreSQL does not run, until the next <see cref="Set"/>; null when all do.</summary>
+    internal void SetFrozen(string? problem)
+    {
+        if (problem != _frozen)
+        {
+            _frozen = problem;
+            Changed?.Invoke();
+        }
     }
 }

@@ -2,13 +2,14 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
 /// What PostgreSQL shows its clients: certificate and key of the folder that is given. Files that PostgreSQL could not start with are told in the status, and
-/// what was good before stays; before there was any, a certificate of our own making keeps connections encrypted.
+/// what was good before stays; without any, PostgreSQL does not start. The key never goes to storage.
 /// </summary>
 /// <remarks>Belongs to the agent, not to one life of PostgreSQL. Not thread-safe: calls follow one another.</remarks>
 public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogger logger)
@@ -18,20 +19,17 @@ public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogg
     private const string KeyFile = "server.key";
     private const string AuthoritiesFile = "root.crt";
     private const int LeastRsaBits = 2048;
-    private static readonly TimeSpan OwnLifetime = TimeSpan.FromDays(3650);
 
     private Files? _good;
-    private Files? _own;
     private Files? _condemned;
     private Files? _written;
 
-    /// <summary>Puts the files into the data directory.</summary>
-    /// <returns>The parameters that go with them.</returns>
-    public IReadOnlyList<(string Name, string Value)> Write(DataDirectory directory)
+    /// <summary>Reads the files again; false if they are unusable, and none were usable before.</summary>
+    public bool Look()
     {
         if (options.ServerTlsDir is not { } folder)
         {
-            return [("ssl", "off")];
+            return true;
         }
 
         try
@@ -43,7 +41,7 @@ public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogg
         catch (Exception e) when (e is TlsFilesException or IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             string problem = $"The server certificate in {folder} is unusable ({e.Message.TrimEnd('.')}); "
-                + (_good is null ? "connections are encrypted with one that no client can verify" : "the previous one stays in use");
+                + (_good is null ? "PostgreSQL does not start without it" : "the previous one stays in use");
             if (problem != status.TlsProblem)
             {
                 status.TlsProblem = problem;
@@ -51,7 +49,20 @@ public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogg
             }
         }
 
-        var files = _good ?? (_own ??= OwnMade());
+        return _good is not null;
+    }
+
+    /// <summary>Puts the files into the data directory.</summary>
+    /// <returns>The parameters that go with them.</returns>
+    /// <exception cref="ConfigurationException">There are no usable ones.</exception>
+    public IReadOnlyList<(string Name, string Value)> Write(DataDirectory directory)
+    {
+        if (options.ServerTlsDir is null)
+        {
+            return [("ssl", "off")];
+        }
+
+        var files = Look() ? _good! : throw new ConfigurationException(status.TlsProblem);
         directory.WriteFile(KeyFile, Encoding.UTF8.GetBytes(files.Key));
         directory.WriteFile(CertificateFile, Encoding.UTF8.GetBytes(files.Certificate));
         directory.WriteFile(AuthoritiesFile, Encoding.UTF8.GetBytes(files.Authorities));
@@ -103,12 +114,6 @@ public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogg
         {
             throw new TlsFilesException($"there is no certificate in {TlsIdentity.AuthoritiesFile}");
         }
-    }
-
-    private static Files OwnMade()
-    {
-        var own = CertificateAuthority.Create("redoubt", DateTimeOffset.UtcNow, OwnLifetime);
-        return new Files(own.Certificate, own.Key, "");
     }
 
     /// <summary>PEM texts; no authorities: an empty one.</summary>

@@ -13,7 +13,6 @@ internal static class SessionSettings
         ("search_path", "pg_catalog"),
         .. NeutralSession.Settings,
         ("session_preload_libraries", ""),
-        ("local_preload_libraries", ""),
 
         // Gateways name their backends by session ID. Under its PID each would pass for a direct session, and prevent sleep.
         ("redoubt.show_os_pids", "off"),

@@ -5,7 +5,9 @@ using Redoubt.Compute.Copies;
 using Redoubt.Compute.Follow;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Repairs;
 using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Unlogged;
 using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
@@ -22,6 +24,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
     private readonly ComputeOptions _options = run.Options;
     private readonly DataDirectory _directory = run.Directory;
     private readonly ArchitectureGuard _architecture = new(run.Options);
+    private readonly UnloggedFiles _unlogged = new(run.Options.PgData, run.Options.PgVersion);
 
     /// <summary>Fills a new volume with the result of initdb.</summary>
     public async Task CreateClusterAsync(CancellationToken stop)
@@ -30,11 +33,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         run.Logger.Importing();
         string data = await new InitDb(_options, run.Account).RunAsync(stop).ConfigureAwait(false);
         byte[] controlFile = await File.ReadAllBytesAsync(Path.Combine(data, "global/pg_control"), stop).ConfigureAwait(false);
-        await run.Settings.SettleNewAsync(controlFile, stop).ConfigureAwait(false);
+        await run.Settings.SettleAsync(controlFile, files: null, stop).ConfigureAwait(false);
         run.Clock.End("initdb");
         run.Status.Set(ProcessStates.Importing, "shipping the new cluster to storage");
         var importer = new Importer(volume.Writer, _options.PgVersion, volume.Router);
         _architecture.AddTo(importer);
+        PageRepair.AddTo(importer);
         await importer.ImportAsync(data, stop).ConfigureAwait(false);
         _directory.Discard(Path.GetDirectoryName(data)!);
         run.Clock.End("import");
@@ -43,6 +47,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
     /// <returns>Null when the volume is demoted, has an unfinished physical import, or needs an upgrade.</returns>
     public async Task<BootstrapResult?> RunAsync(CancellationToken stop)
     {
+        run.Stop = stop;
         run.Status.Set(ProcessStates.Recovering, "building the data directory");
 
         // Leftover processes record their writes in shared memory, so they must be gone before it is read.
@@ -66,12 +71,23 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
 
         var control = VolumeEnd.ControlOf(data, volume.Opened);
         byte[]? controlFile = cleanStop is not null && _directory.ReadControl() is { } found && control.IsCleanEnd(found) ? found : null;
-        if (controlFile is null && data.IsPartial)
+        if ((controlFile is null || run.Pending.Repair.MustSearch(data)) && data.IsPartial)
         {
             data = await NewReader(pages, known: null).ReadAsync(stop).ConfigureAwait(false);
         }
 
+        // This may wait for an edit, so it comes before the first record: a later start then still finds what a clean stop has saved.
+        bool isResumed = controlFile is not null && run.Sleeper.IsUnchanged;
+        if (!isResumed)
+        {
+            var version = _options.PgVersion;
+            byte[] forTrial = controlFile
+                ?? control.MakeControlFile(version, control.MakeShutdownCheckpoint(version, DateTimeOffset.UtcNow));
+            await run.Settings.SettleAsync(forTrial, data.Files, stop).ConfigureAwait(false);
+        }
+
         await _architecture.CheckAsync(data, pages.Fetcher, run.Logger, stop).ConfigureAwait(false);
+        await run.Pending.Repair.SearchAsync(data, pages.Fetcher, stop).ConfigureAwait(false);
         run.Files.Prepared = PreparedLoad.Of(data);
         run.Files.IsolatedCopy = _options.Inspects
             ? Guid.Parse(_options.Volume)
@@ -86,15 +102,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         var stored = new StoredState(reader, data, control, new AgentRecords(_options, volume.Writer, router, control, run.Logger));
 
         StartingLog log;
-        bool isResumed = false;
         if (cleanStop is not null && controlFile is not null)
         {
             run.Files.Routine.OmitsStart = run.IsWake;
-            isResumed = run.Sleeper.IsUnchanged;
             if (!isResumed)
             {
                 HoleProbe.Require(_options.PgData);
-                await run.Settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
             }
 
             if (cleanStop.Relations is null)
@@ -102,6 +115,8 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
                 _directory.WriteMissing(DeferredFiles.ListPath, DeferredFiles.Encode(ForkSizes.Empty, _options.PgVersion));
             }
 
+            control.UnloggedLsn = ControlState.FromControlFile(_options.PgVersion, controlFile).UnloggedLsn;
+            run.StoredUnlogged = _unlogged.Take(control.LastRecordStart);
             log = await ReuseDirectoryAsync(stored, cleanStop.LogBegan, stop).ConfigureAwait(false);
             run.Logger.GoingOn(control.Lsn);
             run.Clock.End("bootstrap");
@@ -109,8 +124,11 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         else
         {
             formerDirectory ??= _directory.Recreate();
+            _unlogged.Forget();
+            var list = statistics.Where(IsUnloggedList).Select(file => UnloggedList.Decode(file.Contents)).SingleOrDefault();
+            await RestoreUnloggedAsync(list, control, pages.Fetcher, stop).ConfigureAwait(false);
             log = await BuildDirectoryAsync(stored, pages.Fetcher, stop).ConfigureAwait(false);
-            RestoreStatistics(statistics);
+            RestoreStatistics(statistics.Where(file => !IsUnloggedList(file)));
             run.Logger.Bootstrapped(data.Forks.Count, log.First, run.Clock.End("bootstrap"));
         }
 
@@ -118,9 +136,12 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         return new BootstrapResult(control, router, facts, log, pages.Serve(facts, formerDirectory, stop))
         {
             Unlogged = unlogged,
+            Applied = Access.AppliedFacts.Find(data.Files),
             IsResumed = isResumed,
         };
     }
+
+    private static bool IsUnloggedList((string Path, byte[] Contents) file) => file.Path == KeptFile.Statistics + UnloggedList.Name;
 
     /// <summary>The directory of a clean stop has its statistics and knows its relations, so storage is asked only about a few.</summary>
     private BootstrapReader NewReader(PagePath pages, ForkSizes? known)
@@ -156,6 +177,13 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
             await records.AppendAsync(_directory, [record], Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         }
 
+        // PostgreSQL changes unlogged relations without WAL. Unless the WAL moves on first, a crash would bring the saved ones back.
+        var discarded = run.StoredUnlogged is null ? UnloggedRestore.Discard(data.Forks, control) : [];
+        if (run.StoredUnlogged is not null || discarded.Any())
+        {
+            await records.AppendAsync(_directory, discarded, Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
+        }
+
         Lsn first = _directory.LogBegins(logBegan, control.Lsn, control.Timeline);
         var log = new StartingLog(first, control.LastRecordStart, control.Lsn);
         var earlier = OpenEarlierLog(control, first, first);
@@ -168,19 +196,47 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         return log with { Earlier = earlier, NeededBySlots = SlotsAtStart.Put(data.Files, _directory, first) };
     }
 
+    /// <summary>Comes before any record is shipped, so that a start that is given up loses nothing.</summary>
+    private async Task RestoreUnloggedAsync(UnloggedList? list, ControlState control, PageFetcher fetcher, CancellationToken stop)
+    {
+        // A branch always begins with empty tables. A script that relies on that would otherwise leave them unmasked.
+        if (list is null || (list.Volume != _options.Volume && (_options.Branch is not null || _options.Inspects)))
+        {
+            return;
+        }
+
+        if (!list.IsComplete)
+        {
+            run.Logger.UnloggedNotRestored("the last stop ended before they were saved");
+            return;
+        }
+
+        run.Status.Set(ProcessStates.Recovering, "fetching the unlogged tables");
+        if (!await new UnloggedRestore(_directory, _unlogged, fetcher).RunAsync(list, stop).ConfigureAwait(false))
+        {
+            run.Logger.UnloggedNotRestored("storage does not have the pages that were saved; upgrade storage before the computes");
+            return;
+        }
+
+        control.UnloggedLsn = list.UnloggedLsn;
+        run.StoredUnlogged = list;
+    }
+
     /// <summary>Every page of the new directory is a hole, and its WAL is a shutdown checkpoint that the agent makes.</summary>
     private async Task<StartingLog> BuildDirectoryAsync(StoredState stored, PageFetcher fetcher, CancellationToken stop)
     {
         var (reader, data, control, records) = stored;
         await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
-        await records.DropLostSlotsAsync(data, volume.StoredLog(), stop).ConfigureAwait(false);
-        foreach (var record in RecordsAtStart(data, control))
+        await records.InvalidateLostSlotsAsync(data, volume.StoredLog(), stop).ConfigureAwait(false);
+        var restored = run.StoredUnlogged?.Forks;
+        foreach (var record in RecordsAtStart(data, control).Concat(restored is null ? UnloggedRestore.Discard(data.Forks, control) : []))
         {
             records.ShipNext(record);
         }
 
+        await records.EndPartialFileAsync(volume.StoredLog(), stop).ConfigureAwait(false);
         var initForks = await Task.Run(() => reader.ReadInitForks(data), stop).ConfigureAwait(false);
-        _directory.Write(data, initForks);
+        _directory.Write(data, initForks.Where(fork => restored?.ContainsKey(new PageKey(fork.Key, Fork.Main, 0)) != true).ToDictionary());
         var checkpoint = control.MakeShutdownCheckpoint(_options.PgVersion, DateTimeOffset.UtcNow);
         _directory.WriteControl(control, checkpoint);
         var log = new StartingLog(checkpoint.Start, checkpoint.Start, checkpoint.End);
@@ -191,12 +247,11 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
             log = log with { Earlier = earlier, NeededBySlots = SlotsAtStart.Put(data.Files, _directory, checkpoint.Start) };
         }
 
-        await run.Settings.SettleAsync(control.MakeControlFile(_options.PgVersion, checkpoint), stop).ConfigureAwait(false);
         records.Ship(new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
         return log;
     }
 
-    private void RestoreStatistics(IReadOnlyList<(string Path, byte[] Contents)> statistics)
+    private void RestoreStatistics(IEnumerable<(string Path, byte[] Contents)> statistics)
     {
         // With its parent's counters a branch would vacuum, and so copy, tables that it has not changed.
         if (_options.Branch is not null && run.Pending.Hold.IsFirstStart)
@@ -216,6 +271,11 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         if (_architecture.Advance(data, control) is { } architecture)
         {
             yield return architecture;
+        }
+
+        if (run.Pending.Repair.Advance(data, control) is { } complete)
+        {
+            yield return complete;
         }
 
         foreach (var isolated in IsolationRecord.Begin(_options, data.Files, control))

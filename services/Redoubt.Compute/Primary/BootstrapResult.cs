@@ -10,6 +10,8 @@ internal sealed record BootstrapResult(ControlState Control, RecordRouter Router
     /// <summary>The unlogged relations whose init fork is empty.</summary>
     public required IReadOnlyCollection<RelFileLocator> Unlogged { get; init; }
 
+    public required Access.AppliedFacts Applied { get; init; }
+
     /// <summary>Whether the run continues after a sleep, with the same directory and configuration.</summary>
     public required bool IsResumed { get; init; }
 }

@@ -1,3 +1,4 @@
+using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
@@ -23,7 +24,7 @@ internal sealed class ClientService
         Replicas = new ReplicasNeeds(server.Writer, server.Volume.Opened.ReplicasXmin, feedback, _login, logger);
         run.Teardown.Own(TeardownStep.ReplicasFeedback, Replicas);
         var administration = new Administration(
-            new Accounts(options), new Declarations(options, _login), _login, files, run.Directory, run.Settings, run.Status, logger)
+            options, server.Start.Applied, _login, files, run.Directory, run.Settings, run.Status, logger)
         {
             IsApplied = server.Start.IsResumed,
         };
@@ -41,12 +42,12 @@ internal sealed class ClientService
     /// <summary>Null until PostgreSQL is ready.</summary>
     public WorkloadWatch? Workload { get; private set; }
 
-    private bool IsClosedAtFirst => _administration.ComesFirst || Replicas.ComeFirst;
 
     /// <summary>Also returns if PostgreSQL or the commit path fails. <see cref="ServerWatch"/> then finds the cause.</summary>
     public async Task StartAsync(CancellationToken stop)
     {
-        if (IsClosedAtFirst)
+        bool isClosed = _administration.ComesFirst || Replicas.ComeFirst;
+        if (isClosed)
         {
             _run.Files.RefuseClients();
         }
@@ -65,7 +66,7 @@ internal sealed class ClientService
         await _server.Commits.WhenStartIsDurableAsync(stop).ConfigureAwait(false);
         _run.Options.Creation.Record();
         _run.Clock.End("quorum");
-        var administered = AdministerAsync(stop);
+        var administered = AdministerAsync(isClosed, stop);
         var first = await Task.WhenAny(administered, _server.Commits.Ended, _run.Failures.Broken, _run.Failures.LeaseLost)
             .ConfigureAwait(false);
         if (first != administered)
@@ -90,7 +91,7 @@ internal sealed class ClientService
             return true;
         }
 
-        string configuration = ConfigurationWatch.Read(_run.Options);
+        string configuration = ConfigurationFiles.Read(_run.Options);
         bool isDone = await _administration.ReloadAsync(_server.Process, cancellationToken).ConfigureAwait(false);
         ApplyLoginPolicy();
         if (!_server.Process.Exited.IsCompleted && _run.Status.AdministrationProblem.Length == 0)
@@ -118,6 +119,7 @@ internal sealed class ClientService
         status.Login = _server.Postmaster.NewLogin();
         status.PendingRestart = [];
         maintenance.Start(Replicas, status.Login);
+        _server.Background.Start(token => _administration.WatchAsync(() => _server.Writer.Vdl, token));
         Gateways.Begin(_server.Writer, _server.Commits.Page);
         status.Set(ProcessStates.Ready);
         logger.Ready(_server.Process.Pid, _run.Options.Port, _server.Volume.Opened.Epoch, clock.TotalMs, clock.ToString());
@@ -132,17 +134,18 @@ internal sealed class ClientService
     }
 
     /// <summary>What comes before the server is reported ready: passwords, then the declared roles, databases and extensions.</summary>
-    private async Task AdministerAsync(CancellationToken stop)
+    private async Task AdministerAsync(bool isClosed, CancellationToken stop)
     {
-        if (IsClosedAtFirst)
+        if (isClosed)
         {
             await LetInAsync(stop).ConfigureAwait(false);
             _run.Clock.End("accounts");
         }
-
-        if (!_server.Process.Exited.IsCompleted && await _administration.DeclareAsync(stop).ConfigureAwait(false))
+        else if (!_administration.IsApplied)
         {
-            _run.Clock.End("declarations");
+            _run.Status.DeclarationProblem = "";
+            _run.Status.ChangedBySql = [];
+            _run.Status.Declarations = null;
         }
     }
 

@@ -1,7 +1,5 @@
 using Redoubt.Compute.Replica;
-using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
-using Redoubt.Control.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
@@ -17,50 +15,63 @@ internal sealed class DiscardedWal
 
     private readonly RunContext _run;
     private readonly BootstrapResult _start;
-    private readonly VolumeWriter _writer;
+    private readonly WalKeeper _keeper;
     private readonly EarlierLog _stored;
 
     /// <summary>A fetch takes several times a file's size in memory.</summary>
     private readonly Lock _fetching = new();
     private long _pausedUntil;
 
-    private DiscardedWal(RunContext run, RunVolume volume, BootstrapResult start) =>
-        (_run, _start, _writer, _stored) = (run, start, volume.Writer, volume.StoredLog());
+    private DiscardedWal(RunContext run, PreparedServer server)
+    {
+        _run = run;
+        _start = server.Start;
+        _keeper = new WalKeeper(run, server);
+        _stored = server.Volume.StoredLog();
+    }
 
     /// <summary>Before PostgreSQL starts. It lasts as long as the run.</summary>
-    public static void Start(RunContext run, RunVolume volume, BootstrapResult start)
+    public static async Task StartAsync(RunContext run, PreparedServer server, CancellationToken stop)
     {
-        var wal = new DiscardedWal(run, volume, start);
-        var server = new ShimWalServer(run.Files.WalSocket, run.Account, () => new Session(wal), run.Logger);
-        run.Teardown.OwnAwaited(TeardownStep.PageServer, server);
-        start.Pages.Cache.Log.WantedBytes = wal.WantedBytes;
+        var wal = new DiscardedWal(run, server);
+        var reads = new ShimWalServer(run.Files.WalSocket, run.Account, () => new Session(wal), run.Logger);
+        run.Teardown.OwnAwaited(TeardownStep.PageServer, reads);
+        await wal._keeper.AddEarlierFilesAsync(stop).ConfigureAwait(false);
+        _ = server.Background.Start(wal._keeper.RunAsync);
+        server.Start.Pages.Cache.Log.WantedBytes = wal.WantedBytes;
     }
 
     /// <returns>How much of the newest WAL must stay in the files; null: all of it.</returns>
-    private long? WantedBytes()
-    {
-        bool isStored = _writer.Streams.All(group =>
-            group.Count(copy => copy is { IsConnected: true, KeepsWal: true, IsLow: false }) >= _run.Options.Shape.WriteQuorum);
-        return isStored && !_start.Facts.HasSeenHugeRecord && Environment.TickCount64 >= Volatile.Read(ref _pausedUntil)
-            ? (long?)(ParameterValue.Mib(_run.Settings.InForce.GetValueOrDefault("wal_keep_size", "0")) * (1 << 20))
+    private long? WantedBytes() =>
+        _keeper.MayDiscard && !_start.Facts.HasSeenHugeRecord && Environment.TickCount64 >= Volatile.Read(ref _pausedUntil)
+            ? _keeper.KeepBytes
             : null;
-    }
 
     /// <returns>What is gone of a page's file; no bytes if storage does not have that page.</returns>
     private (Lsn From, ReadOnlyMemory<byte> Bytes) Fetch(Lsn page, CancellationToken stop)
     {
         Lsn fileStart = WalAddress.SegmentStart(page), first = WalAddress.PageStart(_start.Log.First);
         Lsn from = page >= first && first > fileStart ? first : fileStart;
-        var end = new Lsn(Math.Min(fileStart.Value + WalAddress.SegmentSize, _start.Pages.Cache.Log.Gone.Value));
+        Lsn fileEnd = fileStart + WalAddress.SegmentSize;
+        Lsn end = fileEnd <= first ? fileEnd : new Lsn(Math.Min(fileEnd.Value, _start.Pages.Cache.Log.Gone.Value));
         lock (_fetching)
         {
             if (page < end && _stored.ReadAsync(_start.Control, from, end, Lsn.Invalid, stop).GetAwaiter().GetResult() is { } bytes)
             {
                 return (from, bytes);
             }
+
+            // Of a slot's oldest file, storage may have only the part that the slot needs.
+            Lsn slot = _start.Pages.Cache.Log.NeededBySlots(from);
+            from = WalAddress.PageStart(slot);
+            if (from <= page && page < end && slot < end
+                && _stored.ReadAsync(_start.Control, from, end, slot, stop).GetAwaiter().GetResult() is { } part)
+            {
+                return (from, part);
+            }
         }
 
-        _run.Logger.Warn($"the WAL at {page} is neither on the local disk nor on a reachable copy; use a replication slot to keep it");
+        _run.Logger.Warn($"the WAL at {page} is neither on the local disk nor on a reachable copy");
         return (page, default);
     }
 

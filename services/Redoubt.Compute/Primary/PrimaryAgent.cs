@@ -28,6 +28,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
+    private readonly Repairs.PageRepair _repair = new(options, account, logger);
     private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
     private readonly PhysicalOrders _physical = new(options, account, status, report => status.Import = report, logger);
     private readonly QuietLogger _quiet = new(logger, status.Sleep);
@@ -205,14 +206,22 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         while (!_upgrade.IsJobDone)
         {
             var clock = new StageClock();
-            status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
+            if (status.State != ProcessStates.Isolated)
+            {
+                status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
+            }
+
             sleeper.Starting();
             _quiet.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             var me = options.Turn.Writer(options.Name);
             var promoted = await TakePromotedAsync(me, stop).ConfigureAwait(false);
             var segments = promoted?.Segments
                 ?? GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
-            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), _quiet), TimeProvider.System)
+
+            // A primary that has had the volume is not starting while it waits for a quorum: it has lost one.
+            string waiting = status.LastVdl is null ? ProcessStates.Recovering : ProcessStates.Isolated;
+            var events = new OpenerEvents(missing => status.Set(waiting, missing), _quiet);
+            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,
                 Writer = me,
@@ -221,6 +230,11 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             mine = Math.Max(opener.HighestAsked, volume.Epoch);
             clock.End("open");
             status.Epoch = volume.Epoch;
+            if (status.State == ProcessStates.Isolated)
+            {
+                status.Set(ProcessStates.Recovering, "a write quorum answers again");
+            }
+
             if (promoted is null && (_upgrade.IsRunDue || _physical.IsDue(volume)))
             {
                 await ImportAsync(volume, segments, _upgrade.IsRunDue ? upgrade.RunAsync : ImportPhysicallyAsync, stop).ConfigureAwait(false);
@@ -256,7 +270,8 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             long pause = end == LifeEnd.Broken ? 5_000 : quickDeaths <= 1 ? 0 : Math.Min(10_000, 250L << Math.Min(quickDeaths, 8));
             if (end == LifeEnd.Died)
             {
-                status.Set(ProcessStates.Failed, $"{status.LastWords}; restarting from storage");
+                status.Set(
+                    _settings.IsHbaCondemned ? ProcessStates.Recovering : ProcessStates.Failed, $"{status.LastWords}; restarting from storage");
                 logger.PostgresDied(status.LastWords, pause);
             }
 
@@ -282,7 +297,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     {
         Settings = _settings,
         Sleeper = sleeper,
-        Pending = new PendingWork(_hold, _scripts, _physical, _upgrade),
+        Pending = new PendingWork(_hold, _scripts, _physical, _upgrade, _repair),
         Clock = clock,
         Logger = _quiet,
         ServerLog = serverLog,

@@ -110,6 +110,7 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
         // A stop does not wait for this task.
         _ = DeleteDiscardedAsync(background.Token);
         run.Status.Set(ProcessStates.Recovering, "starting postgres");
+        run.Status.HasUnsavedUnlogged = start.Facts.MayHaveUnlogged;
         var commits = new CommitPath(run, volume, start);
         return new PreparedServer(volume, start, commits, new Postmaster(run, commits, start.Pages.Names), background);
     }
@@ -132,12 +133,17 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
             return held;
         }
 
+        if (run.Pending.Repair.IsDue && await RepairAsync(server, stop).ConfigureAwait(false) is { } repaired)
+        {
+            return repaired;
+        }
+
         if (run.Pending.Scripts.Due.Count > 0)
         {
             return await new ScriptStart(run, server).RunAsync(stop).ConfigureAwait(false) ?? await WatchAsync().ConfigureAwait(false);
         }
 
-        DiscardedWal.Start(run, volume, server.Start);
+        await DiscardedWal.StartAsync(run, server, stop).ConfigureAwait(false);
         _clients = new ClientService(run, server);
         await _clients.StartAsync(stop).ConfigureAwait(false);
         var end = await WatchAsync().ConfigureAwait(false);
@@ -160,7 +166,32 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
         }
 
         run.Files.HoldFailure = await disabling.ConfigureAwait(false) ? null : run.Pending.Hold.Failure;
+        if (run.Files.HoldFailure is null && server.Start.Facts.MayHaveUnlogged())
+        {
+            await new Shutdown(run, server, clients: null).AfterSingleUserAsync().ConfigureAwait(false);
+        }
+
         return run.Files.HoldFailure is null ? LifeEnd.Held : null;
+    }
+
+    /// <summary>Null when PostgreSQL has refused a repair, and serves without it.</summary>
+    private async Task<LifeEnd?> RepairAsync(PreparedServer server, CancellationToken stop)
+    {
+        run.Status.Set(ProcessStates.Recovering, "repairing sequences and copied BRIN indexes");
+        run.WriteConfiguration();
+        var repairing = run.Pending.Repair.RunAsync(run.Files, server.Start.Pages.Names, stop);
+        if (!await server.Commits.OutlastsAsync(repairing).ConfigureAwait(false))
+        {
+            return run.Failures.Interruption;
+        }
+
+        if (!await repairing.ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        await new Shutdown(run, server, clients: null).AfterSingleUserAsync().ConfigureAwait(false);
+        return LifeEnd.Held;
     }
 
     private async Task DeleteDiscardedAsync(CancellationToken stop)

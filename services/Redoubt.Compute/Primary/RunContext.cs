@@ -2,6 +2,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Sleep;
+using Redoubt.Compute.Unlogged;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Primary;
@@ -44,6 +45,12 @@ internal sealed class RunContext(ComputeOptions options, OsAccount account, Agen
 
     /// <summary><see cref="Environment.TickCount64"/> when PostgreSQL became ready for clients; 0 before.</summary>
     public long ReadyAt { get; set; }
+
+    /// <summary>Cancelled when the agent is asked to end, or has lost the volume.</summary>
+    public CancellationToken Stop { get; set; }
+
+    /// <summary>What storage had of the directory's unlogged relations when the run began; null: nothing.</summary>
+    public UnloggedList? StoredUnlogged { get; set; }
 
     public bool IsWake => Status.Sleep.Phase == SleepPhase.Waking;
 

@@ -67,6 +67,7 @@ internal sealed class RunVolume(RunContext run, OpenedVolume opened, IReadOnlyLi
     private ValueTask CloseAsync()
     {
         run.Status.Gate = null;
+        run.Status.LastVdl = Writer.Vdl;
         run.Status.Writer = null;
         run.Status.EarlierLogBytes += Writer.Streams.Sum(g => g.Sum(s => s.BytesSent));
         return Writer.DisposeAsync();

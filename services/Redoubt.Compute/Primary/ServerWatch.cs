@@ -73,6 +73,7 @@ internal sealed class ServerWatch(RunContext run, PreparedServer server, ClientS
         if (byItself && run.ReadyAt == 0)
         {
             run.Settings.Died();
+            await new Shutdown(run, server, clients).AfterUnfinishedStartAsync().ConfigureAwait(false);
         }
 
         return LifeEnd.Died;

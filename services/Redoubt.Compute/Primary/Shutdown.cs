@@ -17,15 +17,21 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     /// <summary>The working set is saved while PostgreSQL stops. Any longer wait is a switchover's downtime.</summary>
     private static readonly TimeSpan WorkingSetWait = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a stop saves unlogged tables. Both platforms kill the agent after 60 s, and more records follow.</summary>
+    private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(45);
+
     private readonly WorkloadWatch? _workload = clients?.Workload;
 
     /// <summary>Otherwise their records may be in flight, and nothing may be appended.</summary>
     private bool _hasKeptStatistics;
 
+    private bool _isHandover;
+
     public async Task<LifeEnd> OnRequestAsync()
     {
         if (!server.Postmaster.WasLaunched)
         {
+            await AfterUnfinishedStartAsync().ConfigureAwait(false);
             return LifeEnd.Stopped;
         }
 
@@ -42,6 +48,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     /// <summary>Ends the WAL with the handover. After any failure, the next start sees in the WAL whether it is there.</summary>
     public async Task<LifeEnd> ForHandoverAsync(string successor)
     {
+        _isHandover = true;
         var (options, end) = (run.Options, await DrainAndShutDownAsync(LifeEnd.Held).ConfigureAwait(false));
         if (end == LifeEnd.Held && _hasKeptStatistics && !options.Terms.IsStandby)
         {
@@ -112,6 +119,33 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     /// <returns><see cref="LifeEnd.Held"/> after a clean stop.</returns>
     public Task<LifeEnd> AfterScriptsAsync() => ShutDownAsync(Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Held);
 
+    /// <summary>Lets the next run reuse the directory, which single-user mode has left shut down.</summary>
+    public Task AfterSingleUserAsync() => RecordCleanStopAsync(Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Held);
+
+    /// <summary>
+    /// The bootstrap has outdated the saved unlogged tables. They count again if the control file still says "shut down", as when
+    /// PostgreSQL has refused its settings. No PostgreSQL may run.
+    /// </summary>
+    public async Task AfterUnfinishedStartAsync()
+    {
+        if (!server.Start.Facts.MayHaveUnlogged() || server.Commits.IsDisposed)
+        {
+            return;
+        }
+
+        server.Commits.Dispose();
+        using var limit = new CancellationTokenSource(QuorumTimeout);
+        await server.Commits.WhenStartIsDurableAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await KeepAsync(Stopwatch.GetTimestamp(), LifeEnd.Stopped).ConfigureAwait(false);
+        if (_hasKeptStatistics && run.Status.HasUnsavedUnlogged is not null)
+        {
+            // Only this directory has all rows.
+            run.CleanStop.Leave(server.Start.Pages.Cache.Leave(server.Start.Log.First), server.Start.Facts);
+        }
+
+        await server.Volume.AnnounceVdlAsync().ConfigureAwait(false);
+    }
+
     private Task SaveWorkingSetAsync() => _workload?.Warming?.StopAsync() ?? Task.CompletedTask;
 
     /// <summary>The stop timeout counts from <paramref name="began"/>. A clean stop returns <paramref name="clean"/>.</summary>
@@ -129,7 +163,8 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         server.Process.StopFast();
         await server.Background.StopAsync().ConfigureAwait(false);
         clients?.Replicas.Dispose();
-        if (!await KeepsQuorumUntilExitAsync(began).ConfigureAwait(false))
+        var timeout = TimeSpan.FromMilliseconds(run.Options.StopTimeoutMs);
+        if (!await KeepsQuorumUntilAsync(server.Process.Exited, began, timeout).ConfigureAwait(false))
         {
             run.Logger.StoppedWithoutQuorum(run.Status.Gate?.Waiting.Commits ?? 0);
             return LifeEnd.Stopped;
@@ -148,7 +183,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         else if (await server.Process.Exited.ConfigureAwait(false) == 0 && !server.Commits.IsDisposed)
         {
             // An upgrade that has disposed of the commit path may have records in flight, so nothing may be appended after it.
-            await RecordCleanStopAsync(saving, clean).ConfigureAwait(false);
+            await RecordCleanStopAsync(saving, began, clean).ConfigureAwait(false);
             end = clean;
         }
 
@@ -156,14 +191,13 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         return end;
     }
 
-    /// <summary>Waits for the exit, a fencing or the stop timeout. Returns false as soon as the quorum has been lost too long.</summary>
-    private async Task<bool> KeepsQuorumUntilExitAsync(long began)
+    /// <summary>Waits for the work, a fencing or the timeout. Returns false as soon as the quorum has been lost too long.</summary>
+    private async Task<bool> KeepsQuorumUntilAsync(Task work, long began, TimeSpan timeout)
     {
         long quorumAt = Stopwatch.GetTimestamp();
-        while (!server.Process.Exited.IsCompleted && !run.Failures.Fenced.IsCompleted
-            && Stopwatch.GetElapsedTime(began).TotalMilliseconds < run.Options.StopTimeoutMs)
+        while (!work.IsCompleted && !run.Failures.Fenced.IsCompleted && Stopwatch.GetElapsedTime(began) < timeout)
         {
-            await Task.WhenAny(server.Process.Exited, run.Failures.Fenced, Task.Delay(100, CancellationToken.None)).ConfigureAwait(false);
+            await Task.WhenAny(work, run.Failures.Fenced, Task.Delay(100, CancellationToken.None)).ConfigureAwait(false);
             quorumAt = server.Writer.HasWriteQuorum ? Stopwatch.GetTimestamp() : quorumAt;
             if (Stopwatch.GetElapsedTime(quorumAt) > QuorumTimeout)
             {
@@ -174,12 +208,11 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         return true;
     }
 
-    private async Task RecordCleanStopAsync(Task saving, LifeEnd end)
+    private async Task RecordCleanStopAsync(Task saving, long began, LifeEnd end)
     {
         server.Commits.Dispose();
         Lsn begins = server.Start.Pages.Cache.Leave(server.Start.Log.First);
-        _hasKeptStatistics = await new StatisticsAtStop(run.Options, server.Writer, run.Directory, run.Logger)
-            .KeepAsync(server.Start.Facts, QuorumTimeout).ConfigureAwait(false);
+        await KeepAsync(began, end).ConfigureAwait(false);
         run.CleanStop.Leave(begins, server.Start.Facts);
 
         // The state below lets a successor start before this process ends, and the successor would fence the saving.
@@ -190,5 +223,40 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         }
 
         await server.Volume.AnnounceVdlAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Stores what PostgreSQL keeps outside the WAL. Only a stop request limits the time, and a wake ends it at once.</summary>
+    private async Task KeepAsync(long began, LifeEnd end)
+    {
+        var limit = TimeSpan.FromMilliseconds(Math.Max(SaveTimeout.TotalMilliseconds, run.Options.StopTimeoutMs));
+        long? askedAt = run.Stop.IsCancellationRequested ? began : null;
+        var kept = new StatisticsAtStop(run.Options, server.Writer, run.Directory, run.Logger)
+        {
+            Before = run.StoredUnlogged,
+            DiskSize = run.Files.Budget?.Size ?? long.MaxValue,
+
+            // A promoted standby has them empty, so its clients need not wait for them.
+            ReasonToCut = _isHandover ? null : ReasonToCut,
+        };
+        using var abort = new CancellationTokenSource();
+        var keeping = Task.Run(() => kept.KeepAsync(server.Start.Facts, abort.Token), CancellationToken.None);
+        await KeepsQuorumUntilAsync(keeping, began, TimeSpan.MaxValue).ConfigureAwait(false);
+        await abort.CancelAsync().ConfigureAwait(false);
+        _hasKeptStatistics = await keeping.ConfigureAwait(false);
+        if (kept.HasSavedUnlogged)
+        {
+            run.Status.HasUnsavedUnlogged = null;
+        }
+
+        string? ReasonToCut()
+        {
+            if (!run.Stop.IsCancellationRequested)
+            {
+                return end == LifeEnd.Slept && run.Status.Sleep.Woken.IsCompleted ? "the database is woken" : null;
+            }
+
+            askedAt ??= Stopwatch.GetTimestamp();
+            return Stopwatch.GetElapsedTime(askedAt.Value) > limit ? $"the stop has taken {limit.TotalSeconds:0} s" : null;
+        }
     }
 }

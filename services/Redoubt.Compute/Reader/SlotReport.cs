@@ -1,4 +1,3 @@
-using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Replica;
@@ -40,12 +39,10 @@ internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StoragePr
         }
     }
 
-    /// <summary>What the primary keeps for a slot, given that it has the reader's parameters and as much disk.</summary>
+    /// <summary>What the primary keeps for a slot, given that it has the reader's parameters.</summary>
     private long PrimaryLimit()
     {
         var user = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters;
-        long disk = new DiskBudget(options.DataDir, options.DiskSizeFile, options.DiskKeepFreePercent).Size;
-        string? size = user.GetValueOrDefault(KeepSize) ?? LogOnDisk.Parameters(user, disk).FirstOrDefault(p => p.Name == KeepSize).Value;
-        return ParameterValue.Mib(size) is >= 0 and var mib ? Math.Min(disk, (long)(mib * (1 << 20))) : disk;
+        return ParameterValue.Mib(user.GetValueOrDefault(KeepSize)) is >= 0 and var mib ? (long)(mib * (1 << 20)) : long.MaxValue;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
     /// <exception cref="IOException">The folder is another user's, who could put sockets there.</exception>
     public void Listen(Socket listener)
     {
-        Directory.CreateDirectory(options.DataDir);
+        _ = PrivateFiles.CreateFolder(options.DataDir, account);
         if (!Directory.Exists(_folder))
         {
             // PostgreSQL's user passes through it to its own folder.

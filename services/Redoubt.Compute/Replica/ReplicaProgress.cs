@@ -62,8 +62,10 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
         }
     }
 
-    /// <summary>The age of the oldest commit that is not replayed; when there is none, how old the last one was when it was known to be, or 0 on an idle volume.
-    /// Milliseconds, by the clocks of both machines.</summary>
+    /// <summary>
+    /// The age of the oldest commit that is not replayed, in milliseconds by the clocks of both machines; 0 when all WAL is replayed.
+    /// WAL that has not arrived counts as old as the last commit was at its replay.
+    /// </summary>
     public double LagMs
     {
         get
@@ -154,6 +156,12 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
             {
                 _lagMs = (at - commit.At).TotalMilliseconds;
                 _commits.Dequeue();
+            }
+
+            // A commit that has waited for its quorum is old when it arrives, which says nothing about the WAL after it.
+            if (lsn.Value >= Vdl)
+            {
+                _lagMs = 0;
             }
         }
 

@@ -23,15 +23,21 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
     public bool Admit(in WalRecord record, in RecordParts parts)
     {
         bool isHeap = record.Rmgr == RmgrId.Heap2 || (record.Rmgr == RmgrId.Heap && (record.Info & HeapOpMask) != HeapInplace);
-        if ((!isHeap && record.Rmgr != RmgrId.Btree) || parts.BlockCount == 0 || !marks.IsSkipping)
+        if (parts.BlockCount == 0)
         {
             return false;
         }
 
-        if (isHeap && !_tables.ContainsKey(parts.Blocks[0].Rel))
+        bool outdatesMap = isHeap ? marks.IsSkipping : IndexSpace.MayFree(record.Rmgr, (byte)(record.Info & 0xF0));
+        if (outdatesMap && !_tables.ContainsKey(parts.Blocks[0].Rel))
         {
             PruneNowAndThen();
             _tables[parts.Blocks[0].Rel] = true;
+        }
+
+        if ((!isHeap && record.Rmgr != RmgrId.Btree) || !marks.IsSkipping)
+        {
+            return false;
         }
 
         foreach (ref readonly var block in parts.Blocks)
@@ -46,8 +52,8 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
     }
 
     /// <summary>
-    /// PostgreSQL has stopped and goes on as a primary. Skipped records have not updated or extended their tables' free space maps, so
-    /// these become holes that cover the whole table, and come from storage.
+    /// PostgreSQL has stopped and goes on as a primary. Skipped records have not updated or extended their tables' free space maps, and no
+    /// replay does so for an index. So these become holes that cover the whole relation, and come from storage.
     /// </summary>
     /// <returns>False if the file system cannot punch holes; then the files must not be used.</returns>
     public bool TryResetFreeSpace(string root, PgVersion version, OsAccount owner, DeferredFiles deferred)

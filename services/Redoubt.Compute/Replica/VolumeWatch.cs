@@ -40,6 +40,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     private volatile TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _looking = Task.CompletedTask;
     private ulong _replayed;
+    private ulong _replayedAtLook;
     private ulong _deliveredEpoch;
     private volatile int _skippedLooks;
 
@@ -419,6 +420,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
                 _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 await LookAsync(_stop.Token).ConfigureAwait(false);
                 MoveOn();
+                await FollowStalledReplayAsync().ConfigureAwait(false);
                 History?.KeepLandmarks(_copies.SelectMany(g => g).Where(c => c.IsHeard).Select(c => ((ILogSource)c.Segment, c.State!)));
                 await Task.Delay(LookEvery, _stop.Token).ConfigureAwait(false);
                 if (IsIdle)
@@ -454,6 +456,34 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
 
         _skippedLooks = 0;
+    }
+
+    /// <summary>
+    /// Moves the read point to a replay that has stopped before the next sampled point. It may be waiting for room, and only pages at or
+    /// below the read point can be evicted.
+    /// </summary>
+    private async Task FollowStalledReplayAsync()
+    {
+        lock (_gate)
+        {
+            bool isStalled = _replayed == _replayedAtLook;
+            _replayedAtLook = _replayed;
+            if (!isStalled || !Lagging().Any())
+            {
+                return;
+            }
+        }
+
+        if (await LocateAsync(_replayedAtLook, _stop.Token).ConfigureAwait(false) is { } located)
+        {
+            lock (_gate)
+            {
+                Lagging().ToList().ForEach(g => _points[g] = located[g]);
+            }
+        }
+
+        // A pending point is beyond the replay, so half of the copies have applied that far.
+        IEnumerable<int> Lagging() => Enumerable.Range(0, Groups).Where(g => _pending[g].Count > 0 && _points[g].At < _replayedAtLook);
     }
 
     /// <summary>Where half of the copies can answer at once is the next read point, as soon as it is replayed.</summary>

@@ -27,6 +27,7 @@ public sealed unsafe class LogPage : IDisposable
     private const int NoRoom = 208;
     private const int NotKeptAt = 212;
     private const int EarlierComes = 216;
+    private const int LostBeforeAt = 224;
     private const int CommitEndAt = 256;
     private const int VdlAt = 2048;
     private const int CommitMarksAt = 2304;
@@ -151,6 +152,9 @@ public sealed unsafe class LogPage : IDisposable
 
     /// <summary>Whether log from before that page is still being put there: who reads it waits.</summary>
     public void SetEarlierComes(bool comes) => Volatile.Write(ref *(uint*)(_memory + EarlierComes), comes ? 1u : 0u);
+
+    /// <summary>From now on a checkpoint invalidates the slots that need WAL before the start of this file.</summary>
+    internal void SetLostBefore(Lsn file) => Volatile.Write(ref *(ulong*)(_memory + LostBeforeAt), file.Value);
 
     /// <summary>Whether relations may grow; else PostgreSQL is told that the disk is full.</summary>
     public void SetRoom(bool mayGrow) => Volatile.Write(ref *(uint*)(_memory + NoRoom), mayGrow ? 0u : 1u);

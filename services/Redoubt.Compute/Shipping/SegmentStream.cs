@@ -74,7 +74,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     /// <summary>It said last that room is running out.</summary>
     public bool IsLow { get; private set; }
 
-    /// <summary>Its greeting said that a history window keeps the WAL for longer than PostgreSQL would.</summary>
+    /// <summary>Its greeting said that its history window is large, so that it can hold the WAL of the local files cheaply.</summary>
     internal bool KeepsWal { get; private set; }
 
     /// <summary>The partitions that the newest configuration assigns to it.</summary>

@@ -112,6 +112,11 @@ internal sealed class IdleWatch(
             return reason;
         }
 
+        if (await ScheduledJobs.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false) is { } jobs)
+        {
+            return jobs;
+        }
+
         if (await sleeper.Vacuum.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false))
         {
             _control.KeptAwakeBy = Vacuuming;
@@ -229,6 +234,12 @@ internal sealed class IdleWatch(
         if (await WaitUntilEmptyAsync(cancellation).ConfigureAwait(false) is { } reason)
         {
             return reason;
+        }
+
+        // A client may have scheduled one since the last look.
+        if (await ScheduledJobs.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false) is { } jobs)
+        {
+            return jobs;
         }
 
         // An idle backend reports its changes up to ten seconds late, or when it exits.

@@ -39,7 +39,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     /// <summary>A start begins.</summary>
     public void Starting()
     {
-        _starting = ConfigurationWatch.Read(options);
+        _starting = ConfigurationFiles.Read(options);
         IsUnchanged = Control.Phase == SleepPhase.Waking && _starting == _sleptWith
             && status.AdministrationProblem.Length + status.DeclarationProblem.Length == 0;
     }
@@ -120,7 +120,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
             {
                 Control.Wake(await successor.ConfigureAwait(false));
             }
-            else if (!Control.Woken.IsCompleted && ConfigurationWatch.Read(options) != _sleptWith)
+            else if (!Control.Woken.IsCompleted && ConfigurationFiles.Read(options) != _sleptWith)
             {
                 Control.Wake("changed configuration");
             }

@@ -14,7 +14,6 @@ internal sealed class ScratchFolder
     /// <summary>A socket's path may have 107 bytes.</summary>
     private const int LongestPath = 80;
 
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private static readonly Dictionary<string, string> NoVariables = [];
     private readonly ComputeOptions _options;
     private readonly string _folder;
@@ -47,7 +46,6 @@ internal sealed class ScratchFolder
     public void Create()
     {
         Delete();
-        Directory.CreateDirectory(_options.DataDir);
         MakeFolder(_folder);
         if (Root != _folder)
         {
@@ -91,11 +89,7 @@ internal sealed class ScratchFolder
         }
     }
 
-    public void MakeFolder(string path)
-    {
-        Directory.CreateDirectory(path, Private);
-        NativeFile.ChangeOwner(path, Account);
-    }
+    public void MakeFolder(string path) => PrivateFiles.CreateFolderOf(path, Account);
 
     /// <summary>Runs commands in single-user mode on <see cref="Old"/> or <see cref="New"/>.</summary>
     /// <exception cref="PostgresException">One fails.</exception>

@@ -134,6 +134,13 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         }
     }
 
+    /// <summary>Has the copy keep the WAL from an LSN on while the epoch lasts; 0 releases it.</summary>
+    internal Task<SegmentState> HoldWalAsync(ulong epoch, ulong from, CancellationToken cancellationToken)
+    {
+        var request = new HoldWalRequest { Segment = Id, Epoch = epoch, From = from };
+        return Call(epoch, process.Client.HoldWalAsync(request, cancellationToken: cancellationToken), cancellationToken);
+    }
+
     public Task<SegmentState> CatchUpAsync(ulong epoch, ulong target, CancellationToken cancellationToken)
     {
         var request = new CatchUpRequest { Segment = Id, Epoch = epoch, Target = target };

@@ -5,6 +5,9 @@ namespace Redoubt.Control.Environments;
 /// <summary>The settings of one compute. A null member leaves its variable unset.</summary>
 public sealed record ComputeEnvironment
 {
+    /// <summary>A file in the folder of a stopped compute whose disk alone has the unlogged tables.</summary>
+    public const string UnsavedMark = "pgdata.unsaved";
+
     /// <summary>What the cache may take in spite of <see cref="Variables.DiskKeepFreePercent"/>, in MiB.</summary>
     public const int AssuredDiskMb = 512;
 

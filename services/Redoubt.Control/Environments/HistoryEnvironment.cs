@@ -18,8 +18,8 @@ public sealed record HistoryEnvironment
     /// <summary>File with that user's password.</summary>
     public string? LivePasswordFile { get; init; }
 
-    /// <summary>File with the CA of the server's certificate; null: it is not verified.</summary>
-    public string? LiveCaFile { get; init; }
+    /// <summary>Folder with the <c>ca.crt</c> of the server's certificate, if that is known; null: the server is not verified.</summary>
+    public string? LiveTlsDir { get; init; }
 
     /// <summary>The application's database; null: <c>postgres</c>.</summary>
     public string? Database { get; init; }
@@ -31,7 +31,7 @@ public sealed record HistoryEnvironment
         { Variables.HistoryLivePort, LivePort },
         { Variables.HistoryLiveUser, LiveUser },
         { Variables.HistoryLivePasswordFile, LivePasswordFile },
-        { Variables.HistoryLiveCaFile, LiveCaFile },
+        { Variables.HistoryLiveTlsDir, LiveTlsDir },
         { Variables.HistoryDatabase, Database },
     };
 }

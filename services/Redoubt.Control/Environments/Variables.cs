@@ -19,6 +19,7 @@ public static class Variables
     public const string HttpListen = "REDOUBT_HTTP_LISTEN";
     public const string ScrubAtStart = "REDOUBT_SCRUB_AT_START";
     public const string Drills = "REDOUBT_DRILLS";
+    public const string DrillTokenFile = "REDOUBT_DRILL_TOKEN_FILE";
 
     // Storage
     public const string Index = "REDOUBT_INDEX";
@@ -97,7 +98,7 @@ public static class Variables
     public const string HistoryLivePort = "REDOUBT_HISTORY_LIVE_PORT";
     public const string HistoryLiveUser = "REDOUBT_HISTORY_LIVE_USER";
     public const string HistoryLivePasswordFile = "REDOUBT_HISTORY_LIVE_PASSWORD_FILE";
-    public const string HistoryLiveCaFile = "REDOUBT_HISTORY_LIVE_CA_FILE";
+    public const string HistoryLiveTlsDir = "REDOUBT_HISTORY_LIVE_TLS_DIR";
     public const string HistoryDatabase = "REDOUBT_HISTORY_DATABASE";
 
     // Node of a storage pool

@@ -26,8 +26,8 @@ public sealed record VolumeEnvironment
     /// <summary><c>json</c> for one JSON object a line.</summary>
     public string? LogFormat { get; init; }
 
-    /// <summary>Whether the process accepts fault injection.</summary>
-    public bool Drills { get; init; }
+    /// <summary>The process accepts fault injection from callers that send this file's text.</summary>
+    public string? DrillTokenFile { get; init; }
 
     /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>
     public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
@@ -42,6 +42,7 @@ public sealed record VolumeEnvironment
         { Variables.Tls, Tls switch { true => "on", false => "off", null => null } },
         { Variables.TlsDir, TlsDir },
         { Variables.LogFormat, LogFormat },
-        { Variables.Drills, Drills ? "1" : null },
+        { Variables.Drills, DrillTokenFile is null ? null : "1" },
+        { Variables.DrillTokenFile, DrillTokenFile },
     };
 }

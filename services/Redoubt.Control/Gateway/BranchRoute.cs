@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Gateway;
 
 /// <summary>A branch that clients can select.</summary>
@@ -7,4 +9,8 @@ public sealed record BranchRoute(string Name, string Volume)
 {
     /// <summary>Why it cannot be served now, such as a script that failed. Clients get this at once instead of waiting.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>A port that serves only this branch, on the gateway's address for clients; null: it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Port { get; init; }
 }

@@ -14,6 +14,9 @@ public sealed record ListedSession(
     /// <summary>The database's OID in the lower half, and the role's in the upper; 0 unless the session is pooled.</summary>
     public long Oids { get; init; }
 
+    /// <summary>The operating system's PID of its backend on the primary; 0 without one.</summary>
+    public int BackendPid { get; init; }
+
     /// <summary>Whether the client uses TLS.</summary>
     public bool HasTls { get; init; }
 

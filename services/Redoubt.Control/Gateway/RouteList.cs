@@ -43,6 +43,7 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
     public string? ProblemFor(string root)
     {
         HashSet<string> names = [], volumes = new(StringComparer.OrdinalIgnoreCase) { root };
+        HashSet<int> ports = [];
         return Routes.Count > MaxRoutes
             ? $"the list has more than {MaxRoutes} routes"
             : Routes.Select(Check).FirstOrDefault(problem => problem is not null);
@@ -52,6 +53,8 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
             : !BranchName.IsValid(name) ? $"{UserText.Quote(name)} is no name of a branch; {BranchName.Rule}"
             : !names.Add(name) ? $"the list has {UserText.Quote(name)} twice"
             : !Guid.TryParseExact(volume, "D", out _) || !volumes.Add(volume) ? $"route {UserText.Quote(name)} needs a UUID of its own"
+            : route.Port is { } port && (port is < 1 or > ushort.MaxValue || !ports.Add(port))
+                ? $"route {UserText.Quote(name)} needs a port of its own"
             : null;
     }
 

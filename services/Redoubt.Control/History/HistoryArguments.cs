@@ -225,8 +225,7 @@ public sealed record HistoryArguments(HistoryVerb Verb)
         HistoryVerb.Diff when IsReversed(request.From, request.To) => "--from is later than --to; swap them.",
         HistoryVerb.Diff when Limit is not null && request.Output != HistoryOutput.Table =>
             "--limit shortens only the table, and JSON and SQL have all rows; leave it out.",
-        HistoryVerb.Diff when WithScript && (Branch is null || request.Output != HistoryOutput.Sql) =>
-            "--with-script is for --branch with -o sql; leave it out.",
+        HistoryVerb.Diff when WithScript && Branch is null => "--with-script is for --branch; leave it out.",
         HistoryVerb.Undo when request.Xid is null && (Since is null || Table is null) =>
             "Name the transaction to undo, or choose several with --since, --until and --table.",
         HistoryVerb.Undo when request.Xid is not null && (Since ?? Until ?? Table) is not null =>

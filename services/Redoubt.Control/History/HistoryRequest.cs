@@ -21,6 +21,9 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>A table's name as in SQL.</summary>
     public string? Table { get; init; }
 
+    /// <summary>List: <see cref="Table"/> is any part of the tables' names, in any case.</summary>
+    public bool MatchesPart { get; init; }
+
     /// <summary>As <c>txid_current()</c> prints it: the transaction to undo, or before which a table is recovered.</summary>
     public ulong? Xid { get; init; }
 

@@ -14,7 +14,10 @@ public sealed record LatestSample(string Instance, DateTimeOffset Time)
     /// <summary>For how long more than half of the active sessions had waited for locks, in every sample.</summary>
     public int ContendedSeconds { get; init; }
 
-    /// <summary>Of its blockers, the one that was waited for most. The times are those of its unbroken series of samples.</summary>
+    /// <summary>
+    /// Of its blockers, the one that was waited for most. The times are those of its series of samples, which pauses only between the
+    /// attempts of clients that retry. In such a pause nobody may be <see cref="Waiting"/>.
+    /// </summary>
     public LockBlocker? Blocker { get; init; }
 
     /// <summary>Client backends at the last count; null before the first.</summary>

@@ -20,6 +20,10 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
         return roles.Count == 0 && databases.Count == 0 ? null : new DeclaredObjects(roles, databases);
     }
 
+    /// <summary>The sentence for a compute's <c>changedBySql</c>.</summary>
+    public static string DescribeChanges(IEnumerable<string> changes) =>
+        $"SQL has changed what the manifest or a Secret sets, and that stays until they change: {string.Join("; ", changes)}";
+
     /// <summary>The inverse of <see cref="ToJson"/>.</summary>
     /// <exception cref="JsonException">The text is no such document.</exception>
     public static DeclaredObjects Parse(string json)

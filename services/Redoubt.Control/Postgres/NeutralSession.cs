@@ -16,6 +16,7 @@ public static class NeutralSession
         ("idle_session_timeout", "0"),
         ("idle_in_transaction_session_timeout", "0"),
         ("event_triggers", "off"),
+        ("local_preload_libraries", ""),
         ("lc_messages", "C"),
 
         // The flush is the quorum. With "on" it would wait for synchronous standbys, which may need the agent's passwords to connect.

@@ -33,6 +33,9 @@ public static class ConditionTypes
     /// <summary>pgshim has turned a feature off in the image's build of PostgreSQL. It is there only while that is so.</summary>
     public const string FeaturesDisabled = "FeaturesDisabled";
 
+    /// <summary>SQL has changed a password or a declared object. It is there only while they differ from the spec or the Secrets.</summary>
+    public const string ChangedBySql = "ChangedBySql";
+
     /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 

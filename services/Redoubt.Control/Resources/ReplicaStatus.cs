@@ -9,7 +9,9 @@ public sealed class ReplicaStatus
     [JsonPropertyName("name")] public string Name { get; set; } = "";
     [JsonPropertyName("node")] public string? Node { get; set; }
 
-    /// <summary><c>starting</c>, <c>ready</c>, <c>lagging</c> (left out of the Service <c>-ro</c>) or <c>unreachable</c>.</summary>
+    /// <summary>
+    /// <c>starting</c>, <c>ready</c>, <c>lagging</c> (left out of the Service <c>-ro</c>), <c>unresponsive</c> or <c>unreachable</c>.
+    /// </summary>
     [JsonPropertyName("state")] public string State { get; set; } = "";
     [JsonPropertyName("replayLsn")] public string? ReplayLsn { get; set; }
 

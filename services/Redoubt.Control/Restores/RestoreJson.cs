@@ -6,5 +6,6 @@ namespace Redoubt.Control.Restores;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(RestoreDocument))]
 [JsonSerializable(typeof(LocatedTarget))]
+[JsonSerializable(typeof(EarlierArchive))]
 [JsonSerializable(typeof(VolumeFork))]
 internal sealed partial class RestoreJson : JsonSerializerContext;

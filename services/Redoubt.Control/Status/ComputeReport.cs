@@ -22,7 +22,7 @@ public sealed record ComputeReport
     /// <summary>The writer's epoch.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>Volume durable LSN.</summary>
+    /// <summary>Volume durable LSN, as last known; null while none is.</summary>
     public string? Vdl { get; init; }
 
     /// <summary>Replica only: the LSN up to which it has replayed WAL.</summary>
@@ -70,6 +70,9 @@ public sealed record ComputeReport
     /// <summary>True once a primary that stops for good has drained its gateways: a successor may fence it. Otherwise null.</summary>
     public bool? Drained { get; init; }
 
+    /// <summary>True while a primary may have unlogged tables that only its own disk holds. Otherwise null.</summary>
+    public bool? UnsavedUnlogged { get; init; }
+
     /// <summary>Process id of the postmaster; 0 while there is none.</summary>
     public int PostgresPid { get; init; }
 
@@ -102,6 +105,18 @@ public sealed record ComputeReport
 
     /// <summary>Which declared roles, databases and extensions are not as declared, and why; empty otherwise.</summary>
     public string? DeclarationProblem { get; init; }
+
+    /// <summary>Primary only: when it read the declarations that it has applied last. Left out before that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? DeclarationsReadAt { get; init; }
+
+    /// <summary>Primary only: each declaration that has failed, or whose object SQL has dropped. Left out without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? DeclarationsMissing { get; init; }
+
+    /// <summary>Primary only: a clause for each password or declared object that SQL has changed. Left out without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ChangedBySql { get; init; }
 
     /// <summary>Why a branch stays closed: the error of its script, with the line. Otherwise null, and left out.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

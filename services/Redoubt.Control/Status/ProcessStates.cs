@@ -27,8 +27,11 @@ public static class ProcessStates
     /// <summary>The primary's agent has stopped an idle PostgreSQL, and starts it when a client needs it.</summary>
     public const string Sleeping = "sleeping";
 
-    /// <summary>The primary has lost its lease: too few copies confirm its epoch.</summary>
+    /// <summary>The primary has lost its lease, or cannot open its volume again: too few copies answer.</summary>
     public const string Isolated = "isolated";
+
+    /// <summary>A process that PostgreSQL needs to serve is stopped or hangs. The agent continues it, or restarts PostgreSQL.</summary>
+    public const string Unresponsive = "unresponsive";
 
     /// <summary>A newer primary has the volume.</summary>
     public const string Fenced = "fenced";

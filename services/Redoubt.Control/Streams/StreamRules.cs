@@ -45,6 +45,11 @@ public static class StreamRules
             _ => "A stream has exactly one destination, Kafka or a folder",
         };
 
+    /// <summary>Why a stream must not log in to its destination. A stored one with that problem can still be changed and deleted.</summary>
+    public static string? LoginProblem(StreamDefinition stream) => stream.Kafka is { SaslMechanism: "PLAIN", Tls: false }
+        ? "SASL PLAIN without TLS would send the password in clear text; turn TLS on, or use SCRAM-SHA-512"
+        : null;
+
     /// <summary>For a stream's name.</summary>
     public static string? NameProblem(string name) =>
         name is { Length: > 0 and <= LongestName } and not (['-', ..] or [.., '-'])

@@ -6,7 +6,7 @@ public static class StreamTableStates
     /// <summary>Its snapshot is not planned yet.</summary>
     public const string Pending = "Pending";
 
-    /// <summary>It gets no events until it is repaired, and then a new snapshot. The other tables go on.</summary>
+    /// <summary>Its changes go out, but it gets no snapshot until it is repaired.</summary>
     public const string Held = "Held";
 
     /// <summary>It is not published.</summary>

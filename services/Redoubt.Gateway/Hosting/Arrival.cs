@@ -9,5 +9,5 @@ namespace Redoubt.Gateway.Hosting;
 /// <param name="Address">Where it comes from.</param>
 /// <param name="Opening">What it has sent.</param>
 /// <param name="Startup">The same, parsed.</param>
-/// <param name="NamedBranch">The branch that its server name selects; null: none.</param>
+/// <param name="NamedBranch">The branch that its server name or its port selects; null: none.</param>
 internal sealed record Arrival(Connection Client, IPAddress Address, Opening Opening, StartupPacket Startup, string? NamedBranch);

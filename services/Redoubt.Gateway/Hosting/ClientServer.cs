@@ -23,7 +23,8 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
 
     /// <param name="socket">Just accepted.</param>
     /// <param name="isForBranch">Whether its port serves only branches.</param>
-    public async Task ServeAsync(Socket socket, bool isForBranch)
+    /// <param name="branch">The only one that it serves; null: the client selects one.</param>
+    public async Task ServeAsync(Socket socket, bool isForBranch, string? branch = null)
     {
         var address = Listener.AddressOf(socket.RemoteEndPoint);
         Connections.KeepAlive(socket);
@@ -32,7 +33,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         try
         {
             adopted = await OpenAsync(client, address) is { } opening
-                && await HandOverAsync(client, address, opening with { IsForBranch = isForBranch });
+                && await HandOverAsync(client, address, opening with { IsForBranch = isForBranch }, branch);
         }
         catch (RefusedException e)
         {
@@ -95,7 +96,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         ? (cluster.Options.ServerTls!.Current, cluster.Routes.Cluster.Policy)
         : (options.ServerTls!.Current, LoginPolicy.Default);
 
-    private async Task<bool> HandOverAsync(Connection client, IPAddress address, Opening opening)
+    private async Task<bool> HandOverAsync(Connection client, IPAddress address, Opening opening, string? branchOfPort)
     {
         var startup = StartupPacket.Parse(opening.Code, opening.Body.Span);
         if (client.Tls is null && _retries.Take(address, opening.Body.Span) is { } earlier)
@@ -104,6 +105,15 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         }
 
         var (cluster, branch) = clusters.NamedBy(opening.ServerName);
+        if (branchOfPort is not null)
+        {
+            branch = branchOfPort;
+        }
+        else if (opening.IsForBranch && BranchUser.Read(startup.SentUser, branch ?? startup.Branch, clusters.Serves) is { } selected)
+        {
+            startup = StartupPacket.Parse(opening.Code, opening.Body.Span, selected);
+        }
+
         try
         {
             cluster = clusters.Select(cluster, startup.Cluster);

@@ -39,6 +39,9 @@ internal sealed class ClusterGateway : IAsyncDisposable
 
     public LinkServer Links { get; }
 
+    /// <summary>Null at a shared gateway, whose branches have no ports of their own.</summary>
+    public BranchPorts? Ports { get; set; }
+
     /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
     public string State => _isStopping ? ProcessStates.Stopping
         : Links.HasLinked || Stopwatch.GetElapsedTime(_started) >= Options.StartTimeout ? ProcessStates.Ready
@@ -80,6 +83,7 @@ internal sealed class ClusterGateway : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Ports?.Dispose();
         await Logins.EndAsync();
         await Links.EndAsync();
         await Sessions.DisposeAsync();

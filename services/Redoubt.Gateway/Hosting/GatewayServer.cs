@@ -37,6 +37,12 @@ internal sealed class GatewayServer : IAsyncDisposable
         var clients = new ClientServer(options, clusters, metrics, logger);
         _ = _clientPort.RunAsync(socket => clients.ServeAsync(socket, isForBranch: false));
         _ = _branchPort?.RunAsync(socket => clients.ServeAsync(socket, isForBranch: true));
+        if (clusters is SingleCluster)
+        {
+            clusters.All.Single().Ports =
+                new BranchPorts(options.Listen.Address, (socket, branch) => clients.ServeAsync(socket, isForBranch: true, branch), logger);
+        }
+
         _ = _linkPort.RunAsync(new LinkAcceptor(options, clusters, logger).ServeAsync);
         logger.Listening(ClientAddress, LinkAddress);
     }

@@ -13,6 +13,9 @@ internal interface IClusters
     /// <summary>What a client's server name selects; null for each that it does not.</summary>
     (ClusterGateway? Cluster, string? Branch) NamedBy(string serverName);
 
+    /// <summary>Whether a client can select <c>NAMESPACE/NAME</c>.</summary>
+    bool Serves(string name);
+
     /// <param name="named">From <see cref="NamedBy"/>.</param>
     /// <param name="option">The value of <c>redoubt.cluster</c>; null without one.</param>
     /// <exception cref="RefusedException">They do not select exactly one cluster.</exception>

@@ -137,8 +137,7 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
         {
             throw new RefusedException(
                 SqlStates.ConnectionRejected,
-                "this address serves only branches, and the connection names none; "
-                + $"use the branch's host name with sslmode=require, or the options \"-c {BranchOption.Name}=NAME\"");
+                "this address serves only branches, and the connection names none; log in as ROLE.BRANCH, like the branch's Secret");
         }
 
         var request = new HbaRequest(
@@ -152,7 +151,7 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
         {
             string name = BranchOption.SelectRoute(named, branch);
             var route = await routes.FindAsync(name, options.WaitTimeout, cancellation) ?? throw new RefusedException(
-                SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
+                SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host, the user and the options");
             route.ThrowIfRefused();
             return route;
         }

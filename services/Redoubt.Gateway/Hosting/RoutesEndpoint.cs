@@ -64,8 +64,18 @@ internal sealed class RoutesEndpoint(int maxUploads)
         }
 
         var list = RouteList.Parse(body);
-        return list.ProblemFor(gateway.Options.Volume) is { } problem ? Refuse(StatusCodes.Status400BadRequest, problem)
-            : gateway.TakeRoutes(list, RouteList.Hash(body), nonce) ? Results.Json(gateway.Report(), StatusJson.Gateway)
-            : Refuse(StatusCodes.Status403Forbidden, NotSigned);
+        if (list.ProblemFor(gateway.Options.Volume) is { } problem)
+        {
+            return Refuse(StatusCodes.Status400BadRequest, problem);
+        }
+
+        // With a port that is in use the routes still count. Their hash is not reported, so the list is sent again.
+        string? closed = gateway.Ports?.Open(list.Routes);
+        if (!gateway.TakeRoutes(list, closed is null ? RouteList.Hash(body) : "", nonce))
+        {
+            return Refuse(StatusCodes.Status403Forbidden, NotSigned);
+        }
+
+        return closed is null ? Results.Json(gateway.Report(), StatusJson.Gateway) : Refuse(StatusCodes.Status409Conflict, closed);
     }
 }

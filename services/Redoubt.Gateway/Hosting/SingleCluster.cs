@@ -16,6 +16,8 @@ internal sealed class SingleCluster(ClusterGateway cluster) : IClusters
     public (ClusterGateway? Cluster, string? Branch) NamedBy(string serverName) =>
         (cluster, BranchOption.NamedBy(serverName, cluster.Options.Domains));
 
+    public bool Serves(string name) => false;
+
     public ClusterGateway Select(ClusterGateway? named, string? option) => option is null ? cluster : throw new RefusedException(
         SqlStates.InvalidParameterValue, $"this gateway is not shared; remove {ClusterOption.Name} from the options");
 

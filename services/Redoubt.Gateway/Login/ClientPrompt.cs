@@ -23,6 +23,13 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
     /// <exception cref="RefusedException">PostgreSQL would not admit its version of TLS.</exception>
     public void RequireTlsVersion(LoginPolicy policy)
     {
+        // Clients without TLS too: drivers would fall back to that.
+        if (policy.Unmet is { } parameter)
+        {
+            throw new RefusedException(
+                SqlStates.InvalidAuthorization, $"the gateway cannot apply {parameter}; remove that parameter, or connect directly");
+        }
+
         if (client.Tls is { } tls && (tls.SslProtocol & Connections.TlsVersions(policy)) == 0)
         {
             throw new RefusedException(

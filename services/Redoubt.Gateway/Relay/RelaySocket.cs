@@ -107,8 +107,16 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
             return;
         }
 
-        // The tap takes the alert at once. A stream that has failed cannot send one, which changes nothing for the peer.
-        _ = _connection.Tls?.ShutdownAsync().Exception;
+        if (_records is { } records)
+        {
+            Write(_loop.Encrypted.AsSpan(0, records.Close(_loop.Encrypted)));
+        }
+        else
+        {
+            // The tap takes the alert at once. A stream that has failed cannot send one, which changes nothing for the peer.
+            _ = _connection.Tls?.ShutdownAsync().Exception;
+        }
+
         IsBroken = true;
         Native.EndSending(_descriptor);
     }

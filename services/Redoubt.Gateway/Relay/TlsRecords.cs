@@ -8,7 +8,7 @@ namespace Redoubt.Gateway.Relay;
 
 /// <summary>
 /// Encrypts and decrypts with the OpenSSL connection of an established <see cref="SslStream"/>, without the stream's asynchronous
-/// reads, buffers and locks (docs/decisions/0211). The stream still owns the connection, and sends the closing alert. One thread only.
+/// reads, buffers and locks (docs/decisions/0211). The stream still owns the connection, and is not used again. One thread only.
 /// </summary>
 internal sealed unsafe partial class TlsRecords
 {
@@ -20,7 +20,6 @@ internal sealed unsafe partial class TlsRecords
 
     private const string Ssl = "libssl.so.3";
     private const string Crypto = "libcrypto.so.3";
-    private const int MemoryBio = 1 | 0x0400; // BIO_TYPE_MEM, bio.h
     private const int Reading = 3; // SSL_READING, ssl.h
 
     private static readonly FieldInfo? Context =
@@ -34,7 +33,9 @@ internal sealed unsafe partial class TlsRecords
     private TlsRecords(SafeHandle owner)
     {
         (_owner, _ssl) = (owner, owner.DangerousGetHandle());
-        (_input, _output) = (GetReadBio(_ssl), GetWriteBio(_ssl));
+        (_input, _output) = (MemoryBefore(GetReadBio(_ssl)), MemoryBefore(GetWriteBio(_ssl)));
+        SetReadBio(_ssl, _input);
+        SetWriteBio(_ssl, _output);
     }
 
     /// <summary>Whether bytes of <see cref="Feed"/> are unread. Without any, more follows only if the last buffer was filled.</summary>
@@ -45,9 +46,8 @@ internal sealed unsafe partial class TlsRecords
     public static TlsRecords? TryTake(SslStream stream) =>
         stream.SslProtocol == SslProtocols.Tls13 && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
         && Context?.GetValue(stream) is SafeHandle { IsClosed: false, IsInvalid: false } handle && handle.GetType().Name == "SafeSslHandle"
-        && new TlsRecords(handle) is { _input: not 0, _output: not 0 } records
-        && BioType(records._input) == MemoryBio && BioType(records._output) == MemoryBio
-            ? records
+        && IsDrained(GetReadBio(handle.DangerousGetHandle())) && IsDrained(GetWriteBio(handle.DangerousGetHandle()))
+            ? new TlsRecords(handle)
             : null;
 
     /// <summary>Takes received bytes, which need not be whole records.</summary>
@@ -83,6 +83,32 @@ internal sealed unsafe partial class TlsRecords
         }
     }
 
+    /// <summary>Writes the closing alert into a buffer of at least <see cref="MaxEncrypted"/>.</summary>
+    /// <returns>The number of bytes; 0: the connection has failed.</returns>
+    public int Close(Span<byte> encrypted)
+    {
+        if (_owner.IsClosed)
+        {
+            return 0;
+        }
+
+        SetQuietShutdown(_ssl, 0);
+        fixed (byte* target = encrypted)
+        {
+            return Math.Max(0, SslShutdown(_ssl) >= 0 ? BioRead(_output, target, encrypted.Length) : Failed());
+        }
+    }
+
+    private static bool IsDrained(nint bio) => bio != 0 && BioPending(bio) == 0;
+
+    /// <summary>
+    /// A memory buffer in place of the stream's, which reads only what the stream lends it. The stream still refers to its own, so that
+    /// stays behind the new one, unused, and is freed with the connection.
+    /// </summary>
+    private static nint MemoryBefore(nint bio) => BioNew(MemoryMethod()) is not 0 and var memory && BioAddReference(bio) == 1
+        ? BioPush(memory, bio)
+        : throw new CryptographicException("OpenSSL has no memory for a buffer.");
+
     private static int Failed()
     {
         ClearErrors();
@@ -104,8 +130,29 @@ internal sealed unsafe partial class TlsRecords
     [LibraryImport(Ssl, EntryPoint = "SSL_want")]
     private static partial int SslWant(nint ssl);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_method_type")]
-    private static partial int BioType(nint bio);
+    [LibraryImport(Ssl, EntryPoint = "SSL_set0_rbio")]
+    private static partial void SetReadBio(nint ssl, nint bio);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_set0_wbio")]
+    private static partial void SetWriteBio(nint ssl, nint bio);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_set_quiet_shutdown")]
+    private static partial void SetQuietShutdown(nint ssl, int isQuiet);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_shutdown")]
+    private static partial int SslShutdown(nint ssl);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_s_mem")]
+    private static partial nint MemoryMethod();
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_new")]
+    private static partial nint BioNew(nint method);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_up_ref")]
+    private static partial int BioAddReference(nint bio);
+
+    [LibraryImport(Crypto, EntryPoint = "BIO_push")]
+    private static partial nint BioPush(nint bio, nint next);
 
     [LibraryImport(Crypto, EntryPoint = "BIO_read")]
     private static partial int BioRead(nint bio, byte* buffer, int length);

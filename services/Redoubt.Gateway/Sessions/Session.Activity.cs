@@ -22,6 +22,7 @@ internal sealed partial class Session
         return new(Key.ProcessId, startup.Database, startup.User, ApplicationName ?? "", address, _clientPort, query)
         {
             Oids = Member is null ? 0 : BinaryPrimitives.ReadInt64LittleEndian(Member.Image.Identity),
+            BackendPid = _backend?.ProcessId ?? 0,
             HasTls = request.Tls,
             Activity = activity,
             IsElsewhere = IsReading || Member is { Backend.IsOutdated: true },

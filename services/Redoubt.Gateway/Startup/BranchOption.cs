@@ -6,7 +6,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 
-/// <summary>The two ways for a client to select a route: the parameter <c>redoubt.branch</c>, and the server name of TLS.</summary>
+/// <summary>How a client selects a route at any port: by the parameter <c>redoubt.branch</c>, or by the server name of TLS.</summary>
 internal static class BranchOption
 {
     public const string Name = "redoubt.branch";
@@ -30,7 +30,7 @@ internal static class BranchOption
         ? named ?? branch ?? ""
         : throw new RefusedException(
             SqlStates.InvalidParameterValue,
-            $"the server name selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
+            $"the address selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
 
     /// <summary>The branch that a server name selects; null: none.</summary>
     public static string? NamedBy(string serverName, IReadOnlyList<string> domains)

@@ -28,6 +28,9 @@ internal sealed class StartupPacket
 
     public required string User { get; init; }
 
+    /// <summary>Neither decoded nor truncated, and with what a <see cref="BranchUser"/> adds.</summary>
+    public required string SentUser { get; init; }
+
     public required string Database { get; init; }
 
     public required ReplicationMode Replication { get; init; }
@@ -69,8 +72,9 @@ internal sealed class StartupPacket
 
     /// <param name="version">The protocol version that the client asks for.</param>
     /// <param name="body">What follows it.</param>
+    /// <param name="selected">What its user name stands for; null: only for a role.</param>
     /// <exception cref="RefusedException">It is no valid packet.</exception>
-    public static StartupPacket Parse(int version, ReadOnlySpan<byte> body)
+    public static StartupPacket Parse(int version, ReadOnlySpan<byte> body, BranchUser? selected = null)
     {
         RequireMajorVersion(version);
         var (user, database, options, walSender, logical) = ("", "", "", false, false);
@@ -111,6 +115,16 @@ internal sealed class StartupPacket
             }
         }
 
+        string sentUser = user;
+        if (selected is not null)
+        {
+            // Without a database, libpq sends the user name for it.
+            database = database == user ? selected.Role : database;
+            user = selected.Role;
+            branches.Add(selected.Branch);
+            clusters.AddRange(selected.Cluster is { } cluster ? [cluster] : []);
+        }
+
         if (user.Length == 0)
         {
             throw new RefusedException(SqlStates.InvalidAuthorization, "no PostgreSQL user name specified in startup packet");
@@ -129,6 +143,7 @@ internal sealed class StartupPacket
         {
             Protocol = protocol,
             User = user,
+            SentUser = sentUser,
             Database = database,
             Replication = !walSender ? ReplicationMode.None : logical ? ReplicationMode.Logical : ReplicationMode.Physical,
             Branch = SingleValue(branches, "branch"),

@@ -52,6 +52,8 @@ internal sealed class TenantTable : IClusters
     public (ClusterGateway? Cluster, string? Branch) NamedBy(string serverName) =>
         ClusterOption.NamedBy(serverName) is var (name, branch) ? (Find(name), branch) : default;
 
+    public bool Serves(string name) => Find(name) is not null;
+
     public ClusterGateway Select(ClusterGateway? named, string? option)
     {
         var chosen = option is null ? named : Find(option);

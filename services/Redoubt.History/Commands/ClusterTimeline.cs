@@ -34,7 +34,5 @@ internal sealed class ClusterTimeline(HistoryContext context, uint database) : I
     public async Task<Database> InAsync(PastServer server, CancellationToken cancellation) => database == 0
         ? server.AnyDatabase
         : server.Database((await server.DatabasesAsync(cancellation)).FirstOrDefault(each => each.Oid == database).Name
-            ?? throw new HistoryException(
-                "The transaction's database has been dropped since; \"recover database\" brings it back, and "
-                + $"{context.Request.Advice("history")} shows when it was dropped."));
+            ?? throw HistoryException.WithRemedies("The transaction's database has been dropped since."));
 }

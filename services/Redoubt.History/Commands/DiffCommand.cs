@@ -29,7 +29,7 @@ internal static class DiffCommand
         {
             if (request.To is not (null or { Lsn: null, Snapshot: null, Time: null }))
             {
-                await context.Terminal.Notes.WriteLineAsync("--from is later than --to; swap them.");
+                context.Terminal.Notes.WriteLine("--from is later than --to; swap them.");
                 return HistoryProgram.WrongUsage;
             }
 
@@ -44,7 +44,7 @@ internal static class DiffCommand
             : areUnrelated ? null : await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation);
         if (changed is null)
         {
-            await context.Terminal.Notes.WriteLineAsync("The changed blocks are not known for these states, so whole tables are compared.");
+            context.Terminal.Notes.WriteLine("The changed blocks are not known for these states, so whole tables are compared.");
         }
 
         var databases = await PairAsync(request, before, after, changed, cancellation);
@@ -80,7 +80,7 @@ internal static class DiffCommand
                 throw;
             }
 
-            await context.Terminal.Notes.WriteLineAsync("The cluster is younger than --from, so this starts at its first state.");
+            context.Terminal.Notes.WriteLine("The cluster is younger than --from, so this starts at its first state.");
             return await OpenFirstAsync(context, earliest, to, cancellation);
         }
     }
@@ -99,7 +99,7 @@ internal static class DiffCommand
         }
     }
 
-    /// <summary>A script that repeated a branch's masking would mask the cluster, so it starts from the state after that.</summary>
+    /// <summary>It starts after the branch's scripts, whose changes would show the originals, or as SQL mask the cluster.</summary>
     private static async Task<(PastServer, PastServer)> OpenBranchAsync(HistoryContext context, CancellationToken cancellation)
     {
         var request = context.Request;
@@ -110,9 +110,9 @@ internal static class DiffCommand
             return (origin, now);
         }
 
-        if (request.Output != HistoryOutput.Sql || request.WithScript)
+        if (request.WithScript)
         {
-            await context.Terminal.Notes.WriteLineAsync("This includes what the branch's script has done, such as masking.");
+            context.Terminal.Notes.WriteLine("This includes what the branch's script has done, such as masking.");
             return (origin, now);
         }
 
@@ -120,13 +120,13 @@ internal static class DiffCommand
         foreach (uint xmin in scripts)
         {
             end = Math.Max(end, (await context.Log.WriterAsync(xmin, cancellation))?.End ?? throw new HistoryException(
-                $"The script of branch '{request.Branch}' ran before its history begins, so the SQL would repeat its masking; "
+                $"The script of branch '{request.Branch}' ran before its history begins, so the diff would include its masking; "
                 + "make the change on a branch of this branch, or add --with-script if it masks nothing."));
         }
 
         await origin.DisposeAsync();
-        await context.Terminal.Notes.WriteLineAsync(
-            "The SQL leaves out what the branch's script has done, such as masking; --with-script includes it.");
+        context.Terminal.Notes.WriteLine(
+            "This leaves out what the branch's script has done, such as masking; --with-script includes it.");
         return (await context.Past.OpenAsync(new HistoryPoint { Lsn = end }, cancellation), now);
     }
 

@@ -37,7 +37,7 @@ internal sealed class HistoryContext : IAsyncDisposable
     public string DefaultDatabase => _host.Live.Database ?? "postgres";
 
     /// <summary>Where the command writes.</summary>
-    public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request);
+    public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request) { IsRehearsal = _host.IsRehearsal };
 
     /// <summary>With <c>--branch</c>, the log, the past and the live server are that branch's.</summary>
     /// <exception cref="HistoryException">There is no such branch, or it runs another major version.</exception>
@@ -66,9 +66,14 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <exception cref="HistoryException">Storage refuses, or does not answer.</exception>
     public async Task<string> KeepPresentAsync(CancellationToken cancellation)
     {
+        if (_host.IsRehearsal)
+        {
+            return "";
+        }
+
         if (Request is { SnapshotPrompt: { } prompt, Branch: null })
         {
-            await Terminal.Notes.WriteLineAsync(prompt);
+            Terminal.Notes.WriteLine(prompt);
             return await (_host.SnapshotAnswer ?? throw new InvalidOperationException("nobody can answer")).WaitAsync(cancellation);
         }
 
@@ -80,8 +85,8 @@ internal sealed class HistoryContext : IAsyncDisposable
         }
         catch (RpcException e)
         {
-            throw new HistoryException(
-                $"No snapshot of the present can be taken ({e.Reason().TrimEnd('.')}), so nothing was replaced; use --as instead.", e);
+            throw HistoryException.WithRemedies(
+                $"No snapshot of the present can be taken ({e.Reason().TrimEnd('.')}), so nothing was replaced.", e);
         }
 
         string keeper = Request.Branch is null ? "it" : "the branch";

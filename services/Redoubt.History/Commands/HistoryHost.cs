@@ -16,4 +16,7 @@ internal sealed record HistoryHost(
 {
     /// <summary>The caller's answer to <c>HistoryRequest.SnapshotPrompt</c>; null: it cannot give one.</summary>
     public Task<string>? SnapshotAnswer { get; init; }
+
+    /// <summary>A temporary branch of the present takes the writes, and no snapshot is taken.</summary>
+    public bool IsRehearsal { get; init; }
 }

@@ -43,13 +43,19 @@ internal static class HistoryProgram
         }
         catch (Exception e)
         {
-            string sentence = cancellation.IsCancellationRequested ? Interrupted(request) : Sentence(e, request);
-            await terminal.Notes.WriteLineAsync(OneLine(sentence));
+            string sentence = e switch
+            {
+                _ when cancellation.IsCancellationRequested => Interrupted(request),
+                HistoryException refusal => await Rehearsals.AdviseAsync(refusal, host, cancellation),
+                _ => Sentence(e, request),
+            };
+            terminal.Notes.WriteLine(OneLine(sentence));
             return Failed;
         }
     }
 
-    private static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
+    /// <exception cref="HistoryException">It is refused or has failed.</exception>
+    public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
     {
         try
         {
@@ -75,7 +81,6 @@ internal static class HistoryProgram
 
     private static string Sentence(Exception error, HistoryRequest request) => error switch
     {
-        HistoryException => error.Message,
         RpcException e => $"Storage has failed ({e.Reason().TrimEnd('.')}); see {request.Advice("status")}.",
         PostgresException e => $"PostgreSQL reports: {e.MessageText.TrimEnd('.')} (SQLSTATE {e.SqlState}).",
         NpgsqlException => $"The connection to PostgreSQL was lost ({error.Message.TrimEnd('.')}); see {request.Advice("status")}"

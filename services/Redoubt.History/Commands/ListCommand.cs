@@ -43,17 +43,17 @@ internal static class ListCommand
 
             if (count == 0)
             {
-                await terminal.Notes.WriteLineAsync(
+                terminal.Notes.WriteLine(
                     $"The history has no such transaction. {await Beginning.ExplainAsync(log, request, null, cancellation)}");
             }
             else if (count is not null && Beginning.ArchiveNote(reach) is { } note)
             {
-                await terminal.Notes.WriteLineAsync(note);
+                terminal.Notes.WriteLine(note);
             }
             else if (count is not null && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin
                 && request.Since <= begin)
             {
-                await terminal.Notes.WriteLineAsync(string.Create(
+                terminal.Notes.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
                     $"The history begins at {begin:u}, later than --since; the transactions before that are not kept."));
             }
@@ -90,7 +90,7 @@ internal static class ListCommand
         await writer.WriteAsync(batch, isLast: true, cancellation);
         if (count > limit)
         {
-            await terminal.Notes.WriteLineAsync(
+            terminal.Notes.WriteLine(
                 $"The list ends after the newest {Plural.Of(limit, "transaction")}; use --until for older ones, or --limit 0 for all.");
         }
 

@@ -31,11 +31,27 @@ internal static class RecoverCommand
 
         // DROP DATABASE runs in another database.
         var (oid, name) = await ChooseDatabaseAsync(context, past, isDatabase ? null : commit, named, cancellation);
+        var host = new RecoveryHost(context, past, oid, name);
+        try
+        {
+            return await RecoverAsync(context, past, (oid, name), host, cancellation);
+        }
+        catch (HistoryException e) when (e.Remedies is not null)
+        {
+            throw e.Or(host.Copies());
+        }
+    }
+
+    private static async Task<int> RecoverAsync(
+        HistoryContext context, PastServer past, (uint Oid, string Name) source, RecoveryHost host, CancellationToken cancellation)
+    {
+        var request = context.Request;
+        var (oid, name) = source;
+        bool isDatabase = request.Scope == RecoveryScope.Database;
         var live = await (isDatabase ? context.Live.BesideAsync(name, cancellation) : context.LiveAsync(oid, cancellation));
         string lsn = $"{past.Lsn >> 32:X}/{(uint)past.Lsn:X}";
-        await context.Terminal.Notes.WriteLineAsync(
+        context.Terminal.Notes.WriteLine(
             $"Recovering {string.Join(", ", request.Recovered.Select(UserText.Quote))} as of {lsn}.");
-        var host = new RecoveryHost(context, past, oid, name);
         var report = await (isDatabase
             ? DatabaseRecovery.RunAsync(past.Database(name), live, request, host, cancellation)
             : RecoveryRun.RunAsync(past.Database(name), live, request, host, cancellation));

@@ -1,5 +1,4 @@
 using Redoubt.Control.History;
-using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Listing;
 using Redoubt.History.Past;
@@ -26,17 +25,50 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
     public ulong SourceLsn => past.SourceVolume == context.Log.Copies.Root ? past.Lsn : 0;
 
     /// <summary>A time such as "1 hour ago" would mean another point by then, and the plugin has its own names for snapshots.</summary>
-    public string Command(IEnumerable<string> tables, bool replace)
+    private HistoryRequest Point => context.Request switch
+    {
+        { Xid: { } xid } request => Remedy.Beside(request) with { Xid = xid },
+        { From: { Snapshot: not null, Time: null }, Command: not HistoryPod.Command } request =>
+            Remedy.Beside(request) with { From = request.From, Database = name },
+        var request => Remedy.Beside(request) with { From = new HistoryPoint { Lsn = past.Lsn }, Database = name },
+    };
+
+    public Remedy Recovery(IEnumerable<string> tables, bool replace) => Remedy.Recover(Point, RecoveryScope.Table, [.. tables], replace);
+
+    /// <summary>The ways to a copy of what the request names, the smallest first.</summary>
+    public IEnumerable<Remedy> Copies()
     {
         var request = context.Request;
-        string at = request is { From: { Snapshot: { } snapshot, Time: null }, Command: not HistoryPod.Command }
-            ? UserText.ShellWord(snapshot) : new Lsn(past.Lsn).ToString();
-        string point = request.Xid is { } xid ? $"--before {xid}" : $"--at {at} --database {UserText.ShellWord(name)}";
-        return request.Advice(
-            $"recover table {string.Join(' ', tables.Select(UserText.ShellWord))} {point}{(replace ? " --replace" : "")}");
+        if (request is { Scope: not RecoveryScope.Database, As: null, Recovered: [var only] })
+        {
+            yield return Remedy.Copy(Point, request.Scope, only, past.Lsn);
+        }
+
+        yield return Remedy.Copy(Point, RecoveryScope.Database, name, past.Lsn);
+        yield return Remedy.Branch(Point, past.Lsn);
     }
 
     public Task<string> KeepPresentAsync(CancellationToken cancellation) => context.KeepPresentAsync(cancellation);
+
+    public async Task<bool> WasGoneBeforeAsync(uint table, uint xmin, CancellationToken cancellation)
+    {
+        if (await context.Log.WriterAsync(xmin, cancellation) is not { } commit)
+        {
+            return false;
+        }
+
+        try
+        {
+            await using var session = await past.Database(name).OpenAsync(cancellation);
+            var catalog = new CatalogReader(context.Log.Copies, (PgVersion)session.PostgreSqlVersion.Major, database);
+            return commit.Xid == context.Request.Xid
+                || (await catalog.ReadAsync(commit.End - 1, new TableKeys([], [table]), cancellation)).WithOid(table) is null;
+        }
+        catch (PastGoneException)
+        {
+            return false;
+        }
+    }
 
     public async Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation)
     {

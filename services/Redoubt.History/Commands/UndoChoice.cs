@@ -38,7 +38,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
 
         foreach (string line in entries.Count <= MostListed ? entries.Select(entry => Describe([entry])) : [Describe(entries)])
         {
-            await notes.WriteLineAsync(SqlNames.Printable(line));
+            notes.WriteLine(SqlNames.Printable(line));
         }
 
         entries.Reverse();
@@ -115,7 +115,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         entries = await InForceAsync(entries, cancellation);
         if (entries.Count < count)
         {
-            await notes.WriteLineAsync($"Left out as undone already, or as those undos: {count - entries.Count} of {count}.");
+            notes.WriteLine($"Left out as undone already, or as those undos: {count - entries.Count} of {count}.");
         }
 
         return entries.Count > 0 ? entries : throw new HistoryException(

@@ -1,4 +1,6 @@
+using Redoubt.Control.History;
 using Redoubt.History.Changes;
+using Redoubt.History.Listing;
 using Redoubt.History.Servers;
 using Redoubt.History.Undo;
 
@@ -23,10 +25,22 @@ internal static class UndoCommand
             new UndoOrder(request, commits, timeline, TargetAsync) { Progress = context.Terminal.Notes, Volume = context.Log.Copies.Root };
         if (entries.SelectMany(entry => entry.DroppedDatabases).FirstOrDefault() is { } dropped)
         {
-            throw order.Refusal($"it dropped database {dropped}", $"{order.Recovery("database", [dropped])} to get it back");
+            // Its files go before the commit.
+            ulong before = await DatabaseDrops.BeforeAsync(context.Log.Copies, dropped, commits[0].End - 1, cancellation);
+            throw order.Refusal(
+                $"it dropped database {dropped}", order.Recovery(RecoveryScope.Database, [dropped]),
+                order.Copy(RecoveryScope.Database, dropped), Remedy.Branch(order.Point, before));
         }
 
-        await using var reversal = await UndoRun.RunAsync(order, cancellation);
-        return await UndoReport.WriteAsync(reversal, context.Terminal, cancellation);
+        try
+        {
+            await using var reversal = await UndoRun.RunAsync(order, cancellation);
+            return await UndoReport.WriteAsync(reversal, context.Terminal, cancellation);
+        }
+        catch (HistoryException e) when (e.Remedies is not null)
+        {
+            Remedy[] copies = entries[0].Database is { Length: > 0 } name ? [order.Copy(RecoveryScope.Database, name)] : [];
+            throw e.Or([.. copies, Remedy.Branch(order.Point, commits[0].End - 1)]);
+        }
     }
 }

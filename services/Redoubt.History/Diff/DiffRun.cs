@@ -111,7 +111,7 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
 
             foreach (string note in notes)
             {
-                await terminal.Notes.WriteLineAsync(Printable.Text(note));
+                terminal.Notes.WriteLine(Printable.Text(note));
             }
         }
         finally
@@ -126,27 +126,27 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
         _hasTable |= diff is not null;
         foreach (var tables in (diff?.NotCompared ?? []).GroupBy(one => one.Reason, one => one.Table.Display))
         {
-            await terminal.Notes.WriteLineAsync(Printable.Text(
+            terminal.Notes.WriteLine(Printable.Text(
                 $"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}."));
         }
 
         foreach (var pair in (diff?.Tables ?? []).Where(pair => pair.UnknownColumns.Count > 0 && request.Output != HistoryOutput.Sql))
         {
-            await terminal.Notes.WriteLineAsync(Printable.Text(
+            terminal.Notes.WriteLine(Printable.Text(
                 $"Table {pair.Table.Display} was rewritten, so the first values of its new column {pair.UnknownColumns[0].Name} "
                 + "are not known; all its rows are listed, with NULL as the earlier value."));
         }
 
         if (diff is { IsWhole: true } && await diff.ElsewhereAsync(cancellation) is [_, ..] elsewhere)
         {
-            await terminal.Notes.WriteLineAsync(Printable.Text(
+            terminal.Notes.WriteLine(Printable.Text(
                 "An extension keeps rows of these tables elsewhere, so only its storage is compared, and a row that it has moved counts "
                 + $"as deleted or inserted, in database {states.Name}: {string.Join(", ", elsewhere)}."));
         }
 
         if (diff is { Returned: [_, ..] returned })
         {
-            await terminal.Notes.WriteLineAsync(Printable.Text(
+            terminal.Notes.WriteLine(Printable.Text(
                 "Sequences that went back only by their reserved values, as at a clean stop, count as unchanged, in database "
                 + $"{states.Name}: {string.Join(", ", returned.Select(one => one.Sequence.Display))}."));
         }

@@ -35,6 +35,11 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
                 change.Subject, diff.IsWhole ? "this build of PostgreSQL lacks pg_dump" : "a script with --table has only rows");
         }
 
+        if (diff.Pairs.Find(pair => pair is { Before.IsUnlogged: true, After: { Kind: 'r', IsUnlogged: false } }) is { } logged)
+        {
+            throw Rehearsal.Refusal($"table {logged.Table.Display}", "it was unlogged, so its earlier rows are not known");
+        }
+
         await script.WriteAsync(
             SqlText.Comment($"Turns the earlier state of database {diff.States.Name} into the later one. Run it as a superuser.") + "\n");
         await _checks.PlanAsync();

@@ -45,7 +45,7 @@ internal sealed record LargeObjectChange(uint Oid, string Change)
     {
         if (Change == "dropped")
         {
-            await script.WriteAsync($"SELECT lo_unlink('{Oid}');\n");
+            await script.WriteAsync($"SELECT lo_unlink('{Oid}');\n", cancellation);
             return;
         }
 
@@ -60,13 +60,13 @@ internal sealed record LargeObjectChange(uint Oid, string Change)
         // 131072 is INV_WRITE.
         await script.WriteAsync(
             $"SELECT {(Change == "created" ? $"lo_create('{Oid}')" : $"lo_truncate(lo_open('{Oid}', 131072), 0)")};\n"
-            + $"ALTER LARGE OBJECT {Oid} OWNER TO {owner};\n");
+            + $"ALTER LARGE OBJECT {Oid} OWNER TO {owner};\n", cancellation);
         await using var command = reader.After.Command(
             $"SELECT pageno::int8 * {PageBytes}, encode(data, 'hex') FROM pg_largeobject WHERE loid = '{Oid}' ORDER BY pageno");
         await using var pages = await command.ExecuteReaderAsync(cancellation);
         while (await pages.ReadAsync(cancellation))
         {
-            await script.WriteAsync($"SELECT lo_put('{Oid}', {pages.GetInt64(0)}, decode('{pages.GetString(1)}', 'hex'));\n");
+            await script.WriteAsync($"SELECT lo_put('{Oid}', {pages.GetInt64(0)}, decode('{pages.GetString(1)}', 'hex'));\n", cancellation);
         }
     }
 }

@@ -11,13 +11,15 @@ internal sealed class RehearsedWriter(TextWriter script, Rehearsal copy, Cancell
 
     public override void Write(char value) => throw new NotSupportedException("Only whole statements can be rehearsed.");
 
-    public override async Task WriteAsync(string? value)
+    public override Task WriteAsync(string? value) => WriteAsync(value.AsMemory(), cancellation);
+
+    public override async Task WriteAsync(ReadOnlyMemory<char> buffer, CancellationToken cancellationToken = default)
     {
-        foreach (string statement in ScriptText.SplitDump(value ?? ""))
+        foreach (string statement in ScriptText.SplitDump(buffer.ToString()))
         {
             await copy.ExecuteAsync(statement, cancellation);
         }
 
-        await script.WriteAsync(value);
+        await script.WriteAsync(buffer, cancellationToken);
     }
 }

@@ -37,7 +37,7 @@ internal static class RowScript
         }
 
         var plan = await ChangePlan.ReadAsync(copy, staged, cancellation);
-        await output.WriteAsync(ChangeScript.Block(plan, guards, [ScriptChecks.Passed("rows")], byValue: true));
+        await output.WriteAsync(ChangeScript.Block(plan, guards, [ScriptChecks.Passed("rows")], byValue: true), cancellation);
         return plan.Suspension.Notes;
     }
 

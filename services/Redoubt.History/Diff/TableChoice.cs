@@ -31,9 +31,18 @@ internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pa
 
         uint[] roots = [.. named.Select(relation => relation.Oid).Distinct()];
         var both = await Task.WhenAll(FamilyAsync(reader.Before, roots, cancellation), FamilyAsync(reader.After, roots, cancellation));
+        if (both.SelectMany(state => state.Values).FirstOrDefault(IsUnknown) is { } unknown)
+        {
+            throw new HistoryException(
+                $"Table {unknown.Display} is unlogged or foreign in one of the states, so the history does not have its rows; "
+                + "leave out --table to compare its definition and the other tables.");
+        }
+
         return both[0].Count + both[1].Count > 0
             ? new TableChoice(roots, TablePair.Of(both[0], both[1]))
             : throw new HistoryException($"The {named[0].Kind} {named[0].Display} has no rows to compare; give --table a user's table.");
+
+        static bool IsUnknown(Table table) => table is ({ Kind: 'f' } or { Kind: 'r', IsUnlogged: true });
     }
 
     private static async Task<Dictionary<uint, Table>> FamilyAsync(NpgsqlConnection session, uint[] roots, CancellationToken cancellation)

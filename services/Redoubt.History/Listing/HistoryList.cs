@@ -126,10 +126,11 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     private async IAsyncEnumerable<HistoryEntry> OfTableAsync(
         ListTransactionsRequest filter, string table, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var name = SqlNames.Parse(table);
+        var name = request.MatchesPart ? (null, table) : SqlNames.Parse(table);
         var present = await _namer.ReaderOf(0).ReadAsync(reach.End, cancellation);
         uint[] databases = filter.Databases.Count > 0 ? [.. filter.Databases] : [.. reach.LastCommits.Keys.Union(present.Databases)];
-        var searches = databases.ToDictionary(oid => oid, oid => new TableSearch(copies, _namer.ReaderOf(oid), name) { Parents = Parents });
+        var searches = databases.ToDictionary(
+            oid => oid, oid => new TableSearch(copies, _namer.ReaderOf(oid), name) { Parents = Parents, IsPart = request.MatchesPart });
         var heads = new PriorityQueue<IAsyncEnumerator<HistoryEntry>, ulong>();
 
         // A database without commits has no entries, and only tells whether the name is a mistake.

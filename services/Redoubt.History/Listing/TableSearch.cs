@@ -23,6 +23,9 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
     /// <summary>Those of the name that have children, with their schemas. An entry names only the child.</summary>
     public required ISet<string> Parents { get; init; }
 
+    /// <summary>The name is any part of the names to find, so no index helps.</summary>
+    public bool IsPart { get; init; }
+
     /// <summary>Ranges of commits, newest first, each with the files that such tables have before and after those commits.</summary>
     public async IAsyncEnumerable<(ulong After, ulong UpTo, HashSet<RelFileLocator> Files)> RangesAsync(
         CatalogChangesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
@@ -48,7 +51,7 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
         while (pending.TryPop(out var periods))
         {
             var (first, last) = (periods.First, periods.Last);
-            bool looksUp = !_isEscaped && (last - first + 1L) * (LookupBlocks + later.Count) < reader.ClassBlocks;
+            bool looksUp = !_isEscaped && !IsPart && (last - first + 1L) * (LookupBlocks + later.Count) < reader.ClassBlocks;
             if (looksUp && first < last)
             {
                 // A lookup says nothing of other periods, in which any table may have had the name.
@@ -87,11 +90,14 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
             reader.ReadAsync(period == count ? request.UpTo : changes.Ends[period] - 1, wanted, cancellation);
     }
 
+    private bool Matches(PastCatalog catalog, PastTable table) =>
+        IsPart ? catalog.NameOf(table).Contains(name.Name, StringComparison.OrdinalIgnoreCase) : catalog.IsNamed(table, name);
+
     private HashSet<RelFileLocator> FilesOf(PastCatalog catalog)
     {
-        _followed.UnionWith(catalog.Tables.Where(table => table.IsListed && catalog.IsNamed(table, name)).Select(table => table.Oid));
+        _followed.UnionWith(catalog.Tables.Where(table => table.IsListed && Matches(catalog, table)).Select(table => table.Oid));
         Parents.UnionWith(catalog.Tables.Where(table => table.Parent == 0).SelectMany(catalog.Ancestors)
-            .Where(table => catalog.IsNamed(table, name)).Select(catalog.NameOf));
+            .Where(table => Matches(catalog, table)).Select(catalog.NameOf));
         return
         [
             .. catalog.Tables.Where(table => table.File.RelNumber != 0)

@@ -18,6 +18,9 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     /// <summary>A sleeping primary has to start first.</summary>
     private const int ConnectTimeoutSeconds = 60;
 
+    /// <summary>A temporary branch of the present stands in for the cluster.</summary>
+    public bool IsRehearsal { get; init; }
+
     /// <exception cref="HistoryException">It is gone or closed, or the cluster cannot be reached or takes no writes.</exception>
     public Task<Database> FindAsync(uint oid, CancellationToken cancellation) => FindAsync(oid, avoided: null, cancellation);
 
@@ -42,8 +45,9 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             await using (session)
             {
                 var database = entered with { Name = await NameAsync(session, oid, known.Find(d => d.Oid == oid).Name, cancellation) };
+                await (request.Writes ? Database.RequireUnfencedAsync(session, database.Name, cancellation) : Task.CompletedTask);
                 await RequireWritableAsync(database, cancellation);
-                return database;
+                return database with { IsWritten = request.Writes };
             }
         }
         catch (NpgsqlException e)
@@ -58,9 +62,10 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     private async Task<(Database, NpgsqlConnection)> EnterAsync(string[] databases, CancellationToken cancellation)
     {
         string[] users = [.. past.Opened.Select(server => server.Superuser).Prepend(live.LiveUser ?? "postgres").Distinct()];
+        var standIn = IsRehearsal ? await past.PresentAsync().WaitAsync(cancellation) : null;
         for (int u = 0, d = 0; ;)
         {
-            var database = new Database(ConnectionString(users[u]), bin, databases[d]);
+            var database = standIn?.Database(databases[d]) ?? new Database(ConnectionString(users[u]), bin, databases[d]);
             try
             {
                 return (database, await database.OpenAsync(cancellation));
@@ -92,9 +97,7 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         if (earlier is not null && await session.ScalarAsync<bool>(
             $"SELECT EXISTS (SELECT FROM pg_database WHERE datname::text = $1 AND oid <> '{number}')", cancellation, earlier))
         {
-            throw new HistoryException(
-                $"Database {UserText.Quote(earlier)} has been replaced by another of that name since; \"recover database\" with --as "
-                + "gives a copy of the old one at any point.");
+            throw HistoryException.WithRemedies($"Database {UserText.Quote(earlier)} has been replaced by another of that name since.");
         }
 
         var rows = await session.RowsAsync(
@@ -106,10 +109,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             [{ IsOpen: true } open] => open.Name,
             [var closed] => throw new HistoryException(
                 $"Database {UserText.Quote(closed.Name)} takes no connections; allow them with ALTER DATABASE … ALLOW_CONNECTIONS true."),
-            _ => throw new HistoryException(
-                $"Database {(earlier is null ? $"with OID {number}" : UserText.Quote(earlier))} has been dropped since; "
-                + $"{request.Advice($"recover database {UserText.ShellWord(earlier ?? "NAME")} --before XID")} brings it back, with the ID "
-                + "that history shows for the drop."),
+            _ => throw HistoryException.WithRemedies(
+                $"Database {(earlier is null ? $"with OID {number}" : UserText.Quote(earlier))} has been dropped since."),
         };
     }
 
@@ -126,14 +127,14 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             Database = database.Name,
             ApplicationName = Database.ApplicationName,
         };
-        settings.Options += " -c event_triggers=off -c statement_timeout=0 -c search_path=pg_catalog,pg_temp";
+        settings.Options += " -c event_triggers=off -c statement_timeout=0 -c search_path=pg_catalog,pg_temp -c local_preload_libraries=";
         await using var session = new NpgsqlConnection(settings.ConnectionString);
         await session.OpenAsync(cancellation);
         const string IsLocked = "SELECT setting = 'on' AND source NOT IN ('user', 'database user') "
             + "FROM pg_settings WHERE name = 'default_transaction_read_only'";
         if (await session.ScalarAsync<bool>(IsLocked, cancellation))
         {
-            throw new HistoryException($"Database {UserText.Quote(database.Name)} is read-only, as during an import or after an export; "
+            throw new HistoryException($"Database {UserText.Quote(database.Name)} is read-only, as during an import; "
                 + "finish that, or turn default_transaction_read_only off.");
         }
     }
@@ -149,12 +150,11 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             Username = user,
             Options = request.Branch is null ? null : $"-c redoubt.branch={request.Branch}",
             Password = password.Length == 0 ? null : password,
-            SslMode = live.LiveCaFile is not null ? SslMode.VerifyCA : password.Length == 0 ? SslMode.Allow : SslMode.Prefer,
-            RootCertificate = live.LiveCaFile,
+            SslMode = password.Length == 0 ? SslMode.Allow : SslMode.Prefer,
             GssEncryptionMode = GssEncryptionMode.Disable,
             Timeout = ConnectTimeoutSeconds,
             Pooling = false,
             ["Server Compatibility Mode"] = "NoTypeLoading",
-        }.ConnectionString;
+        }.RequireProof(live.LiveTlsDir).ConnectionString;
     }
 }

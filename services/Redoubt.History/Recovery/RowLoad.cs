@@ -45,10 +45,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
                 ?? target.Columns.FirstOrDefault(other => other.Name == old.Name && !(isSame && source.Column(other.Number) is not null));
             if (column is null && old.Generated == 0)
             {
-                throw new HistoryException(target.Columns.FirstOrDefault(other => other.Name == old.Name) is { } holder
-                    ? $"Column {old.Sql} of {target.Display} was dropped, and another one has its name; run ALTER TABLE {target.Display} "
-                        + $"RENAME {old.Sql} TO {source.Column(holder.Number)!.Sql} first, or recover a copy with --as NAME."
-                    : $"Table {target.Display} no longer has the column {old.Sql}; add it again, or recover a copy with --as NAME.");
+                throw HistoryException.WithRemedies($"Table {target.Display} no longer has the column {old.Sql}; add it again.");
             }
 
             if (column is { Generated: 's' })
@@ -62,9 +59,9 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
             }
 
             string before = then.GetValueOrDefault(old.Name, ""), after = now.GetValueOrDefault(column.Name, "");
-            columns.Add(ColumnShapes.Fits(before, after) ? (old, column) : throw new HistoryException(
+            columns.Add(ColumnShapes.Fits(before, after) ? (old, column) : throw HistoryException.WithRemedies(
                 $"The type of column {column.Sql} of {target.Display} has changed from ({before}) to ({after}), which could change its "
-                + "values; change it back, or read the rows in a branch at that point."));
+                + "values."));
         }
 
         return new RowLoad(source, target, columns)
@@ -115,9 +112,8 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         await sessions.Live.ExecuteAsync("RESET search_path", cancellation);
         if (!await IsEqualAsync(sessions, cancellation))
         {
-            throw new HistoryException(
-                $"Nothing was recovered, because the rows that were loaded into {Target.Display} differ from those at that point; "
-                + "read them in a branch at that point.");
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because the rows that were loaded into {Target.Display} differ from those at that point.");
         }
 
         if (Generated.Count > 0 && !await (this with { Columns = [.. Columns, .. Generated] }).IsEqualAsync(sessions, cancellation))

@@ -92,9 +92,11 @@ internal static class Sequences
                 await AdvanceAsync(sessions, source, target, report, cancellation);
             }
 
-            if (!then.Contains(old.Number) && now.Contains(column.Number))
+            // The past does not tell where a newer or an unlogged sequence must be, but the rows do.
+            var known = await TableCatalog.ReadAsync(sessions.Past, then[old.Number], cancellation);
+            foreach (uint target in known.Values.Any(sequence => !sequence.IsUnlogged) ? [] : now[column.Number])
             {
-                report.Notes.Add($"Column {column.Sql} of {load.Target.Display} had no sequence then; check its position.");
+                await PassRowsAsync(sessions.Live, load.Target, column, target, cancellation);
             }
         }
     }
@@ -122,9 +124,32 @@ internal static class Sequences
         var now = (await StateAsync(live, target, cancellation))!;
         if (then.IsUnlogged && since is null)
         {
-            report.Notes.Add($"Sequence {now.Name} is unlogged, so its position is not known; set it with setval().");
+            report.Notes.Add($"Sequence {now.Name} is unlogged, so it continues after the recovered rows that use it.");
         }
 
+        await RaiseAsync(live, target, now, wanted, cancellation);
+    }
+
+    private static async Task PassRowsAsync(NpgsqlConnection live, Table table, Column column, uint target, CancellationToken cancellation)
+    {
+        if (!column.IsNumeric)
+        {
+            return;
+        }
+
+        var now = (await StateAsync(live, target, cancellation))!;
+        string value = $"{column.Sql}::numeric", furthest = now.Increment > 0 ? "max" : "min";
+        foreach (long last in await live.RowsAsync(
+            $"SELECT {furthest}({value})::int8 FROM {table.Sql}, (SELECT seqmin, seqmax FROM pg_sequence WHERE seqrelid = $1::oid) q "
+            + $"WHERE {value} BETWEEN q.seqmin AND q.seqmax HAVING count(*) > 0",
+            row => row.GetInt64(0), cancellation, (long)target))
+        {
+            await RaiseAsync(live, target, now, now with { Last = last, IsCalled = true }, cancellation);
+        }
+    }
+
+    private static async Task RaiseAsync(NpgsqlConnection live, uint target, State now, State wanted, CancellationToken cancellation)
+    {
         if (wanted.Used > now.Used)
         {
             // This blocks nextval(), and gives the sequence a new file, so that a rollback also undoes setval().

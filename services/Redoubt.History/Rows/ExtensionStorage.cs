@@ -37,9 +37,8 @@ internal static class ExtensionStorage
     {
         if (await ElsewhereAsync(connection, tables, cancellation) is [var table, ..])
         {
-            throw new HistoryException(
-                $"An extension keeps rows of {table} outside that table; create a branch at that point, and copy the rows from there "
-                + "with COPY (SELECT ...).");
+            throw HistoryException.WithRemedies(
+                $"An extension keeps rows of {table} outside that table; copy them from a branch, with COPY (SELECT ...).");
         }
     }
 

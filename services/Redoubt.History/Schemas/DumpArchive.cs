@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Streams;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
@@ -13,7 +15,7 @@ namespace Redoubt.History.Schemas;
 /// A database's schema as <c>pg_dump</c> sees it. The custom format (pg_backup_archiver.c) has each object's statements, OID and owner
 /// in fields of their own, so no name or function body can be mistaken for the start of another object.
 /// </summary>
-internal static class DumpArchive
+internal static partial class DumpArchive
 {
     /// <summary>The archives of PostgreSQL 17, 18 and 19 have version 1.16.</summary>
     private const int Major = 1, Minor = 16;
@@ -36,6 +38,7 @@ internal static class DumpArchive
         var entries = await DumpAsync(database, arguments, "", asBytes: false, cancellation);
         entries.RemoveAll(entry => entry.Kind is "PUBLICATION" or "PUBLICATION TABLE" or "COMMENT" && entry.Tag.StartsWith(
             (entry.Kind == "COMMENT" ? "PUBLICATION " : "") + StreamDefinition.SlotPrefix, StringComparison.Ordinal));
+        entries = [.. entries.Select(WithoutMaskedRole).Where(entry => entry is not { Kind: "ACL", Definition: "" })];
         return entries.Exists(entry => entry.Kind == "EXTENSION") ? await WithVersionsAsync(entries, database, cancellation) : entries;
     }
 
@@ -85,6 +88,12 @@ internal static class DumpArchive
         using var reader = new BinaryReader(archive);
         return Parse(reader, asBytes ? Encoding.Latin1 : Encoding.UTF8);
     }
+
+    [GeneratedRegex($"^GRANT .* TO {AppRole.OfMaskedBranch};\n", RegexOptions.Multiline)]
+    private static partial Regex GrantToMaskedRole();
+
+    private static DumpEntry WithoutMaskedRole(DumpEntry entry) =>
+        entry.Kind == "ACL" ? entry with { Definition = GrantToMaskedRole().Replace(entry.Definition, "") } : entry;
 
     /// <summary>A dump leaves an extension's version open.</summary>
     private static async Task<List<DumpEntry>> WithVersionsAsync(List<DumpEntry> entries, Database database, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.History.Schemas;
@@ -88,11 +89,12 @@ internal static class FingerprintQuery
     /// Owners, grants, comments and labels. An extension belongs to whoever runs the script. A column's grants count as its table's,
     /// because a <c>REVOKE</c> on the table takes them.
     /// </summary>
-    private const string Access = """
+    private const string Access = $"""
           UNION ALL SELECT class, id, 0, concat(place,
               (SELECT owner::regrole WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e'))),
               ARRAY(SELECT concat(nullif(grantee, owner)::regrole, privilege_type, is_grantable, nullif(grantor, owner)::regrole)
-                COLLATE "C" FROM aclexplode(nullif(coalesce(acl, acldefault(kind::"char", owner)), ARRAY[]::aclitem[])) ORDER BY 1))
+                COLLATE "C" FROM aclexplode(nullif(coalesce(acl, acldefault(kind::"char", owner)), ARRAY[]::aclitem[]))
+                WHERE grantee = owner OR grantee::regrole::text <> '{AppRole.OfMaskedBranch}' ORDER BY 1))
             FROM (
               SELECT tableoid, oid, relowner, relacl, CASE relkind WHEN 'S' THEN 's' ELSE 'r' END, '' FROM pg_class
                 WHERE relkind NOT IN ('i', 'I', 'c') AND oid >= 16384

@@ -1,3 +1,4 @@
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.History.Schemas;
@@ -194,7 +195,11 @@ internal static class PropertyQueries
     private const string Items = $"""
         SELECT 'the grants on ' || target || part, acl[:i]::text, concat(become, grants, back),
           concat(become, format('REVOKE ALL%s ON %s FROM %s CASCADE;', part, target, receiver), back)
-        FROM lists, generate_subscripts(acl, 1) i, LATERAL (
+        FROM (
+          SELECT target, part, owner, ARRAY(
+            SELECT item FROM unnest(acl) item
+            WHERE owner::regrole::text = '{AppRole.OfMaskedBranch}' OR NOT starts_with(item::text, '{AppRole.OfMaskedBranch}=')) AS acl
+          FROM lists) kept, generate_subscripts(acl, 1) i, LATERAL (
           SELECT min(receiver), min(giver), string_agg(format('GRANT %s ON %s TO %s%s;', privileges, target, receiver, option), '')
           FROM (
             SELECT {Grantee}, nullif(grantor, owner)::regrole::text, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END,

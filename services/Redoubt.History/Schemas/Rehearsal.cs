@@ -80,7 +80,7 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
 
             foreach (string statement in statements)
             {
-                await script.WriteAsync($"{statement};\n");
+                await script.WriteAsync($"{statement};\n", cancellation);
             }
 
             return null;

@@ -15,7 +15,7 @@ namespace Redoubt.History.Schemas;
 internal sealed record SharedObject(string Kind, uint Oid, string Name, string Definition, string Password)
 {
     /// <summary>Without <c>datallowconn</c>, which is true in every past state.</summary>
-    private const string All = """
+    private const string All = $"""
         WITH settings AS (
           SELECT setdatabase, setrole, concat('SET ', unnest(setconfig)) AS line FROM pg_db_role_setting),
         objects (kind, catalog, oid, name, lines, acl, password) AS (
@@ -29,7 +29,7 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
               SELECT format('IN ROLE %s WITH ADMIN %s, INHERIT %s, SET %s GRANTED BY %s', roleid::regrole, admin_option::text,
                 inherit_option::text, set_option::text, grantor::regrole) FROM pg_auth_members WHERE member = r.oid ORDER BY 1)
             || ARRAY(SELECT line FROM settings WHERE setdatabase = 0 AND setrole = r.oid ORDER BY 1),
-            NULL::aclitem[], sha256(textsend(rolpassword))::text FROM pg_authid r
+            NULL::aclitem[], sha256(textsend(rolpassword))::text FROM pg_authid r WHERE rolname <> '{AppRole.OfMaskedBranch}'
           UNION ALL SELECT 'database', 'pg_database', oid, datname::text, ARRAY[
               'OWNER ' || datdba::regrole, 'CONNECTION LIMIT ' || nullif(datconnlimit, -1), CASE WHEN datistemplate THEN 'IS_TEMPLATE' END,
               (SELECT 'TABLESPACE ' || spcname FROM pg_tablespace WHERE oid = dattablespace)]
@@ -42,7 +42,8 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
           UNION ALL SELECT 'settings of', 'pg_authid', 0::oid, 'all roles', array_agg(line ORDER BY line), NULL, NULL
             FROM settings WHERE setdatabase = 0 AND setrole = 0)
         SELECT kind, oid, textsend(name), textsend(array_to_string(
-            lines || ARRAY(SELECT 'GRANT ' || item::text FROM unnest(acl) item ORDER BY 1)
+            lines || ARRAY(
+                SELECT 'GRANT ' || item::text FROM unnest(acl) item WHERE item::text !~ '^{AppRole.OfMaskedBranch}=' ORDER BY 1)
               || ('COMMENT ' || quote_literal(shobj_description(oid, catalog::name))), chr(10))),
           CASE WHEN $1 AND (oid = 10 OR shobj_description(oid, 'pg_authid') = $2) THEN '' ELSE coalesce(password, '') END
         FROM objects

@@ -34,11 +34,11 @@ internal static class ChangeScript
         string head = $"\n{SqlText.Comment($"{changes.Target.Table.Display} ({columns})")}\n{changes.Create(dropOnCommit: true)};\n";
         await foreach (string sql in changes.FillAsync(rows, withOrigins: false, cancellation))
         {
-            await output.WriteAsync($"{head}{sql};\n");
+            await output.WriteAsync($"{head}{sql};\n", cancellation);
             head = "";
         }
 
-        await output.WriteAsync(head.Length == 0 ? $"{changes.Analyze};\n" : "");
+        await output.WriteAsync(head.Length == 0 ? $"{changes.Analyze};\n" : "", cancellation);
     }
 
     /// <summary>The block that locks, locates, writes and checks.</summary>

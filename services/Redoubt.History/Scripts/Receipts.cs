@@ -13,6 +13,7 @@ internal static class Receipts
 {
     private const string Prefix = "redoubt undo ";
     private const string All = "pg_catalog.pg_shseclabel WHERE objoid = 2 AND classoid = 0";
+    private const string Database = "(SELECT oid::text FROM pg_catalog.pg_database WHERE datname = pg_catalog.current_database())";
 
     /// <summary>The statement for an undo that stands for these transactions.</summary>
     public static string OfUndo(IReadOnlyCollection<ulong> xids) => Insert([Span(xids)]);
@@ -22,13 +23,14 @@ internal static class Receipts
 
     /// <summary>The statement for an undo that takes back all rows of these undos.</summary>
     public static string Withdraw(IEnumerable<ulong> undos) =>
-        $"DELETE FROM {All} AND provider = ANY ({Array(undos.Select(xid => $"{Prefix}{xid}"))})";
+        $"DELETE FROM {All} AND split_part(provider, ' in ', 1) = ANY ({Array(undos.Select(xid => $"{Prefix}{xid}"))})";
 
     /// <summary>PL/pgSQL that fails if a later receipt may concern the rows which the transactions deleted from the tables.</summary>
     public static async Task<string> GuardAsync(
         NpgsqlConnection connection, IReadOnlyCollection<ulong> xids, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         string find = $"SELECT provider FROM {All} AND CASE WHEN starts_with(provider, '{Prefix}')\n"
+            + $"      AND split_part(provider, ' in ', 2) IN ('', {Database})\n"
             + $"      THEN label::nummultirange && {Ranges([Span(xids), .. tables.Select(Replaced)])} END";
         var known = await connection.TextsAsync(find, cancellation);
         return $"IF NOT ARRAY({find}) <@ {Array(known)} THEN\n"
@@ -36,8 +38,8 @@ internal static class Receipts
     }
 
     private static string Insert(IEnumerable<string> ranges) =>
-        $"INSERT INTO pg_catalog.pg_shseclabel\n    VALUES (2, 0, pg_catalog.concat('{Prefix}', pg_catalog.pg_current_xact_id()), "
-        + $"{Ranges(ranges)})";
+        $"INSERT INTO pg_catalog.pg_shseclabel\n    VALUES (2, 0, pg_catalog.concat('{Prefix}', pg_catalog.pg_current_xact_id(), ' in ',\n"
+        + $"      {Database}), {Ranges(ranges)})";
 
     private static string Span(IReadOnlyCollection<ulong> xids) => $"[{xids.Min()},{xids.Max()}]";
 

@@ -36,7 +36,8 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
 
     /// <summary>The users' triggers and rules that are enabled in any way.</summary>
     private const string Hooks = """
-        SELECT id, mode <> 'O', format('%s %I on %s', kind, name, t::regclass)
+        SELECT id, mode <> 'O', format('%s %I on %s', kind, name, t::regclass),
+          format('%s %I on %s', kind, name, coalesce(pg_partition_root(t), t::regclass))
         FROM (SELECT oid, tgrelid, 'trigger', tgname, tgenabled FROM pg_trigger WHERE NOT tgisinternal
           UNION ALL SELECT oid, ev_class, 'rule', rulename, ev_enabled FROM pg_rewrite) f (id, t, kind, name, mode)
         WHERE mode <> 'D' AND t = ANY (ARRAY(
@@ -48,19 +49,24 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>
-    /// A trigger that is enabled ALWAYS or REPLICA relies on seeing every write, as that of an online rebuild does. One that the past
-    /// lacks has left no rows there that could stand for its effect.
+    /// A trigger or rule may rely on seeing every write, as that of an online schema change does. One that the past lacks has left no
+    /// rows there that could stand for its effect.
     /// </summary>
-    /// <exception cref="HistoryException">One of the tables has such a trigger or rule.</exception>
+    /// <exception cref="HistoryException">One of the live tables has one that the past tables lack.</exception>
     public static async Task RefuseNewerAsync(
-        NpgsqlConnection past, NpgsqlConnection live, IReadOnlyCollection<uint> tables, CancellationToken cancellation)
+        NpgsqlConnection past, IEnumerable<uint> then, NpgsqlConnection live, IEnumerable<uint> now, CancellationToken cancellation)
     {
-        var known = (await HooksAsync(past, tables, cancellation)).Select(hook => hook.Oid).ToHashSet();
-        if ((await HooksAsync(live, tables, cancellation)).Find(hook => hook.IsForced && !known.Contains(hook.Oid)).Name is { } name)
+        var known = await HooksAsync(past, then, cancellation);
+        var oids = known.Select(hook => hook.Oid).ToHashSet();
+
+        // A new partition or a recreated table has the application's triggers again. pg_repack reuses its trigger's name for each run.
+        var names = known.Select(hook => hook.NameAtRoot).ToHashSet();
+        var hooks = await HooksAsync(live, now, cancellation);
+        if (hooks.Find(hook => !oids.Contains(hook.Oid) && (hook.IsForced || !names.Contains(hook.NameAtRoot))).Name is { } name)
         {
             throw new HistoryException(
-                $"Nothing was changed, because {name} is new, is enabled ALWAYS or REPLICA, and would miss the restored rows; "
-                + "wait until the tool that made it has ended, or disable it for this command.");
+                $"Nothing was changed, because {name} is new, and would miss the restored rows; wait until the tool that made it has "
+                + "ended, or disable it for this command if it need not see them.");
         }
     }
 
@@ -82,7 +88,8 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
         };
     }
 
-    private static Task<List<(uint Oid, bool IsForced, string Name)>> HooksAsync(
+    private static Task<List<(uint Oid, bool IsForced, string Name, string NameAtRoot)>> HooksAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation) =>
-        connection.RowsAsync(Hooks, row => (row.Oid(0), row.GetBoolean(1), row.GetString(2)), cancellation, CatalogRows.Oids(tables));
+        connection.RowsAsync(
+            Hooks, row => (row.Oid(0), row.GetBoolean(1), row.GetString(2), row.GetString(3)), cancellation, CatalogRows.Oids(tables));
 }

@@ -2,6 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Values;
+using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Servers;
 
@@ -23,6 +26,24 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         ("transform_null_equals", "off"),
     ];
 
+    /// <summary>The command writes to it. Each session then looks for the fence that it passes. A cutover ends older ones.</summary>
+    public bool IsWritten { get; init; }
+
+    /// <exception cref="HistoryException">A cutover has fenced that database of the session's server.</exception>
+    public static async Task RequireUnfencedAsync(NpgsqlConnection session, string name, CancellationToken cancellation)
+    {
+        const string IsFenced = $"""
+            SELECT true FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+            WHERE datname = $1 AND 'local_preload_libraries={UserObjects.FenceLibrary}' = ANY (setconfig)
+            """;
+        if (await session.ScalarAsync<bool>(IsFenced, cancellation, name))
+        {
+            throw new HistoryException(
+                $"Database {UserText.Quote(name)} has moved to another server, which would not get this change; "
+                + "make it there, or first lift the fence with the statements that 'import status' prints.");
+        }
+    }
+
     /// <summary>Opens a session without timeouts and with <see cref="ExactText"/>.</summary>
     /// <exception cref="NpgsqlException">The server cannot be reached, or refuses.</exception>
     public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation)
@@ -41,6 +62,7 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         try
         {
             await connection.OpenAsync(cancellation);
+            await (IsWritten ? RequireUnfencedAsync(connection, Name, cancellation) : Task.CompletedTask);
             return connection;
         }
         catch
@@ -50,7 +72,7 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         }
     }
 
-    /// <summary>A program such as <c>pg_dump</c> that connects to it. Only for a server on a socket or on loopback.</summary>
+    /// <summary>A program such as <c>pg_dump</c> that connects to it.</summary>
     public ProcessStartInfo Client(string program, IEnumerable<string> arguments)
     {
         var settings = new NpgsqlConnectionStringBuilder(ConnectionString);
@@ -67,6 +89,11 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         start.Environment["PGDATABASE"] = Name;
         start.Environment["PGOPTIONS"] = Options(settings);
         start.Environment["PGAPPNAME"] = ApplicationName;
+        foreach (var (name, value) in settings.ProofVariables())
+        {
+            start.Environment[name] = value;
+        }
+
         return start;
     }
 

@@ -1,11 +1,12 @@
 using Redoubt.History.Changes;
+using Redoubt.History.Scripts;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
 /// <summary>
 /// <c>--changed-columns</c> for one table with a key. An update is carried over to a later version of its row if that differs only in
-/// other columns. The versions in between are read too, unless too many transactions have written them.
+/// other columns. Each version in between is read, and a row with too many writers for that is in conflict.
 /// </summary>
 internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Stage stage)
 {
@@ -21,9 +22,6 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
     /// was found; and the <c>version</c> back to which the columns are proven, which is NULL once that is the row's own.
     /// </summary>
     private readonly string _trail = $"pg_temp.redoubt_trail_{stage.Changes.Number}";
-
-    /// <summary>Rows that were carried over without a proof for the versions in between.</summary>
-    public long Unproven { get; private set; }
 
     /// <summary>Runs before the locks, on a located stage.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
@@ -42,13 +40,12 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
             """,
             cancellation);
         await WalkAsync(cancellation);
-        Unproven = await workspace.Session.ScalarAsync<long>($"SELECT count(version) FROM {_trail} WHERE newer IS NOT NULL", cancellation);
 
         // The oldest of a row's updates goes first, so that no row is both sides of one merge.
         string pairs = $"""
             SELECT w.n, s.n, {Patched("w.wanted")}, NULL::int8 FROM {_trail} r JOIN {_rows} s USING (n) JOIN {_rows} w ON w.n = r.newer
-            WHERE s.tid IS NULL AND {Fits("w.wanted")}
-              AND NOT EXISTS (SELECT FROM {_trail} o JOIN {_rows} x USING (n) WHERE o.newer = s.n)
+            WHERE r.version IS NULL AND s.tid IS NULL AND {Fits("w.wanted")}
+              AND NOT EXISTS (SELECT FROM {_trail} o JOIN {_rows} x USING (n) WHERE o.newer = s.n AND o.version IS NULL)
             """;
         for (bool more = stage.Parts.Count > 1; more;)
         {
@@ -57,20 +54,23 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
     }
 
     /// <summary>Runs under the locks, on a located stage: gives the updates the present values of the other columns.</summary>
-    public async Task RebaseAsync(CancellationToken cancellation) => Unproven += await workspace.Session.ScalarAsync<long>(
-        $"""
-        SET enable_nestloop = off;
-        WITH found AS MATERIALIZED (
-          SELECT s.n, t.*, r.version IS NULL AND r.seen = t.seen AS proven FROM {_rows} s JOIN {_trail} r USING (n),
-            LATERAL (SELECT t.ctid, t.xmin::text::int8, {stage.Changes.Target.Texts("t")}
-                {stage.Changes.Lookup} LIMIT 1) t (tid, seen, texts)
-          WHERE {IsLostUpdate} AND r.newer IS NULL AND {Fits("texts")} AND texts <> s.present),
-        rebased AS (
-          UPDATE {_rows} s SET tid = f.tid, version = f.seen, present = f.texts, wanted = {Patched("f.texts")} FROM found f WHERE f.n = s.n)
-        SELECT count(*) FROM found WHERE NOT proven;
-        SET enable_nestloop = on
-        """,
-        cancellation);
+    public async Task RebaseAsync(Conflicts conflicts, CancellationToken cancellation)
+    {
+        await workspace.JoinAsync(
+            $"""
+            WITH found AS MATERIALIZED (
+              SELECT s.n, t.* FROM {_rows} s JOIN {_trail} r USING (n),
+                LATERAL (SELECT t.ctid, t.xmin::text::int8, {stage.Changes.Target.Texts("t")}
+                    {stage.Changes.Lookup} LIMIT 1) t (tid, seen, texts)
+              WHERE {IsLostUpdate} AND r.newer IS NULL AND r.version IS NULL AND r.seen = t.seen AND {Fits("texts")} AND texts <> s.present)
+            UPDATE {_rows} s SET tid = f.tid, version = f.seen, present = f.texts, wanted = {Patched("f.texts")}
+            FROM found f WHERE f.n = s.n
+            """,
+            cancellation);
+        string isUnproven = $"{IsLostUpdate} AND s.n IN (SELECT n FROM {_trail} WHERE version IS NOT NULL)";
+        string reason = $"more than {MostWriters} transactions have written these rows since, and one may have set the same columns";
+        await conflicts.AddAsync(new Check(stage.Changes, isUnproven, reason), cancellation);
+    }
 
     /// <summary>Rules out a row that was inserted anew, or had other values in those columns for a while.</summary>
     private async Task WalkAsync(CancellationToken cancellation)

@@ -20,6 +20,9 @@ internal sealed class ColumnMap
     /// <summary>Why rows cannot be carried over, as the end of a sentence; null if they can.</summary>
     public string? Obstacle { get; private set; }
 
+    /// <summary>The newer columns, each with the value that the old rows get as its <see cref="Column.Missing"/>.</summary>
+    public List<Column> Added { get; } = [];
+
     /// <summary>Compares a table's definitions.</summary>
     /// <param name="past">The session of a past state.</param>
     /// <param name="then">The table there.</param>
@@ -46,11 +49,9 @@ internal sealed class ColumnMap
             else if (old is null)
             {
                 map._columns.Add(_ => column.Missing);
+                map.Added.Add(column);
                 map.Obstacle ??= isUnknown
                     ? $"{name} was added and the table rewritten since, so the column's value in the old rows is not known"
-                    : null;
-                map.Obstacle ??= then.Columns.Any(other => other.Name == column.Name && now.Table.Column(other.Number) is not null)
-                    ? $"{name} is new and has taken the name of another, so its value in the old rows is not known"
                     : null;
             }
             else if ((old.TypeOid, old.TypeModifier) != (column.TypeOid, column.TypeModifier) && (isUnknown || !old.HoldsAlike(column)))

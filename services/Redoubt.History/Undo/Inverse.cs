@@ -1,6 +1,8 @@
+using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
+using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
@@ -16,10 +18,12 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
     /// <summary>Sentences about what is not undone. They may repeat.</summary>
     public List<string> Notes { get; } = [];
 
+    public LaggingSequences Sequences { get; } = new();
+
     /// <summary>Its name at the newest commit.</summary>
     public string? Database { get; private set; }
 
-    /// <exception cref="Servers.HistoryException">The transactions cannot be undone.</exception>
+    /// <exception cref="HistoryException">The transactions cannot be undone.</exception>
     public async Task<List<Stage>> StageAsync(CancellationToken cancellation)
     {
         bool provesPairs = order.Request.ChangedColumns;
@@ -30,7 +34,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         {
             if (intervals.Count > ProgressEvery && done % ProgressEvery == 0)
             {
-                await order.Progress.WriteLineAsync($"Reading part {done + 1} of {intervals.Count}.");
+                order.Progress.WriteLine($"Reading part {done + 1} of {intervals.Count}.");
             }
 
             var (before, after) = await order.Timeline.OpenAsync(interval, cancellation);
@@ -44,10 +48,13 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
                     throw order.TableRefusal(reason, table.Display);
                 }
 
-                await Suspension.RefuseNewerAsync(reader.Before, workspace.Session, filled.ConvertAll(stage => stage.Oid), cancellation);
+                var oids = filled.ConvertAll(stage => stage.Oid);
+                await RefuseHandoverAsync(reader, filled, cancellation);
+                await Suspension.RefuseNewerAsync(reader.Before, oids, workspace.Session, oids, cancellation);
                 foreach (var stage in filled)
                 {
                     RefuseMovedValues(stage);
+                    await Sequences.ReadAsync(reader.Before, workspace.Session, stage.Changes, cancellation);
                     await FindLostLargeObjectsAsync(reader, stage.Changes, cancellation);
                 }
             }
@@ -57,7 +64,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         Notes.AddRange(staging.Notes);
         Notes.AddRange(staging.Stages.Select(stage => (Then: stage.Pair.Before!.Display, Now: stage.Changes.Target.Table.Display))
             .Where(name => name.Then != name.Now)
-            .Select(name => $"Table {name.Then} is now called {name.Now}; a table that has taken its name is not changed."));
+            .Select(name => $"Table {name.Then} is now called {name.Now}."));
         return staging.Stages;
     }
 
@@ -98,7 +105,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
             string name = pair.Table.Display;
             if (pair is not { Before.HasRows: true, After.HasRows: true })
             {
-                Keep($"{(pair.After is { HasRows: true } ? "made" : "removed")} {name} with its rows", null);
+                Keep($"{(pair.After is { HasRows: true } ? "made" : "removed")} {name} with its rows");
             }
             else if (pair.Table.Kind == 'r' && workspace.Tables[pair.Table.Oid] is not null)
             {
@@ -108,13 +115,12 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
             {
                 if (pair.Table.Kind != 'm')
                 {
-                    string because = $"table {name} has been dropped since";
-                    throw await workspace.Session.ScalarAsync<bool>("SELECT to_regclass($1) IS NULL", cancellation, name)
-                        ? order.Refusal(because, $"{order.Recovery("table", [name])} to get it as it was")
-                        : order.TableRefusal(because, name);
+                    throw order.Refusal(
+                        $"table {name} has been dropped since", order.Recovery(RecoveryScope.Table, [name]),
+                        order.Copy(RecoveryScope.Table, name));
                 }
 
-                Keep($"refreshed materialized view {name}", "add --rows-only to undo its other rows");
+                Keep($"refreshed materialized view {name}", order.RowsOnly());
             }
         }
 
@@ -122,7 +128,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
     }
 
     /// <summary>A change that only <c>--rows-only</c> lets pass.</summary>
-    private void Keep(string change, string? advice) =>
+    private void Keep(string change, params Remedy[] advice) =>
         Notes.Add(order.Request.RowsOnly ? $"This stays: {order.Name} {change}." : throw order.Refusal($"it {change}", advice));
 
     /// <summary>An update may have saved the dropped column's values in another one. Undoing it alone would lose them.</summary>
@@ -132,6 +138,19 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         {
             string table = stage.Pair.Before.Display;
             throw order.TableRefusal($"the old rows of table {table} need column {dropped.Name}, which it dropped", table);
+        }
+    }
+
+    /// <summary>The application would never see the undo, or would take the old values for converted ones.</summary>
+    private async Task RefuseHandoverAsync(RowReader reader, List<Stage> stages, CancellationToken cancellation)
+    {
+        // The states have other names only if the transactions ran DDL.
+        foreach (var past in _ddl is null ? [reader.Before] : new[] { reader.Before, reader.After })
+        {
+            if (await Handover.FindAsync(past, workspace.Session, stages.Select(stage => stage.Oid), cancellation) is [var first, ..])
+            {
+                throw stages is [var only] ? order.TableRefusal(first.Reason, only.Pair.Before!.Display) : order.Refusal(first.Reason);
+            }
         }
     }
 

@@ -10,10 +10,12 @@ internal sealed class JsonStringWriter(Utf8JsonWriter json) : TextWriter
 
     public override void Write(char value) => json.WriteStringValueSegment([value], isFinalSegment: false);
 
-    public override Task WriteAsync(string? value)
+    public override Task WriteAsync(string? value) => WriteAsync(value.AsMemory());
+
+    public override Task WriteAsync(ReadOnlyMemory<char> buffer, CancellationToken cancellationToken = default)
     {
-        json.WriteStringValueSegment(value, isFinalSegment: false);
-        return json.FlushAsync();
+        json.WriteStringValueSegment(buffer.Span, isFinalSegment: false);
+        return json.FlushAsync(cancellationToken);
     }
 
     public void End() => json.WriteStringValueSegment("", isFinalSegment: true);

@@ -23,7 +23,7 @@ internal sealed class KeptDdl(UndoOrder order)
             if (pair.After is { } after && !after.Parents.SequenceEqual(pair.Before?.Parents ?? [])
                 && await HasAsync(reader.After, after, "true", cancellation))
             {
-                throw order.Refusal($"it attached or detached {after.Display}, whose rows would stay where they are", null);
+                throw order.Refusal($"it attached or detached {after.Display}, whose rows would stay where they are");
             }
 
             Loss ??= pair.Before is { Kind: not 'p', IsPopulated: true } before
@@ -39,7 +39,7 @@ internal sealed class KeptDdl(UndoOrder order)
         {
             if (table.Extension is { } extension)
             {
-                throw order.Refusal($"extension {extension} may have recorded its DDL in {table.Display}", null);
+                throw order.Refusal($"extension {extension} may have recorded its DDL in {table.Display}");
             }
 
             if (Loss is not null && stage.Changes.Count > stage.Changes.Inserts)

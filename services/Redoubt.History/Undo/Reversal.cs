@@ -110,7 +110,7 @@ internal sealed class Reversal : IAsyncDisposable
 
         if (await ExtensionStorage.OwnerAsync(Session, stages.ConvertAll(stage => stage.Changes.Target.Table), cancellation) is { } owner)
         {
-            throw Order.Refusal($"an extension keeps rows of {owner} in a form in which no constraint can be checked", null);
+            throw Order.Refusal($"an extension keeps rows of {owner} in a form in which no constraint can be checked");
         }
 
         var versions = Order.Request.SkipConflicts ? new RowVersions(_workspace) : null;
@@ -121,7 +121,8 @@ internal sealed class Reversal : IAsyncDisposable
         {
             var conflicts = new Conflicts(Session);
             await inverse.AddConflictsAsync(conflicts, cancellation);
-            Notes.AddRange([.. Plan.Suspension.Notes, .. await LaggingSequences.NotesAsync(Session, Plan, cancellation)]);
+            await inverse.Sequences.CheckAsync(Session, Plan, cancellation);
+            Notes.AddRange(Plan.Suspension.Notes);
             Notes.AddRange(await Subscribers.NotesAsync(Session, Plan, cancellation));
             Guard = _workspace.Definitions.Guard(Plan.Tables);
             await TableLocks.BeginAsync(Session, Plan, Guard, Order.LockWait, cancellation);
@@ -179,14 +180,8 @@ internal sealed class Reversal : IAsyncDisposable
         foreach (var table in Plan.Tables.Where(table => table.Count > table.Inserts))
         {
             await Session.ExecuteAsync(table.Locate, cancellation);
-            await (carried.GetValueOrDefault(table)?.RebaseAsync(cancellation) ?? Task.CompletedTask);
+            await (carried.GetValueOrDefault(table)?.RebaseAsync(conflicts, cancellation) ?? Task.CompletedTask);
             await conflicts.AddAsync(table.IsGone, cancellation);
-        }
-
-        if (carried.Values.Sum(table => table.Unproven) is > 0 and var rows)
-        {
-            Notes.Add($"For {PlainText.Rows(rows)}, only the key and the changed columns are compared, and not the versions in between: "
-                + $"more than {ChangedColumns.MostWriters} transactions have written them, or one has just now.");
         }
     }
 

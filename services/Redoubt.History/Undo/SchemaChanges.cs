@@ -1,6 +1,8 @@
 using Npgsql;
+using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
+using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
@@ -57,7 +59,7 @@ internal static class SchemaChanges
     ];
 
     /// <returns>Null if they changed only rows. Otherwise what follows "it", and what the user can do.</returns>
-    public static async Task<(string Text, string? Advice, bool LostLargeObject)?> FindAsync(
+    public static async Task<(string Text, Remedy[] Advice, bool LostLargeObject)?> FindAsync(
         UndoOrder order, Interval interval, RowReader reader, CancellationToken cancellation)
     {
         var (objects, large, isLost) = await ChangedObjectsAsync(interval.Changed, reader, cancellation);
@@ -82,7 +84,7 @@ internal static class SchemaChanges
 
         if (large is not null)
         {
-            return (large, null, isLost);
+            return (large, [], isLost);
         }
 
         // Two databases of one server share these.
@@ -100,16 +102,18 @@ internal static class SchemaChanges
             : null;
     }
 
-    private static string AdviceFor(UndoOrder order, List<(string Verb, string Type, string Name)> changes)
+    private static Remedy[] AdviceFor(UndoOrder order, List<(string Verb, string Type, string Name)> changes)
     {
         var damaged = changes.FindAll(change => change is { Type: "table", Verb: Dropped or Refiled or Narrowed });
-        string replace = damaged.Exists(table => table.Verb != Dropped) ? " --replace" : "";
-        return changes switch
+        var tables = order.Recovery(
+            RecoveryScope.Table, damaged.ConvertAll(table => table.Name), replace: damaged.Exists(table => table.Verb != Dropped));
+        return (changes, damaged) switch
         {
-            [(Dropped, "schema", var schema), ..] => $"{order.Recovery("schema", [schema])} to get it back",
-            _ when damaged.Count > 0 => $"{order.Recovery("table", damaged.Select(table => table.Name), replace)} to get "
-                + $"{(damaged.Count == 1 ? "the table as it was" : "the tables as they were")}",
-            _ => $"run \"{order.Again("--rows-only")}\" to undo its rows and keep that",
+            ([(Dropped, "schema", var schema), ..], _) =>
+                [order.Recovery(RecoveryScope.Schema, [schema]), order.Copy(RecoveryScope.Schema, schema)],
+            (_, [var only]) => [tables, order.Copy(RecoveryScope.Table, only.Name)],
+            (_, []) => [order.RowsOnly()],
+            _ => [tables],
         };
     }
 
@@ -146,7 +150,7 @@ internal static class SchemaChanges
                 if (pair.Table.Oid is TableCatalog.LargeObjects or TableCatalog.LargeObjectPages)
                 {
                     large ??= pair.Table.Oid == TableCatalog.LargeObjects && change.After is null
-                        ? $"deleted large object {Value("oid")}, which only \"recover table\" brings back, with the rows that name it"
+                        ? $"deleted large object {Value("oid")}"
                         : $"changed large object {Value("loid") ?? Value("oid")}";
                     if (isLost |= change.Before is not null)
                     {

@@ -97,6 +97,7 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
             return;
         }
 
+        long inserts = changes.Inserts;
         string create = changes.Count == 0 ? $"{changes.Create(dropOnCommit: false)};\n" : "";
         var rows = InverseAsync(
             reader.ReadAsync(pair, interval.Changed, byVersion: true, cancellation), stage, before, after, cancellation);
@@ -105,6 +106,31 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
             await workspace.Session.ExecuteAsync(create + sql, cancellation);
             create = "";
         }
+
+        if (changes.Inserts > inserts && await FilledAsync(changes.Target.Table, after.Added, cancellation) is { } filled)
+        {
+            Obstacle ??= ($"column {filled.Name} of table {pair.Table.Display} was added and filled since, so its values in the deleted "
+                + "rows are not known", pair.Before!);
+        }
+    }
+
+    /// <summary>The first newer column that has values of its own. A migration may have computed them for all rows.</summary>
+    private async Task<Column?> FilledAsync(Table table, List<Column> added, CancellationToken cancellation)
+    {
+        foreach (var column in added)
+        {
+            // The partition itself may have no row left.
+            string rows = table.Root == table.Oid
+                ? $"ONLY {table.Sql}" : (await Relation.FindAsync(workspace.Session, table.Root, cancellation))!.Sql;
+            string value = SqlText.TextOf($"t.{column.Sql}{column.TextCast}");
+            if (await workspace.Session.ScalarAsync<bool>(
+                $"SELECT EXISTS (SELECT FROM {rows} t WHERE {value} IS DISTINCT FROM {SqlText.Literal(column.Missing)})", cancellation))
+            {
+                return column;
+            }
+        }
+
+        return null;
     }
 
     private async IAsyncEnumerable<StagedRow> InverseAsync(
@@ -112,7 +138,8 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (pair, changes) = (stage.Pair, stage.Changes);
-        var dropped = pair.Columns.Index().Where(column => changes.Target.Table.Column(column.Item.Number) is null).ToList();
+        var dropped = pair.Columns.Index()
+            .Where(column => column.Item.Generated == 0 && changes.Target.Table.Column(column.Item.Number) is null).ToList();
         var filled = changes.Target.Table.Columns.Where(column => column.Generated != 'v').Index()
             .Where(each => pair.Before!.Column(each.Item.Number) is null && pair.Table.Column(each.Item.Number) is { IsNotNull: true })
             .ToList();
@@ -124,12 +151,13 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
                 yield break;
             }
 
-            for (int i = dropped.Count - 1; i >= 0 && old is not null; i--)
+            foreach (var (at, column) in dropped)
             {
-                if (old.Values[dropped[i].Index] != now?.Values[dropped[i].Index])
+                if (old is not null && old.Values[at] != now?.Values[at])
                 {
-                    Notes.Add($"Column {dropped[i].Item.Name} of {pair.Table.Display} has been dropped since, and is not restored.");
-                    dropped.RemoveAt(i);
+                    Obstacle = ($"column {column.Name} of table {pair.Table.Display} has been dropped since, and another column or table "
+                        + "may have taken its values", pair.Before!);
+                    yield break;
                 }
             }
 

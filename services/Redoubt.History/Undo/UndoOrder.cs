@@ -2,7 +2,6 @@ using Redoubt.Control.History;
 using Redoubt.Control.Values;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
-using Redoubt.Wal;
 
 namespace Redoubt.History.Undo;
 
@@ -37,6 +36,9 @@ internal sealed record UndoOrder(
     /// <summary>For the beginning of one.</summary>
     public string Subject => $"T{Name[1..]}";
 
+    /// <summary>A request to recover from the state before the transactions.</summary>
+    public HistoryRequest Point => Remedy.Beside(Request) with { Xid = Commits[0].Xid };
+
     /// <summary>A command that undoes the same transactions in the same way, with one more option.</summary>
     public string Again(string option)
     {
@@ -52,24 +54,23 @@ internal sealed record UndoOrder(
         return Request.Advice($"undo {which} {string.Join(' ', flags.Where(flag => flag.IsGiven).Select(flag => flag.Name))}");
     }
 
-    /// <summary>The advice to run <c>recover</c>.</summary>
-    /// <param name="kind">The word after <c>recover</c>.</param>
-    /// <param name="names">As they were before the commit.</param>
-    /// <param name="options">With a space before each.</param>
-    public string Recovery(string kind, IEnumerable<string> names, string options = "")
-    {
-        string words = string.Join(' ', names.Select(UserText.ShellWord));
-        return $"run \"{Request.Advice($"recover {kind} {words} --before {Commits[0].Xid}{options}")}\"";
-    }
+    /// <summary>A recovery of objects, by their names before the commit.</summary>
+    public Remedy Recovery(RecoveryScope scope, IReadOnlyList<string> names, bool replace = false) =>
+        Remedy.Recover(Point, scope, names, replace);
+
+    /// <summary>The same under a new name.</summary>
+    public Remedy Copy(RecoveryScope scope, string name) => Remedy.Copy(Point, scope, name, Commits[0].End - 1);
+
+    /// <summary>The same undo with <c>--rows-only</c>.</summary>
+    public Remedy RowsOnly() =>
+        new(Request with { RowsOnly = true, Apply = false }, Again("--rows-only"), "undoes its rows, and keeps the rest");
 
     /// <summary>The error for what cannot be undone.</summary>
     /// <param name="because">Completes "cannot be undone, because".</param>
-    /// <param name="advice">What to do; null: only a branch helps.</param>
-    public HistoryException Refusal(string because, string? advice) => new(PlainText.Of(
-        $"{Subject} cannot be undone, because {because}; "
-        + $"{advice ?? $"a branch at LSN {new Lsn(Commits[0].End - 1)} has the state before it"}."));
+    /// <param name="remedies">The best first. The command adds a copy of the database, and a branch.</param>
+    public HistoryException Refusal(string because, params IReadOnlyList<Remedy> remedies) =>
+        new(PlainText.Of($"{Subject} cannot be undone, because {because}.")) { Remedies = remedies };
 
     /// <summary>The same for a table that still exists, by its name before the commit.</summary>
-    public HistoryException TableRefusal(string because, string table) =>
-        Refusal(because, $"{Recovery("table", [table], $" --as before_{Commits[0].Xid}")} for a copy of the table as it was");
+    public HistoryException TableRefusal(string because, string table) => Refusal(because, Copy(RecoveryScope.Table, table));
 }

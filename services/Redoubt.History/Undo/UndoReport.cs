@@ -21,17 +21,17 @@ internal static class UndoReport
         var counts = await UndoScript.CountAsync(reversal, cancellation);
         foreach (string note in reversal.Notes)
         {
-            await terminal.Notes.WriteLineAsync(PlainText.Of(note));
+            terminal.Notes.WriteLine(PlainText.Of(note));
         }
 
         await foreach (var (table, row, reason) in ConflictsAsync(reversal, MostListed, cancellation))
         {
-            await terminal.Notes.WriteLineAsync(PlainText.Of($"conflict: {table.Target.Table.Display} {Describe(table, row)}: {reason}"));
+            terminal.Notes.WriteLine(PlainText.Of($"conflict: {table.Target.Table.Display} {Describe(table, row)}: {reason}"));
         }
 
         if (reversal.ConflictCount > MostListed)
         {
-            await terminal.Notes.WriteLineAsync($"There are {reversal.ConflictCount - MostListed} more conflicts; -o json lists all.");
+            terminal.Notes.WriteLine($"There are {reversal.ConflictCount - MostListed} more conflicts; -o json lists all.");
         }
 
         await using (var output = new StreamWriter(terminal.Output, new UTF8Encoding(false), 1 << 16, leaveOpen: true))
@@ -55,7 +55,7 @@ internal static class UndoReport
         string columns = !request.ChangedColumns && reversal.Plan.Tables.Any(table => table is { IsKeyed: true, Updates: > 0 })
             ? "add --changed-columns if only other columns have changed, "
             : "";
-        await terminal.Notes.WriteLineAsync(reversal switch
+        terminal.Notes.WriteLine(reversal switch
         {
             { IsBlocked: true } => $"{order.Subject} has {conflicts} in conflict, so nothing was changed; resolve the conflicts, {columns}"
                 + $"or add --skip-conflicts to undo only the other {PlainText.Rows(reversal.RowCount)}.",
@@ -91,6 +91,17 @@ internal static class UndoReport
         json.WriteStartArray("notes");
         reversal.Notes.ForEach(json.WriteStringValue);
         json.WriteEndArray();
+
+        // Who reads only the beginning of a long document must still learn of the conflicts.
+        json.WriteNumber("rowCount", reversal.RowCount);
+        json.WriteNumber("conflictCount", reversal.ConflictCount);
+        json.WriteStartArray("conflicts");
+        await foreach (var (table, row, reason) in ConflictsAsync(reversal, long.MaxValue, cancellation))
+        {
+            await WriteRowAsync(json, table, row, reason, cancellation);
+        }
+
+        json.WriteEndArray();
         json.WriteStartArray("rows");
         foreach (var table in counts)
         {
@@ -98,13 +109,6 @@ internal static class UndoReport
             {
                 await WriteRowAsync(json, table.Changes, row, null, cancellation);
             }
-        }
-
-        json.WriteEndArray();
-        json.WriteStartArray("conflicts");
-        await foreach (var (table, row, reason) in ConflictsAsync(reversal, long.MaxValue, cancellation))
-        {
-            await WriteRowAsync(json, table, row, reason, cancellation);
         }
 
         json.WriteEndArray();

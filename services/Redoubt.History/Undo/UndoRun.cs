@@ -1,3 +1,4 @@
+using Redoubt.Control.History;
 using Redoubt.History.Changes;
 using Redoubt.History.Servers;
 
@@ -29,12 +30,13 @@ internal static class UndoRun
         var latest = standings.First(standing => standing.IsPartlyRedone).Latest;
         if (standings is not [{ IsShared: false }])
         {
+            var repeated = order.Point with { Verb = HistoryVerb.Undo, Xid = latest.Xid };
             throw order.Refusal(
                 "an earlier undo was taken back only in part, so rows could come back twice",
-                $"run \"{order.Request.Advice($"undo {latest.Xid}")}\" to undo what was repeated");
+                new Remedy(repeated, repeated.Advice($"undo {latest.Xid}"), "prints the undo of what was repeated"));
         }
 
-        await order.Progress.WriteLineAsync(
+        order.Progress.WriteLine(
             $"{order.Subject} was undone before, and transaction {latest.Xid} took that back. This undoes {latest.Xid}, so that "
             + "no row comes back twice; rows that an earlier undo skipped stay as they are.");
         return await RunAsync(order with { Commits = [latest] }, cancellation);

@@ -45,14 +45,14 @@ internal static class UndoScript
             counts.Count == 0 ? "There is nothing to undo." : "Run it as a superuser. It changes nothing unless each row is as listed "
                 + "under \"present\", and all constraints hold afterwards.",
         ];
-        await output.WriteAsync(string.Concat(head.Select(line => SqlText.Comment(line) + "\n")));
+        await output.WriteAsync(string.Concat(head.Select(line => SqlText.Comment(line) + "\n")), cancellation);
         if (counts.Count == 0)
         {
             return;
         }
 
         var plan = reversal.Plan with { Tables = [.. counts.Select(table => table.Changes)] };
-        await output.WriteAsync(ChangeScript.Begin);
+        await output.WriteAsync(ChangeScript.Begin, cancellation);
         foreach (var table in plan.Tables)
         {
             await ChangeScript.WriteRowsAsync(output, table, RowsAsync(reversal.Session, table, cancellation), cancellation);
@@ -61,7 +61,7 @@ internal static class UndoScript
         // A search by value would find other rows when the script runs again. The tuple IDs are those of the present.
         string[] guards = [await PlaceGuardAsync(reversal, cancellation), reversal.Guard, .. reversal.RepeatGuard];
         string[] last = [$"PERFORM {Mark.Call(reversal.Marks)}", .. reversal.Receipt];
-        await output.WriteAsync(ChangeScript.Block(plan, guards, last, byValue: false) + "COMMIT;\n");
+        await output.WriteAsync(ChangeScript.Block(plan, guards, last, byValue: false) + "COMMIT;\n", cancellation);
     }
 
     /// <summary>The rows of a stage, as a stream.</summary>

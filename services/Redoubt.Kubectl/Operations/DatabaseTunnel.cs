@@ -20,9 +20,10 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
         ClusterApi api, KubectlProgram kubectl, DatabaseCluster cluster, string secret, string service, Deadline deadline)
     {
         // kubectl cannot forward to a Service that is another name of the pool's.
-        var pool = service == $"{cluster.Name()}-gateway" ? cluster.GatewayPool() : null;
+        bool isOfBranches = service == $"{cluster.Name()}-branches";
+        var pool = isOfBranches || service == $"{cluster.Name()}-gateway" ? cluster.GatewayPool() : null;
         var tunnel = pool is var (ns, name)
-            ? new DatabaseTunnel(kubectl with { Namespace = ns }, $"service/{name}-gateways")
+            ? new DatabaseTunnel(kubectl with { Namespace = ns }, $"service/{name}-gateways{(isOfBranches ? "-branch" : "")}")
             : new DatabaseTunnel(kubectl, $"service/{service}");
         tunnel._environment["PGHOST"] = pool is null ? "localhost" : $"{service}.{cluster.Namespace()}.svc";
         try
@@ -73,7 +74,7 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
                 : throw new PluginException($"Secret {secret} has no {key} yet; wait until the cluster is ready.");
         }
 
-        // Of a branch: the gateway takes it out again.
+        // Selects the branch for a role that -U names.
         if (data.TryGetValue("options", out byte[]? options))
         {
             _environment["PGOPTIONS"] = $"{Encoding.UTF8.GetString(options)} {Environment.GetEnvironmentVariable("PGOPTIONS")}".TrimEnd();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Tools;
@@ -80,7 +81,13 @@ internal static class InPlaceRestore
 
         if (target.Snapshot is null && cluster.Spec.ObjectStore is null)
         {
-            throw RestoreTarget.NoArchive(name);
+            var request = new HistoryRequest(HistoryVerb.Recover)
+            {
+                Command = HistoryPod.Command,
+                ClusterArguments = $"--cluster {name} {Advice.Place(api.Namespace)}",
+            };
+            throw new PluginException($"{RestoreTarget.NoArchive(name).Message} "
+                + WithoutArchive.Advice(request, (target.Lsn ?? target.TimeField)!, cluster.Spec.Database.Name));
         }
 
         await target.CheckSnapshotAsync(api, cluster);

@@ -1,8 +1,10 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Restores;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Tools;
 
@@ -32,7 +34,14 @@ internal static class NewClusterRestore
 
         await CreateAsync(api, source, name, spec);
         var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see {Advice.Of($"status {name}")}");
-        var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
+        var ready = await wait.ForClusterAsync(
+            api, name, c => c.Is(ConditionTypes.Ready) || (spec.Bootstrap.Restore is not null && HasOtherShape(c)));
+        if (!ready.Is(ConditionTypes.Ready))
+        {
+            await TakeShapeAsync(api, source, name);
+            ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
+        }
+
         var restore = ready.Status!.Restore;
         string origin = branch?.Name() ?? source.Name();
         Console.WriteLine($"{name} is ready, as {origin} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
@@ -47,6 +56,24 @@ internal static class NewClusterRestore
         var spec = SpecOf(source, new BootstrapSpec { Branch = new BranchSourceSpec { Name = branch.Name() } });
         VersionChoice.Of(source, branch).ApplyTo(spec);
         await CreateAsync(api, source, name, spec);
+    }
+
+    private static bool HasOtherShape(DatabaseCluster cluster) => cluster.Condition(ConditionTypes.Ready)?.Reason == "RestoreDiffers";
+
+    /// <summary>Only the pod that has read the archive knows the version and the groups that the source had at the target.</summary>
+    private static async Task TakeShapeAsync(ClusterApi api, DatabaseCluster source, string name)
+    {
+        string? answer = (await api.FindPodAsync($"{name}-restore"))?.Status?.ContainerStatuses?
+            .Select(container => container.State?.Terminated?.Message).FirstOrDefault(message => message is not null);
+        if (LocatedTarget.TryParse(answer) is not { } found || VersionChoice.At(source, found.PgVersion) is not { } choice)
+        {
+            throw new PluginException($"{name} waits for its version and image. {(await api.ClusterAsync(name)).Status!.Message}");
+        }
+
+        var spec = choice.Patch();
+        spec["storage"] = new JsonObject { ["groups"] = found.Groups };
+        await api.PatchAsync(name, new JsonObject { ["spec"] = spec });
+        Console.WriteLine($"{name} gets PostgreSQL {found.PgVersion} and spec.storage.groups {found.Groups}, as at the target");
     }
 
     private static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, DatabaseClusterSpec spec)
@@ -125,7 +152,7 @@ internal static class NewClusterRestore
             throw new PluginException($"There is a cluster {name} already; choose another name for --as.");
         }
 
-        // The operator would adopt them, and the new cluster would hold their data instead of what was asked for.
+        // The operator would refuse them, or adopt them if the same restore has made them.
         if (await api.ClaimsAsync(name) is [.., var last])
         {
             throw new PluginException(

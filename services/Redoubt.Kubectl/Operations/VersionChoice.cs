@@ -32,18 +32,25 @@ internal sealed record VersionChoice(int Version, string? PostgresImage, string?
     /// <param name="snapshot">Null: the data is the current volume's.</param>
     public static async Task<VersionChoice> OfAsync(ClusterApi api, DatabaseCluster cluster, string? snapshot)
     {
-        var (running, rollback) = (Running(cluster), cluster.Status?.Upgrade?.Rollback);
+        var rollback = cluster.Status?.Upgrade?.Rollback;
         int? version = snapshot is null ? null : snapshot == rollback?.Snapshot ? rollback.Version
             : (await api.FindSnapshotAsync(snapshot))?.Status?.VolumeId is { } volume && volume != cluster.Status?.VolumeId
                 ? await VersionAsync(api, cluster, volume)
                 : null;
+        return At(cluster, version) ?? throw new PluginException(
+            $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that; write the manifest yourself, "
+            + "with spec.postgres.version and the image.");
+    }
+
+    /// <summary>That of a version which the cluster has had; null: it has an image of its own, and none is known for that one.</summary>
+    public static VersionChoice? At(DatabaseCluster cluster, int? version)
+    {
+        var (running, rollback) = (Running(cluster), cluster.Status?.Upgrade?.Rollback);
         return version is null || version == running.Version ? running
             : version == rollback?.Version ? new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage)
             : version == cluster.Spec.Postgres.Version ? Of(cluster.Spec)
             : running is { PostgresImage: null, ComputeImage: null } ? running with { Version = version.Value }
-            : throw new PluginException(
-                $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that; write the manifest yourself, "
-                + "with spec.postgres.version and the image.");
+            : null;
     }
 
     public void ApplyTo(DatabaseClusterSpec spec) =>

@@ -48,7 +48,7 @@ internal sealed class PsqlVerb : Verb
         string secret = invocation.Has(Options.Superuser) ? $"{name}-superuser" : $"{name}-app";
         string service = invocation.Has(Options.Replica) ? $"{name}-ro"
             : invocation.Value(At) is { } entry ? PointInTimeService(cluster, entry)
-            : branch is null ? cluster.WriteService() : $"{cluster.Name()}-gateway";
+            : branch is null ? cluster.WriteService() : $"{cluster.Name()}-branches";
         var api = await invocation.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, cluster, secret, service, invocation.Deadline);
         return await ChildProcess.RunAsync(tunnel.Client(psql, invocation.Passed), invocation.Signals);

@@ -63,6 +63,11 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(disabled.Message);
         }
 
+        if (cluster.Condition(ConditionTypes.ChangedBySql) is { } changed)
+        {
+            Console.WriteLine(changed.Message);
+        }
+
         if (cluster.Condition(ConditionTypes.CollationMismatch) is { } mismatch)
         {
             Console.WriteLine(mismatch.Message);

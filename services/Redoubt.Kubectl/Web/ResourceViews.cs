@@ -25,7 +25,7 @@ internal static class ResourceViews
     private static readonly string[] WarningConditions =
     [
         ConditionTypes.StorageRolledBack, ConditionTypes.CollationMismatch, ConditionTypes.FeaturesDisabled,
-        ConditionTypes.SubscriptionsHeld, ConditionTypes.Orphans,
+        ConditionTypes.SubscriptionsHeld, ConditionTypes.Orphans, ConditionTypes.ChangedBySql,
     ];
 
     public static ClusterView Of(DatabaseCluster cluster, IReadOnlyList<MemberView> members, IEnumerable<ChangeStream> streams)
@@ -56,6 +56,7 @@ internal static class ResourceViews
             Copies = cluster.Spec.Storage.Copies,
             WriteQuorum = quorum,
             Members = members,
+            Connection = Connection(cluster),
             Pools = [.. status.Gateway?.Pooling?.Pools ?? []],
             UnattendedSince = DateTimeOffset.UtcNow - attended > LongestSilence ? attended : null,
             IsOutdated = status.ObservedGeneration < cluster.Metadata.Generation,
@@ -72,9 +73,9 @@ internal static class ResourceViews
                 Problem = cluster.Condition(ConditionTypes.Archiving)?.Reason == "Beginning" ? null
                     : Unmet(cluster, ConditionTypes.Archiving),
             },
-            History = (cluster.Spec.History?.Window ?? status.History?.Window) is var window && window is null or HistorySpec.Off
+            History = (cluster.Spec.History?.Window ?? status.History?.Window) is var window && window is HistorySpec.Off
                 ? null
-                : new HistoryWindowView(window, Time(status.History?.FromTime), status.History?.Bytes, status.History?.Message),
+                : HistoryWindowView.Of(window, status.History),
             Warnings = [.. warnings.OfType<string>()],
             Activities = [.. activities.OfType<string>().Where(activity => activity != status.Message)],
         };
@@ -112,6 +113,17 @@ internal static class ResourceViews
     public static SnapshotView Of(DatabaseSnapshot snapshot) => snapshot.Status is { Phase: { } phase } status
         ? new SnapshotView(snapshot.Name(), phase, Time(status.Time), status.Lsn, phase == "Ready" ? null : status.Message)
         : new SnapshotView(snapshot.Name(), "Waiting", null, null, NotReported);
+
+    private static ConnectionView Connection(DatabaseCluster cluster)
+    {
+        const int Port = 5432;
+        string domain = $"{cluster.Namespace()}.svc";
+        return new ConnectionView($"{cluster.WriteService()}.{domain}", Port, cluster.Spec.Database.Owner, cluster.Spec.Database.Name)
+        {
+            ReadAddress = cluster.Spec.Replicas > 0 ? $"{cluster.Name()}-ro.{domain}:{Port}" : null,
+            Secret = $"{cluster.Name()}-app",
+        };
+    }
 
     /// <summary>The status may still say that the cluster serves when its pods show that it cannot.</summary>
     private static (string Phase, string? Message) PhaseOf(DatabaseClusterStatus status, IReadOnlyList<MemberView> members, int quorum)

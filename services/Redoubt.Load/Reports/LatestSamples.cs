@@ -8,6 +8,13 @@ namespace Redoubt.Load.Reports;
 internal sealed class LatestSamples(long now)
 {
     private const int KeptMinutes = 5;
+
+    /// <summary>A client that gives up at its <c>lock_timeout</c> is taken to try again within so many seconds.</summary>
+    private const int LongestPause = 15;
+
+    /// <summary>Fewer samples with pauses between them may be chance.</summary>
+    private const int FewestRetrySamples = 5;
+
     private readonly List<Minute> _minutes = [];
 
     /// <summary>Takes minutes in the order of time.</summary>
@@ -35,18 +42,40 @@ internal sealed class LatestSamples(long now)
             Active = newest.Active,
             Waiting = newest.Waiting,
             ContendedSeconds = (int)(end - (samples.TakeWhile(s => 2 * s.Waiting > s.Active).LastOrDefault()?.Second ?? end)),
-            Blocker = newest.Waits.Select(w => w.Blocker).Where(b => b != Blocker.Other).DistinctBy(b => b.Pid).Select(Follow)
-                .MaxBy(b => b.WaitedSeconds),
+            Blocker = samples.TakeWhile(s => newest.Second - s.Second <= LongestPause).SelectMany(s => s.Waits).Select(w => w.Blocker)
+                .Where(b => b != Blocker.Other).DistinctBy(b => b.Pid).Select(b => Follow(b, samples)).MaxBy(b => b?.WaitedSeconds ?? -1),
             Connections = reading?.Connections,
             ConnectionLimit = reading?.ConnectionLimit,
         };
+    }
 
-        LockBlocker Follow(Blocker blocker)
+    /// <summary>The samples are the newest first. The result is null if the session has let go.</summary>
+    private static LockBlocker? Follow(Blocker blocker, List<Sample> samples)
+    {
+        List<Sample> series = [];
+        foreach (var sample in samples.Where(Shows))
         {
-            var series = samples.Select(s => (s.Second, Count: s.Waits.Where(w => w.Blocker.Pid == blocker.Pid).Sum(w => w.Count)))
-                .TakeWhile(s => s.Count > 0).ToList();
-            return BlockerSums.Describe(blocker, series.Sum(s => (long)s.Count), series is [.., var first] ? first.Second : end, end);
+            if (series is [.., var later] && later.Second - sample.Second > LongestPause)
+            {
+                break;
+            }
+
+            series.Add(sample);
         }
+
+        // Sessions that take turns at a lock have pauses too, but none of them accounts for most of a statement's waits.
+        var during = samples.FindAll(s => s.Second >= series[^1].Second && s.Second <= series[0].Second);
+        bool isRetried = series.Count >= FewestRetrySamples && during.Count > series.Count
+            && 2 * series.Count > during.Count(s => s.Waits.Any(w => w.Blocker.Blocked == blocker.Blocked));
+        if (!isRetried)
+        {
+            series = [.. samples.TakeWhile(Shows)];
+        }
+
+        long waited = series.SelectMany(s => s.Waits).Where(w => w.Blocker.Pid == blocker.Pid).Sum(w => (long)w.Count);
+        return series is [] ? null : BlockerSums.Describe(blocker, waited, series[^1].Second, series[0].Second + 1);
+
+        bool Shows(Sample sample) => sample.Waits.Any(w => w.Blocker.Pid == blocker.Pid);
     }
 
     private static IEnumerable<Sample> SamplesOf(Minute minute)

@@ -91,8 +91,10 @@ internal sealed class Timeline
 
     private static LoadGapReason Between(Run former, RunEnd end, Run next, long seconds) => end switch
     {
+        // A compute that comes back, as after a crash or a lost quorum, has handed over to nobody.
+        _ when former.Instance == next.Instance => After(end),
         RunEnd.None when next.IsPrimary && seconds <= LongestFailover => LoadGapReason.Failover,
-        RunEnd.Stopped when former.Instance != next.Instance && seconds <= LongestSwitchover => LoadGapReason.Failover,
+        RunEnd.Stopped when seconds <= LongestSwitchover => LoadGapReason.Failover,
         _ => After(end),
     };
 }

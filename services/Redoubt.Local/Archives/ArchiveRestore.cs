@@ -80,6 +80,7 @@ internal static class ArchiveRestore
     /// <summary>Writes its files; it can be started then.</summary>
     public static void Write(ClusterPaths paths, ClusterSpec spec, ArchiveLocator archive, RestorePoint point)
     {
+        _ = Toolchain.UserFolders.CreatePrivate(paths.Folder);
         Directory.CreateDirectory(paths.Logs);
         RestoreFiles.Write(paths, RestoreDocument.FromArchive(point.Base.Volume, new ArchivePoint(archive.Url, archive.KeyFile, point.Base.At, point.At)));
         spec.Save(paths.Spec);

@@ -144,7 +144,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         RequireSameVolume(await InPlaceRestore.RequireAsync(record.Name, paths, cancellation, rejoins: spec.Follows is not null));
         if ((await LiveArchive.AskAsync(paths, cancellation)).Find(copy => copy.Archive.Problem is not null).Archive is { } stalled)
         {
-            await Console.Error.WriteLineAsync($"Warning: archiving is stalled ({stalled.Problem!.TrimEnd('.')}), so the newest commits "
+            Console.Error.WriteLine($"Warning: archiving is stalled ({stalled.Problem!.TrimEnd('.')}), so the newest commits "
                 + $"will be only in {record.Kept}. Their times can be restored once it has run with --archive.");
         }
     }

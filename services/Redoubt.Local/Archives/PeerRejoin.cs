@@ -28,7 +28,7 @@ internal static class PeerRejoin
         var before = await InPlaceRestore.RequireAsync(status.Name, paths, cancellation, rejoins: true);
         if (await ImportClient.ReadAsync(paths, cancellation) is { IsSettled: false } import)
         {
-            await Console.Error.WriteLineAsync($"Its {import.Title()} cannot continue; drop its subscription or slot on the other server.");
+            Console.Error.WriteLine($"Its {import.Title()} cannot continue; drop its subscription or slot on the other server.");
         }
 
         var followed = before.Follows!;

@@ -27,7 +27,7 @@ internal sealed class ScratchFolder : IDisposable
     /// <summary>Reserves a new folder, and removes those that no process owns.</summary>
     public static ScratchFolder Create()
     {
-        foreach (string lockFile in Directory.GetFiles(Directory.CreateDirectory(Parent).FullName, "*" + LockExtension))
+        foreach (string lockFile in Directory.GetFiles(UserFolders.Create(Parent), "*" + LockExtension))
         {
             try
             {

@@ -57,6 +57,7 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
                     Console.WriteLine($"WAL is replayed up to {new Lsn(_end.At)}{newest}");
                 }
 
+                new ClusterLogins(paths).PreparePromotion(LocalAuth.AsStarted(ClusterSpec.Load(paths.Spec)!, paths));
                 var request = new ControlRequest("promote", isForced ? "force" : null);
                 Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
                 _isDone = true;

@@ -40,7 +40,12 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
         var point = await archive.AskAsync(found => new RestorePlanner(found).EndAsync(cancellation));
         var wanted = new ClusterSpec { Name = "verify", Volume = Guid.NewGuid(), Port = FreePorts.Take(1)[0] };
         wanted = source is null ? wanted
-            : wanted with { Parameters = SynchronousStandbys.Without(source.Parameters), CacheSizeMb = source.CacheSizeMb };
+            : wanted with
+            {
+                Parameters = SynchronousStandbys.Without(source.Parameters),
+                CacheSizeMb = source.CacheSizeMb,
+                Builds = source.Builds,
+            };
         var spec = ArchiveRestore.Of(wanted, archive, point, follows: false) with { Copies = 1 };
 
         using var scratch = ScratchFolder.Create();
@@ -91,7 +96,7 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
                 break;
             case RestoreTest.Step.Await when _told.Elapsed > TimeSpan.FromSeconds(10):
                 _told.Restart();
-                await Console.Error.WriteLineAsync($"restoring: {_state}");
+                Console.Error.WriteLine($"restoring: {_state}");
                 break;
             case RestoreTest.Step.Await:
                 await Task.Delay(PollPeriod, cancellation);

@@ -1,5 +1,7 @@
 using Redoubt.Control.Branches;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Values;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Orchestration;
@@ -14,6 +16,9 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
 {
     /// <summary>For the trial branch of a supervisor that is killed.</summary>
     private static readonly TimeSpan TrialLifetime = TimeSpan.FromDays(1);
+
+    /// <summary>The role in the URI of a branch with a script.</summary>
+    private string OrdinaryRole => host.Stored.AppUser is { } app and not ClusterLogins.Superuser ? app : AppRole.OfMaskedBranch;
 
     public async Task<Branch> CreateAsync(BranchRequest request)
     {
@@ -35,6 +40,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         {
             ParentLineage = inherited?.Lineage,
             Scripts = [.. inherited?.Scripts ?? [], .. request.Script is { } sql ? [new(volume, database, sql)] : (BranchScript[])[]],
+            Role = request.Script is null ? inherited?.Role : inherited?.Role ?? OrdinaryRole,
             SleepAfterMs = request.SleepAfterMs ?? BranchRecord.DefaultSleepAfterMs,
             ExpiresUnixMs = Expiry(request) ?? 0,
         });
@@ -60,7 +66,12 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         wanted.Name = name;
         long expires = (DateTimeOffset.UtcNow + TrialLifetime).ToUnixTimeMilliseconds();
         return wanted.PgVersion == 0 && recordOf(old.Volume).Scripts.Count == 0 ? null
-            : await MakeAsync(wanted, parent, request.At, volume => recordOf(volume) with { Name = name, ExpiresUnixMs = expires });
+            : await MakeAsync(wanted, parent, request.At, volume => recordOf(volume) with
+            {
+                Name = name,
+                Port = FreePorts.Take(1)[0],
+                ExpiresUnixMs = expires,
+            });
     }
 
     public async Task<Branch> UpdateAsync(Branch branch, BranchRequest request)
@@ -135,13 +146,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     {
         var record = host.Folder.Require(old);
         var parent = old.ParentVolume == host.Root ? null : ParentOf(old, record);
-        var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
+        var inherited = parent is null ? null : host.Folder.Require(parent);
+        var own = record.Scripts.Where(script => script.Id == old.Volume).ToList();
         uint version = host.VersionOf(old) > (parent is null ? host.Spec.Postgres : host.VersionOf(parent)) ? old.PgVersion : 0;
         return (new CreateBranchRequest { MaxBytes = old.MaxBytes, PgVersion = version }, parent, RecordOf);
 
         BranchRecord RecordOf(string volume) => record with
         {
-            Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],
+            Scripts = [.. inherited?.Scripts ?? [], .. own.Select(script => script with { Id = volume })],
+            Role = own.Count == 0 ? inherited?.Role : inherited?.Role ?? record.Role ?? OrdinaryRole,
             ExpiresUnixMs = old.ExpiresUnixMs,
         };
     }

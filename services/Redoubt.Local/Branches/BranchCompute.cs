@@ -20,7 +20,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
     /// <summary>Its role in a status.</summary>
     public const string Role = "branch";
 
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan StartingPoll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(5);
 
@@ -46,6 +46,9 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
 
     /// <summary>Why it has given up.</summary>
     public string? Failure => _failure;
+
+    /// <summary>What clients learn of the failure before they log in. A script's error can quote rows.</summary>
+    public string? Refusal { get; private set; }
 
     /// <summary>What its agent has last said about the branch's major upgrade.</summary>
     public UpgradeReport? Upgrade { get; private set; }
@@ -99,6 +102,9 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
                 when (e is CliException or IOException or UnauthorizedAccessException or TlsFilesException or Win32Exception)
             {
                 _log?.Note(e.Message);
+                Refusal = _report is { ScriptError: not null } or { ParametersRejected.Count: > 0 }
+                    ? "it has failed; see ./redoubt branch list"
+                    : e.Message;
                 _failure = e.Message;
                 failed();
                 await RemoveAsync();
@@ -133,7 +139,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
             case BranchDemand.Step.Start:
                 int version = host.VersionOf(branch);
                 string? newer = version == host.Spec.Postgres ? null
-                    : await PostgresBinaries.EnsureAsync(version, _log!.Note, cancellation);
+                    : host.Spec.BuildOf(version) ?? await PostgresBinaries.EnsureAsync(version, _log!.Note, cancellation);
                 lock (_writing)
                 {
                     var record = host.Folder.Require(branch);
@@ -192,7 +198,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
                 await (_isDiscarded ? process.KillAsync(stay: true, wipe: false) : process.StopAsync(StopTimeout));
             }
 
-            if (Directory.Exists(_files.Folder))
+            if (Directory.Exists(_files.Folder) && (_isDiscarded || !host.Folder.HasUnsavedRows(branch.Volume)))
             {
                 Folders.Delete(_files.Folder);
             }

@@ -19,6 +19,9 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    /// <summary>The superuser, and the application's role if there is one.</summary>
+    private string[] _ownRoles = [];
+
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
     /// <summary>Writes all files, and says how the process is started.</summary>
@@ -26,10 +29,13 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
-        UserFolders.Create(Folder);
+        _ = UserFolders.CreateInside(Folder);
+        _ownRoles = [ClusterLogins.Superuser, .. (record.Role ?? host.Stored.AppUser) is { } app ? [app] : (string[])[]];
         IssueCertificates();
         WriteSettings(record.SleepAfterMs);
-        BranchFolder.WritePrivate(In("superuser-password"), record.Password);
+        string passwordFile = host.Folder.PasswordFile(branch.Volume);
+        BranchFolder.WritePrivate(passwordFile, record.Password);
+        BranchFolder.WritePrivate(passwordFile + ClusterLogins.PassFileExtension, ClusterLogins.PassLine(_ownRoles[0], record.Password));
         BranchFolder.WritePrivate(In("app-password"), record.AppPassword);
         BranchFolder.WritePrivate(In("scripts.json"), new BranchScripts(record.Scripts).ToJson());
         var primary = host.Processes()[^1].Is;
@@ -60,8 +66,10 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
             [Variables.GatewayFile] = In("gateway.json"),
             [Variables.TlsDir] = host.Spec.WithoutTls ? "" : In("tls"),
             [Variables.ServerTlsDir] = host.Spec.WithoutTls ? "" : In("server"),
-            [Variables.SuperuserPasswordFile] = In("superuser-password"),
-            [Variables.AppPasswordFile] = primary.Environment.GetValueOrDefault(Variables.AppUser) is [_, ..] ? In("app-password") : "",
+            [Variables.SuperuserPasswordFile] = passwordFile,
+            [Variables.AppUser] = _ownRoles.ElementAtOrDefault(1) ?? "",
+            [Variables.AppPasswordFile] = _ownRoles is [_, not ClusterLogins.Superuser] ? In("app-password") : "",
+            [Variables.HbaFile] = In("pg_hba.conf"),
         };
         if (newerBin is not null)
         {
@@ -78,6 +86,8 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     {
         string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
         ClusterFiles.Replace(In("parameters.conf"), parameters);
+        var stored = host.Stored;
+        ClusterFiles.Replace(In("pg_hba.conf"), stored.Hba + LocalAuth.Rules(stored, _ownRoles));
         var gateway = host.Gateway()?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
 
         // A branch pools as its cluster does, and has no replicas.
@@ -106,6 +116,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         var (now, lifetime) = (DateTimeOffset.UtcNow, CertificateAuthority.Lifetime);
         string? gateway = host.Spec.GatewayVolume?.ToString("D");
         Write("tls", authority.IssueForBranch(ClusterPaths.ComputeRole, branch.Volume, host.Root, now, lifetime, gateway));
+        BranchFolder.WritePrivate(In(TlsIdentity.AuthoritiesFile), trusted);
         Write("server", authority.IssueForHosts([$"{branch.Name}.branch.localhost"], now, lifetime));
 
         void Write(string folder, IssuedCertificate issued) =>

@@ -62,6 +62,10 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
             case Detach.Step.StopCompute:
                 await computes.StopAsync(volume);
                 break;
+            case Detach.Step.TakeSnapshot when host.Folder.HasUnsavedRows(volume):
+                throw new CliException(
+                    "Storage could not take the branch's unlogged tables, so the new cluster would lack their rows; "
+                    + "raise the branch's --max-size or empty those tables, connect to it once, and run the command again.");
             case Detach.Step.TakeSnapshot:
                 await DeleteSnapshotsAsync();
                 await WriteCopyAsync(_copy.Spec, _copy.Paths);
@@ -91,11 +95,11 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
             Branch = branch.Name,
             Root = of.Volume,
         };
-        UserFolders.Create(paths.Folder);
+        _ = UserFolders.CreatePrivate(paths.Folder);
         Directory.CreateDirectory(paths.Logs);
         RestoreFiles.IssueCertificate(host.Paths, host.Spec, paths, branch: volume);
         RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Storage.Select(p => p.Is.Endpoint!));
-        new SecretFolder(host.Paths).PassLoginTo(new SecretFolder(paths), host.Folder.Require(branch).Password);
+        new ClusterLogins(host.Paths).PassTo(paths, host.Folder.Require(branch).Password);
         RestoreFiles.Register(host.Paths, spec.Name, paths);
         host.Folder.MarkDetaching(volume, spec.Name);
         (spec with { RestoredFrom = from, CopyId = spec.Volume, WithoutTls = host.Spec.WithoutTls }).Save(paths.Spec);

@@ -14,11 +14,10 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
     /// <summary>A copy that hangs must not hold up every command on branches.</summary>
     private static readonly TimeSpan InventoryTimeout = TimeSpan.FromSeconds(1);
 
-    public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches)
+    public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches, string? user = null)
     {
         var stored = host.Stored;
-        int port = host.Gateway() is { } gateway ? new Uri(GatewayStatus.UriOf(gateway)).Port : stored.Gateway?.Port ?? 0;
-        var listed = await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, port, stored.AppDatabase)));
+        var listed = await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, user, stored)));
         var inventory = await host.Status.InventoryAsync(host.Storage, host.Spec.WriteQuorum, InventoryTimeout);
         return Array.ConvertAll(listed, branch => inventory.Find(branch.Volume) switch
         {
@@ -40,7 +39,20 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
     private static string Time(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    private async Task<ListedBranch> DescribeAsync(Branch branch, int gatewayPort, string? database)
+    /// <summary>A branch whose record is lost has port 0, which leads nowhere.</summary>
+    private string UriOf(BranchRecord? record, string? user, ClusterSpec cluster)
+    {
+        user ??= record?.Role ?? ClusterLogins.Superuser;
+        string? password = user switch
+        {
+            ClusterLogins.Superuser => record?.Password,
+            _ when user == (record?.Role ?? cluster.AppUser) => record?.AppPassword,
+            _ => new ClusterLogins(host.Paths).PasswordOf(user, cluster),
+        };
+        return LocalDatabase.InDatabase(LocalDatabase.As(LocalDatabase.Uri($"{record?.Port ?? 0}"), user, password), cluster.AppDatabase);
+    }
+
+    private async Task<ListedBranch> DescribeAsync(Branch branch, string? user, ClusterSpec cluster)
     {
         var record = host.Folder.TryRead(branch.Volume);
         var (state, message) = record is null ? (ProcessStates.Failed, host.Folder.Lost(branch)) : await StateAsync(branch);
@@ -51,7 +63,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             Lsn = new Lsn(branch.Lsn).ToString(),
             State = state,
             Postgres = host.VersionOf(branch),
-            Uri = BranchUri.Of(gatewayPort, branch.Name, record?.Password ?? "", database),
+            Uri = UriOf(record, user, cluster),
             Bytes = (long)branch.Bytes,
             Expires = branch.ExpiresUnixMs == 0 ? null : Time(branch.ExpiresUnixMs),
             Created = Time(branch.CreatedUnixMs),

@@ -24,6 +24,9 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     private volatile GatewayRoutes? _routes;
     private int? _pid;
 
+    /// <summary>By volume. A port changes only between two runs of the cluster.</summary>
+    private Dictionary<string, int?> _ports = [];
+
     /// <summary>Waits until the gateway has the list, also while it is starting.</summary>
     /// <returns>Why it does not; null: it does, or there is nothing to send.</returns>
     public async Task<string?> SendAsync(CancellationToken cancellation)
@@ -79,7 +82,10 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
                 return null;
             }
 
-            var list = new RouteSet(catalog.Live.Select(b => new BranchRoute(b.Name, b.Volume) { Refusal = RefusalOf(b) }));
+            var live = catalog.Live;
+            _ports = live.ToDictionary(b => b.Volume, b => _ports.GetValueOrDefault(b.Volume) ?? PortOf(b));
+            var list = new RouteSet(
+                live.Select(b => new BranchRoute(b.Name, b.Volume) { Refusal = RefusalOf(b), Port = _ports[b.Volume] }));
             if (_routes is null)
             {
                 // A gateway that is only slow is waited for: without the list it refuses the URI that a command is about to print.
@@ -101,6 +107,8 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
         }
     }
 
+    private int? PortOf(Branch branch) => host.Folder.TryRead(branch.Volume) is { Port: > 0 } record ? record.Port : null;
+
     private byte[] Sign(byte[] message)
     {
         using var authority = CertificateAuthority.Load(
@@ -111,5 +119,5 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     private string? RefusalOf(Branch branch) => catalog.DetachedInto(branch.Volume) is { } cluster
         ? $"it is being detached into the cluster {cluster}"
         : catalog.IsUndecided(branch.Name) ? BranchCatalog.OpenReset
-        : computes.Of(branch.Volume)?.Failure;
+        : computes.Of(branch.Volume)?.Refusal;
 }

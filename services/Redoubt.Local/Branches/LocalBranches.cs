@@ -72,7 +72,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         {
             return await (request.Verb switch
             {
-                BranchVerb.Create => ChangeAsync(() => _changes.CreateAsync(request)),
+                BranchVerb.Create => CreateAsync(request),
                 BranchVerb.Reset => ResetAsync(request, hasLeft),
                 BranchVerb.Update => ChangeAsync(async () => await _changes.UpdateAsync(await RequireOpenAsync(request), request)),
                 BranchVerb.List => ListAsync(),
@@ -110,6 +110,12 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     private async Task<BranchAnswer> ChangeAsync(Func<Task<Branch>> change) => await AnswerAsync([await _catalog.LockedAsync(change)]);
 
+    private Task<BranchAnswer> CreateAsync(BranchRequest request)
+    {
+        LocalGatewaySpec.RequireApplies(_host.Stored);
+        return ChangeAsync(() => _changes.CreateAsync(request));
+    }
+
     private async Task<BranchAnswer> ResetAsync(BranchRequest request, Func<bool>? hasLeft)
     {
         var trial = new TrialBranch(_catalog, Computes, _changes, request);
@@ -125,7 +131,7 @@ internal sealed class LocalBranches : IAsyncDisposable
     private async Task<BranchAnswer> ListAsync() =>
         await AnswerAsync(await _catalog.LockedAsync(() => Task.FromResult(_catalog.Live), refresh: true));
 
-    private async Task<BranchAnswer> ShowAsync(BranchRequest request) => await AnswerAsync([await FindAsync(request)]);
+    private async Task<BranchAnswer> ShowAsync(BranchRequest request) => await AnswerAsync([await FindAsync(request)], request.User);
 
     private async Task<BranchAnswer> StartComputeAsync(BranchRequest request)
     {
@@ -133,7 +139,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         _ = await AnswerAsync([branch]);
         var process = await Computes.ReadyAsync(branch);
         var compute = await _host.Status.DescribeAsync(process) with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
-        return await AnswerAsync([branch]) with { Compute = compute };
+        return await AnswerAsync([branch], request.User) with { Compute = compute };
     }
 
     private async Task<BranchAnswer> DeleteAsync(BranchRequest request)
@@ -173,7 +179,7 @@ internal sealed class LocalBranches : IAsyncDisposable
     });
 
     /// <summary>Describes branches once their URIs work.</summary>
-    private async Task<BranchAnswer> AnswerAsync(IReadOnlyList<Branch> branches)
+    private async Task<BranchAnswer> AnswerAsync(IReadOnlyList<Branch> branches, string? user = null)
     {
         string? notice = branches.Count > 0 ? await AddGatewayAsync() : null;
         if (branches.Count > 0 && await _routing.SendAsync(_host.Stopping) is { } problem)
@@ -181,7 +187,7 @@ internal sealed class LocalBranches : IAsyncDisposable
             notice = $"No branch accepts connections now, because {problem}; see ./redoubt status {_host.Options}";
         }
 
-        return new BranchAnswer(await _listing.DescribeAsync(branches)) { Notice = notice, KnowsBackups = true };
+        return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice, KnowsBackups = true };
     }
 
     /// <returns>What to tell the user; null: there was one.</returns>

@@ -90,9 +90,13 @@ internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spaw
 
     private bool HasRunLong => State == Running && Stopwatch.GetElapsedTime(_started) > Healthy;
 
+    /// <summary>Whether any of its runs has been seen ready.</summary>
+    internal bool WasReady { get; private set; }
+
     /// <summary>It has been seen ready, so earlier exits no longer count.</summary>
     public void MarkReady()
     {
+        WasReady = true;
         if (Pid is not null)
         {
             _exits.Clear();
@@ -208,7 +212,7 @@ internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spaw
     {
         if (Is.Role != ProcessRoles.Storage)
         {
-            UserFolders.Create(Is.DataDir);
+            _ = UserFolders.CreateInside(Is.DataDir);
         }
 
         Directory.CreateDirectory(Is.DataDir);

@@ -22,9 +22,15 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>The volumes that have a record.</summary>
     public IEnumerable<string> Volumes => Entries("*.json").Select(file => Path.GetFileNameWithoutExtension(file)).Where(IsVolume);
 
+    /// <summary>The cluster itself must never listen on one of these, or a branch's URI would lead to it.</summary>
+    public IReadOnlySet<int> Ports => Volumes.Select(volume => TryRead(volume)?.Port ?? 0).ToHashSet();
+
     public string RecordFile(string volume) => Path.Combine(paths.Branches, volume + ".json");
 
     public string ComputeFolder(string volume) => Path.Combine(paths.Branches, volume);
+
+    /// <summary>Has the superuser's password while the branch has a compute.</summary>
+    public string PasswordFile(string volume) => Path.Combine(ComputeFolder(volume), "superuser-password");
 
     /// <summary>Null: it is missing or damaged.</summary>
     public BranchRecord? TryRead(string volume)
@@ -51,12 +57,42 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>Writes a record durably, whole or not at all.</summary>
     public void Write(string volume, BranchRecord record)
     {
-        UserFolders.Create(paths.Branches);
+        _ = UserFolders.CreateInside(paths.Branches);
         WritePrivate(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
         NativeIo.SyncDirectory(paths.Branches);
     }
 
-    public void Delete(string volume) => File.Delete(RecordFile(volume));
+    /// <summary>Claims the branches' ports, before any other is drawn. A branch whose port is in use, or that has none, gets one.</summary>
+    public void KeepPorts()
+    {
+        // An interrupted reset leaves two records of one branch.
+        var records = Volumes.Select(volume => (Volume: volume, Record: TryRead(volume)!)).Where(each => each.Record is not null);
+        var kept = new HashSet<int>();
+        foreach (var branch in records.GroupBy(each => each.Record.Name).Where(b => !IsKept(b.First().Record.Port)).ToList())
+        {
+            int port = FreePorts.Take(1)[0];
+            foreach (var (volume, record) in branch)
+            {
+                Write(volume, record with { Port = port });
+            }
+        }
+
+        bool IsKept(int port) => kept.Add(port) && FreePorts.TryKeep(port);
+    }
+
+    /// <summary>Whether only the folder of a stopped compute has the branch's unlogged tables.</summary>
+    public bool HasUnsavedRows(string volume) =>
+        File.Exists(Path.Combine(ComputeFolder(volume), "data", Control.Environments.ComputeEnvironment.UnsavedMark));
+
+    public void Delete(string volume)
+    {
+        if (HasUnsavedRows(volume))
+        {
+            Folders.Delete(ComputeFolder(volume));
+        }
+
+        File.Delete(RecordFile(volume));
+    }
 
     /// <summary>Keeps the record of a branch that storage does not list: its scripts and passwords exist nowhere else.</summary>
     public void SetAside(string volume) =>
@@ -123,7 +159,10 @@ internal sealed class BranchFolder(ClusterPaths paths)
         foreach (string folder in Entries("*").Where(entry => IsVolume(Path.GetFileName(entry)) && Directory.Exists(entry)))
         {
             ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(folder, "postgres"));
-            Folders.Delete(folder);
+            if (!HasUnsavedRows(Path.GetFileName(folder)))
+            {
+                Folders.Delete(folder);
+            }
         }
     }
 

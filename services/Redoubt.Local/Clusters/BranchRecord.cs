@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Redoubt.Control.Branches;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Local.Clusters;
 
@@ -26,6 +26,12 @@ internal sealed record BranchRecord
 
     public required string AppPassword { get; init; }
 
+    /// <summary>Where the gateway serves it, and nothing else. A record of 0.4.0 gets one at the cluster's next start.</summary>
+    public int Port { get; init; }
+
+    /// <summary>The role in its URI, which its scripts have made an ordinary one; null: the superuser.</summary>
+    public string? Role { get; init; }
+
     /// <summary>0: never.</summary>
     public required long SleepAfterMs { get; init; }
 
@@ -41,13 +47,14 @@ internal sealed record BranchRecord
     /// <summary>The id of the script after which the branch may be archived; empty: it has none.</summary>
     internal string LastScript => Scripts is [.., var last] ? last.Id : "";
 
-    /// <summary>A record with new passwords and no scripts.</summary>
+    /// <summary>A record with new passwords, a free port and no scripts.</summary>
     public static BranchRecord New(string name, string volume) => new()
     {
         Name = name,
         Lineage = volume,
-        Password = RandomNumberGenerator.GetHexString(32, lowercase: true),
-        AppPassword = RandomNumberGenerator.GetHexString(32, lowercase: true),
+        Password = ClusterLogins.NewPassword(),
+        AppPassword = ClusterLogins.NewPassword(),
+        Port = FreePorts.Take(1)[0],
         SleepAfterMs = DefaultSleepAfterMs,
         Scripts = [],
     };

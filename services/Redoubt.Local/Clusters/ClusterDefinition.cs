@@ -39,7 +39,7 @@ internal static class ClusterDefinition
             PgVersion = spec.Postgres,
             Endpoints = [.. copies.Select(copy => $"{scheme}://{copy.Listen}")],
             Tls = !spec.WithoutTls,
-            Drills = true,
+            DrillTokenFile = DrillToken.FilePath,
         };
         var runtime = Runtime();
         var all = new List<ManagedProcess.Definition>();

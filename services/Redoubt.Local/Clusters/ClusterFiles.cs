@@ -8,10 +8,6 @@ namespace Redoubt.Local.Clusters;
 /// <summary>The files that the processes of a local cluster read: what a ConfigMap and Secrets are on Kubernetes.</summary>
 internal static class ClusterFiles
 {
-    /// <summary>After the cluster's own rules: connections from this machine need no password.</summary>
-    private const string LocalTrust =
-        "local all,replication all trust\nhost all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
-
     /// <summary>PostgreSQL lets only a superuser subscribe to a server that asks for no password.</summary>
     private const string Subscribers = "host all /^redoubt_import_ all scram-sha-256\n";
 
@@ -20,12 +16,12 @@ internal static class ClusterFiles
     {
         Directory.CreateDirectory(paths.Logs);
         Directory.CreateDirectory(paths.For(spec).VolumeFiles);
-        new SecretFolder(paths).Complete(spec);
         if (!spec.WithoutTls)
         {
             ClusterCertificates.Ensure(paths, spec, DateTimeOffset.UtcNow, isDown: true);
         }
 
+        new ClusterLogins(paths).Complete(spec);
         _ = WriteConfiguration(spec, paths);
     }
 
@@ -35,9 +31,9 @@ internal static class ClusterFiles
     {
         Replace(paths.Declared, spec.Declared ?? "{}");
         Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
-        Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + spec.Hba + LocalTrust);
-        string parameters = ParametersFile.Write(ParametersOf(spec, paths, imports))
-            + (spec.Hba is null ? "" : $"# with pg_hba.conf {Hash(spec.Hba)}\n");
+        string rules = spec.Hba + LocalAuth.Rules(spec);
+        Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + rules);
+        string parameters = ParametersFile.Write(ParametersOf(spec, paths, imports)) + $"# with pg_hba.conf {Hash(rules)}\n";
         Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }

@@ -50,6 +50,9 @@ internal static partial class ClusterFolder
     {
         TenantClaims.ReleaseAll(paths);
         StoredFormats.RemoveSharedSecret(paths);
+
+        // Before the disks, or a repetition would take them for unmounted.
+        File.Delete(paths.VolumeMarker);
         _ = InPlaceRecord.Prepared(paths).Folder is var prepared && Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
         List<string> mounts =
         [
@@ -61,6 +64,8 @@ internal static partial class ClusterFolder
             .. new StreamFolder(paths).Destroy(),
             .. Directory.Exists(paths.NeededBy) ? Folders.Delete(paths.NeededBy) : [],
             .. DeleteEntries(paths.Folder, ProcessFolder()),
+            .. (paths.TryLoad()?.Replicas ?? []).Where(replica => replica.AsOf is not null).Select(replica => paths.Process(replica.Name))
+                .Where(Directory.Exists).SelectMany(folder => Folders.Delete(folder)),
             .. DeleteEntries(paths.Folder, ClusterFile()),
         ];
 
@@ -129,7 +134,7 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+|\.[0-9a-f]{8}|\.next)?|(branch|stream)-[a-z0-9-]+"
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+|\.[0-9a-f]{8}|\.next)?|(at|branch|stream)-[a-z0-9-]+"
         + @"|certificates|gateway|membership|restore|supervisor|upgrade)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 

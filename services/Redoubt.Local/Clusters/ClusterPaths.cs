@@ -156,6 +156,11 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>What names this cluster on the command line, for hints: the folder too, where the name alone would mean another one.</summary>
     public string Options(string name) => Folder == Of(name, null).Folder ? $"--name {name}" : $"--name {name} --dir {UserText.ShellWord(Folder)}";
 
+    /// <summary>The other clusters in the home and beside this one.</summary>
+    public IEnumerable<ClusterPaths> Neighbours() => new[] { RepositoryLayout.Home, Path.GetDirectoryName(Folder) }.Distinct()
+        .Where(Directory.Exists).SelectMany(parent => Directory.EnumerateDirectories(parent!)).Select(folder => new ClusterPaths(folder))
+        .Where(other => other.Folder != Folder && File.Exists(other.Spec));
+
     /// <summary>The cluster of that name, or in that folder.</summary>
     /// <exception cref="CliException">The name cannot be a folder's.</exception>
     public static ClusterPaths Of(string name, string? folder)

@@ -29,6 +29,9 @@ public sealed record ClusterSpec
     /// <summary>Major version of PostgreSQL; fixed for a volume.</summary>
     public int Postgres { get; init; } = 17;
 
+    /// <summary>The folder of programs that each major version has last run from. A release that does not know it searches again.</summary>
+    public IReadOnlyDictionary<int, string>? Builds { get; init; }
+
     /// <summary>Copies of everything: 6, 3 or 1; fixed.</summary>
     public int Copies { get; init; } = 6;
 
@@ -58,8 +61,15 @@ public sealed record ClusterSpec
     /// <summary>PostgreSQL parameters.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Lines of pg_hba.conf that come before the trust in this machine; null: none.</summary>
+    /// <summary>Lines of pg_hba.conf that come before those of <see cref="LocalAuth"/>; null: none.</summary>
     public string? Hba { get; init; }
+
+    /// <summary>What <c>--auth</c> has chosen; null: each start takes the default.</summary>
+    public string? Auth { get; init; }
+
+    /// <summary>Whether it admits loopback without a password. Each start decides that anew.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Trusts { get; init; }
 
     /// <summary>The archive or snapshot in the <c>spec.bootstrap</c> that it was made from (JSON); null: there was none.</summary>
     public string? Bootstrap { get; init; }
@@ -222,6 +232,7 @@ public sealed record ClusterSpec
     /// <summary>This spec with the members that the supervisor changes while the cluster runs taken from another.</summary>
     public ClusterSpec WithRuntimeStateOf(ClusterSpec other) => this with
     {
+        Builds = other.Builds,
         Primary = other.Primary,
         Replicas = other.Replicas,
         ReadPort = other.ReadPort,
@@ -249,6 +260,13 @@ public sealed record ClusterSpec
         Kept = other.Kept,
         Rollback = other.Rollback,
     };
+
+    /// <summary>The folder of programs that a major version has last run from; null: it has not run.</summary>
+    public string? BuildOf(int major) => Builds?.GetValueOrDefault(major);
+
+    /// <summary>This spec with a major version's folder of programs.</summary>
+    public ClusterSpec WithBuild(int major, string bin) =>
+        this with { Builds = new Dictionary<int, string>(Builds ?? new Dictionary<int, string>()) { [major] = bin } };
 
     /// <summary>This spec for a folder that has no earlier volume.</summary>
     public ClusterSpec WithoutUpgrades() => this with { VolumeFolder = null, GatewayVolume = null, Kept = null, Rollback = null };

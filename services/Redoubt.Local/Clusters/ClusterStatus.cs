@@ -89,6 +89,23 @@ public sealed record ClusterStatus
     /// <summary>Where a client connects unless it asks for a replica: the gateway if there is one. It serves no standby cluster.</summary>
     internal string? DefaultUri => (Processes is [{ Role: ProcessRoles.Primary }, ..] ? Endpoints?.Gateway : null) ?? Endpoints?.Primary;
 
+    /// <summary>This status with URIs that log in.</summary>
+    internal ClusterStatus With(ClusterLogins logins)
+    {
+        var (at, password) = (Endpoints!, logins.Shown);
+        return this with
+        {
+            Endpoints = new(In(at.Primary), [.. at.Replicas.Select(uri => In(uri)!)], In(at.Rw), In(at.Ro), at.Database)
+            {
+                Gateway = In(at.Gateway),
+                PassFile = logins.PassFile,
+            },
+            Processes = [.. Processes.Select(process => process with { Uri = In(process.Uri) })],
+        };
+
+        string? In(string? uri) => uri is null ? null : LocalDatabase.As(uri, ClusterLogins.Superuser, password);
+    }
+
     /// <summary>Where clients connect: the primary, each replica, and the two that stay the same whatever becomes of them: the primary, and reads spread over the replicas.</summary>
     /// <remarks>These URIs name the database <c>postgres</c>, as scripts expect; <c>Database</c> is the application's, if there is one.</remarks>
     public sealed record Addresses(string? Primary, IReadOnlyList<string> Replicas, string? Rw = null, string? Ro = null, string? Database = null)
@@ -213,6 +230,15 @@ public sealed record ClusterStatus
 
         /// <summary>A sentence for each feature that is off because pgshim does not find what it needs in this build of PostgreSQL.</summary>
         public IReadOnlyList<string>? DisabledFeatures { get; init; }
+
+        /// <inheritdoc cref="ComputeReport.DeclarationsReadAt"/>
+        public DateTimeOffset? DeclarationsReadAt { get; init; }
+
+        /// <inheritdoc cref="ComputeReport.DeclarationsMissing"/>
+        public IReadOnlyList<string>? DeclarationsMissing { get; init; }
+
+        /// <inheritdoc cref="ComputeReport.ChangedBySql"/>
+        public IReadOnlyList<string>? ChangedBySql { get; init; }
 
         /// <summary>Why the primary's commits wait for synchronous standbys.</summary>
         public string? StandbyProblem { get; init; }

@@ -32,12 +32,34 @@ internal static class KeptDisks
         DiskOf(kept.In(spec), copy) != DiskOf(spec, copy)
         || VolumeFolders.OtherDisks(paths, DiskOf(spec, copy)).Any(disk => VolumeFolders.DataIn(disk, kept.VolumeFolder).Any()));
 
+    /// <summary>The folders of a cluster's disks and pools that lack data although it has had a database: perhaps mount points.</summary>
+    public static List<string> Absent(ClusterPaths paths, ClusterSpec spec)
+    {
+        if (!(spec.Kept ?? []).Select(kept => kept.In(spec)).Append(spec).Any(volume => File.Exists(paths.For(volume).VolumeMarker)))
+        {
+            return [];
+        }
+
+        // A pool keeps the order to delete a copy until its node has the disk.
+        var pools = spec.Disks.Select(disk => TenantClaims.Of(spec, paths, disk)?.Pool()).OfType<PoolPaths>().Distinct();
+        return
+        [
+            .. spec.Disks.Where(disk => TenantClaims.Of(spec, paths, disk) is null).Select(paths.Process).Where(LacksData),
+            .. pools.Where(pool => !File.Exists(pool.Spec)).Select(pool => pool.Folder),
+        ];
+    }
+
     /// <summary>Deletes a volume's data on a disk, as a failure would.</summary>
     public static void Wipe(ClusterPaths paths, ClusterSpec volume, string disk)
     {
         var (folder, name) = PlaceOf(paths, volume, disk);
         VolumeFolders.DeleteData(folder, name);
     }
+
+    /// <summary>Storage that has started in a mount point leaves files there, but neither WAL nor pages.</summary>
+    private static bool LacksData(string folder) => !Directory.Exists(folder)
+        || !new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true })
+            .Any(file => file is { Extension: ".sst" } or { Extension: ".log", Directory.Name: "log" });
 
     private static (string Folder, string? Name) PlaceOf(ClusterPaths paths, ClusterSpec volume, string disk) =>
         TenantClaims.Of(volume, paths, disk) is { } claim ? (claim.DataDir(), null) : (paths.Process(disk), volume.VolumeFolder);

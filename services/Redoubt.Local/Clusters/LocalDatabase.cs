@@ -1,17 +1,26 @@
 using Npgsql;
+using Redoubt.Postgres.Queries;
+using static System.Uri;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Connections to a local cluster's PostgreSQL.</summary>
+/// <summary>Connections to a local cluster's PostgreSQL, and to its branches.</summary>
 public static class LocalDatabase
 {
+    /// <summary>A branch or a database that sleeps has to start first.</summary>
+    private const int WakeSeconds = 120;
+
     /// <summary>Connection URI of the PostgreSQL on a port.</summary>
     public static string Uri(string port) => $"postgresql://postgres@127.0.0.1:{port}/postgres";
 
-    /// <summary>A connection URI with another database in it; null: with the one that it has. It may name a password file.</summary>
+    /// <summary>A connection URI with another role, and its password unless that is null.</summary>
+    public static string As(string uri, string role, string? password) =>
+        $"postgresql://{EscapeDataString(role)}{(password is null ? "" : ":" + EscapeDataString(password))}{uri[uri.IndexOf('@')..]}";
+
+    /// <summary>A connection URI with another database; null: with the one that it has. One without a password may name a file.</summary>
     public static string InDatabase(string uri, string? database, string? passFile = null) =>
-        (database is null ? uri : uri[..(uri.LastIndexOf('/') + 1)] + System.Uri.EscapeDataString(database))
-        + (passFile is null ? "" : $"?passfile={System.Uri.EscapeDataString(passFile)}");
+        (database is null ? uri : uri[..(uri.LastIndexOf('/') + 1)] + EscapeDataString(database))
+        + (passFile is null || Parse(uri).Password is not null ? "" : $"?passfile={EscapeDataString(passFile)}");
 
     /// <summary>Npgsql's connection string to the primary, as superuser, without a pool.</summary>
     public static string ConnectionString(ClusterStatus status, string database = "postgres")
@@ -28,5 +37,25 @@ public static class LocalDatabase
 
         // Over loopback, and beside a stock server that has no certificate. Rules that ask for a password may ask for TLS too.
         SslMode = passFile is null ? SslMode.Disable : SslMode.Prefer,
-    }.ConnectionString;
+    }.RequireProof(ClusterLogins.ProofFolderOf(passFile)).ConnectionString;
+
+    /// <summary>A URI of this program as Npgsql takes it, without a pool.</summary>
+    /// <exception cref="CliException">It has a query, without which it would lead elsewhere.</exception>
+    public static NpgsqlConnectionStringBuilder Parse(string text)
+    {
+        var uri = new System.Uri(text);
+        if (uri.Query.Length > 0)
+        {
+            throw new CliException("The cluster was started by a release whose branches have no port; restart it with down and up.");
+        }
+
+        string[] login = [.. uri.UserInfo.Split(':').Select(part => UnescapeDataString(part))];
+        return new NpgsqlConnectionStringBuilder(ConnectionString(uri.Port, UnescapeDataString(uri.AbsolutePath[1..])))
+        {
+            Username = login[0],
+            Password = login.ElementAtOrDefault(1),
+            GssEncryptionMode = GssEncryptionMode.Disable,
+            Timeout = WakeSeconds,
+        };
+    }
 }

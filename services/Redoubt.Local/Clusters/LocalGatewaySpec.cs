@@ -21,4 +21,15 @@ public sealed record LocalGatewaySpec(int Port, long? SleepAfterMs = null, bool 
     /// <inheritdoc cref="GatewaySettings.Reads"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public GatewayReads Reads { get; init; }
+
+    /// <exception cref="CliException">The cluster has a parameter that a gateway would ignore.</exception>
+    internal static void RequireApplies(ClusterSpec cluster)
+    {
+        if (LoginPolicy.UnmetOf(cluster.Parameters.Keys) is { } parameter)
+        {
+            throw new CliException(
+                $"A gateway, which branches and sleep need too, cannot apply {parameter}; remove that parameter with up -f.",
+                CliException.WrongUsage);
+        }
+    }
 }

@@ -18,7 +18,7 @@ internal sealed class StatusReader : IDisposable
 {
     private const string Unreached = "compute cannot reach it";
 
-    /// <summary>A process that does not answer is reported as starting, which one on a busy machine should not be.</summary>
+    /// <summary>A process that does not answer is reported as unresponsive, which one on a busy machine should not be.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Clients of the read port wait for this answer.</summary>
@@ -33,7 +33,7 @@ internal sealed class StatusReader : IDisposable
     public async Task<ClusterStatus> ReadAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
     {
         var asked = replicas.Select(ObserveAsync).ToArray();
-        var status = Assemble(spec, port, await Task.WhenAll(processes.Select(ObserveAsync)));
+        var status = Assemble(spec, port, await Task.WhenAll(processes.Select(ObserveAsync)), processes[^1].WasReady);
         return WithReplicas(status, await Task.WhenAll(asked));
     }
 
@@ -54,7 +54,7 @@ internal sealed class StatusReader : IDisposable
             ready ? new Observation(process, new StorageReport { State = ProcessStates.Ready })
             : process.Problem is null && (spec.RestoredFrom is null || !asksProgress) ? new Observation(process)
             : await ObserveAsync(process)));
-        return Assemble(spec, port, [.. storage, compute]);
+        return Assemble(spec, port, [.. storage, compute], hasServed: false);
     }
 
     /// <summary>Adds the gateway, if there is one.</summary>
@@ -120,7 +120,7 @@ internal sealed class StatusReader : IDisposable
         compute.Segments is { } segments && segments.Count == spec.Copies * spec.Groups
         && segments.All(s => s.Connected && (spec.Groups > 1 || s.Scl == compute.Vdl));
 
-    private static ClusterStatus Assemble(ClusterSpec spec, int port, Observation[] observed)
+    private static ClusterStatus Assemble(ClusterSpec spec, int port, Observation[] observed, bool hasServed)
     {
         var compute = observed[^1].Compute;
         var cutOff = CutOff(compute);
@@ -130,7 +130,7 @@ internal sealed class StatusReader : IDisposable
         {
             LacksHoldings = o.Storage is not null && inventory.Lacks(i) ? true : null,
         }).ToList();
-        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), inventory);
+        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1]), hasServed), inventory);
         if (phase == ClusterPhases.Ready && compute?.Peer is { Role: Control.Peers.PeerRoles.Diverged } diverged)
         {
             (phase, message) = (ClusterPhases.Degraded, $"its peer was promoted, and {diverged.DescribeUnarrived()}; ./redoubt rejoin keeps them and makes it the standby");
@@ -211,6 +211,12 @@ internal sealed class StatusReader : IDisposable
             return new Observation(process, Problem: process.Problem);
         }
 
+        if (process.Pid is { } pid && Redoubt.Processes.ProcessTree.IsStopped(pid))
+        {
+            return new Observation(process, Problem: $"process {pid} is stopped; continue it with kill -CONT {pid}") { IsSilent = true };
+        }
+
+        long asked = System.Diagnostics.Stopwatch.GetTimestamp();
         var observed = process.Is.Role == ProcessRoles.Storage
             ? new Observation(process, Storage: await AskAsync(process, StatusJson.Storage))
             : process.Is.Role == ProcessRoles.Gateway ? new Observation(process, Gateway: await AskGatewayAsync(process))
@@ -220,7 +226,8 @@ internal sealed class StatusReader : IDisposable
             process.MarkReady();
         }
 
-        return observed;
+        bool hasTimedOut = observed.State is null && System.Diagnostics.Stopwatch.GetElapsedTime(asked) > 0.9 * Patience;
+        return observed with { IsSilent = hasTimedOut && process.WasReady };
     }
 
     private async Task<T?> AskAsync<T>(ManagedProcess process, JsonTypeInfo<T> document, CancellationToken cancellation = default)
@@ -251,7 +258,7 @@ internal sealed class StatusReader : IDisposable
         string state = now switch
         {
             ManagedProcess.Running or ManagedProcess.Waiting when failure is not null => ProcessStates.Failed,
-            ManagedProcess.Running => observed.State ?? ProcessStates.Starting,
+            ManagedProcess.Running => observed.State ?? (observed.IsSilent ? ProcessStates.Unresponsive : ProcessStates.Starting),
             ManagedProcess.Waiting => ProcessStates.Restarting,
             var other => other,
         };
@@ -286,6 +293,9 @@ internal sealed class StatusReader : IDisposable
             StandbyProblem = Text(compute?.StandbyProblem),
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
             DisabledFeatures = compute?.DisabledFeatures,
+            DeclarationsReadAt = compute?.DeclarationsReadAt,
+            DeclarationsMissing = compute?.DeclarationsMissing,
+            ChangedBySql = compute?.ChangedBySql,
             HeldSubscriptions = compute?.HeldSubscriptions is { Count: > 0 } held ? held : null,
             CollationMismatches = compute?.CollationMismatches is { Count: > 0 } mismatches ? mismatches : null,
             ParametersHash = Text(compute?.ParametersHash),
@@ -315,7 +325,8 @@ internal sealed class StatusReader : IDisposable
         ? report.Segments.All(s => s is { Generation: 0, Membership: MembershipStates.Learner })
         : o.Process.Failure is not null);
 
-    private static (string Phase, string? Message) Judge(ClusterSpec spec, List<ClusterStatus.Member> members, bool needsAllCopies)
+    private static (string Phase, string? Message) Judge(
+        ClusterSpec spec, List<ClusterStatus.Member> members, bool needsAllCopies, bool hasServed)
     {
         var compute = members[^1];
         var storage = members[..^1];
@@ -348,8 +359,15 @@ internal sealed class StatusReader : IDisposable
         }
 
         string doing = compute.Message ?? $"{compute.Name} is {compute.State}";
+        if (!quorum && hasServed && storage.TrueForAll(s => s.Seeding is null))
+        {
+            string needed = Plural.Of(spec.WriteQuorum, "copy", "copies");
+            return (ClusterPhases.Unavailable, $"no write quorum: a commit needs {needed}; down: {string.Join(", ", down)}; {doing}");
+        }
+
+        bool isDown = compute.State is ProcessStates.Stopped or ProcessStates.Isolated or ProcessStates.Unresponsive;
         return (
-            compute.State is ProcessStates.Stopped or ProcessStates.Isolated ? ClusterPhases.Unavailable : ClusterPhases.Starting,
+            isDown ? ClusterPhases.Unavailable : ClusterPhases.Starting,
             Reasons(storage.Where(s => s.Message is not null), "") is { Length: > 0 } reasons ? $"{reasons}; {doing}" : doing);
     }
 
@@ -386,5 +404,8 @@ internal sealed class StatusReader : IDisposable
     private sealed record Observation(ManagedProcess Process, StorageReport? Storage = null, ComputeReport? Compute = null, string? Problem = null, GatewayReport? Gateway = null)
     {
         public string? State => Storage?.State ?? Compute?.State ?? Gateway?.State;
+
+        /// <summary>It runs and does not answer.</summary>
+        public bool IsSilent { get; init; }
     }
 }

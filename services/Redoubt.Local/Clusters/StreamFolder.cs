@@ -106,7 +106,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
     public void Add(StreamRecord record, IReadOnlyDictionary<string, string> secrets)
     {
         string folder = Of(record.Definition.Name);
-        WriteInto(UserFolders.Create(folder + Unfinished), record, secrets);
+        WriteInto(UserFolders.CreateInside(folder + Unfinished), record, secrets);
         Directory.Move(folder + Unfinished, folder);
         NativeIo.SyncDirectory(paths.Streams);
         NativeIo.SyncDirectory(paths.Folder);

@@ -100,8 +100,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
 
     private ManagedProcess.Definition Define(int wantedPort)
     {
-        int port = FreePorts.From(wantedPort, "--gateway-port");
-        port = port == postgresPort ? FreePorts.From(port + 1, "--gateway-port") : port;
+        int port = FreePorts.From(wantedPort, "--gateway-port", new BranchFolder(paths).Ports.Append(postgresPort).ToHashSet());
         int[] own = FreePorts.Take(2);
         var settings = new GatewayEnvironment
         {

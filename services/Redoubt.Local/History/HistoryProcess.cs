@@ -29,13 +29,14 @@ internal static class HistoryProcess
         string port = gateway is not null && primary.Role == ProcessRoles.Primary
             ? gateway.Environment[Variables.Listen].Split(':')[^1]
             : own[Variables.Port];
+        string passwordFile = own.GetValueOrDefault(Variables.SuperuserPasswordFile, "");
         var live = new HistoryEnvironment
         {
             LiveHost = "127.0.0.1",
             LivePort = int.Parse(port, CultureInfo.InvariantCulture),
             LiveUser = "",
-            LivePasswordFile = own.GetValueOrDefault(Variables.SuperuserPasswordFile, ""),
-            LiveCaFile = "",
+            LivePasswordFile = ClusterLogins.PasswordFileOf(passwordFile),
+            LiveTlsDir = ClusterLogins.ProofFolderOf(ClusterLogins.PassFileOf(passwordFile)) ?? "",
             Database = own.GetValueOrDefault(Variables.AppDatabase, ""),
         };
         return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));

@@ -93,7 +93,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
         {
             var withdrawal = new ImportRequest(ImportVerb.Steer, NewOrder(ImportGoal.Follow), IfRequest: wanted.Request);
             bool isRunning = await ControlClient.TryAskAsync(paths, new("import", Import: withdrawal), CancellationToken.None) is not null;
-            await Console.Error.WriteLineAsync(isRunning
+            Console.Error.WriteLine(isRunning
                 ? $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}"
                 : "The request stays in force, and is carried out when the cluster is started.");
             throw;

@@ -33,6 +33,37 @@ internal static class KubernetesOnly
         ["spec.objectStore.verifyTimeout"] = "timeout(1)",
     };
 
+    /// <summary>Fields that decide which data a cluster has, or who writes it.</summary>
+    private static readonly string[] Actions = ["spec.restoreTo", "spec.export", "spec.promote", "spec.demote", "spec.rejoin"];
+
+    /// <summary>Kinds that hold or carry data, and the command for each.</summary>
+    private static readonly Dictionary<string, string> Kinds = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["ChangeStream"] = "make the stream with ./redoubt stream create",
+        ["DatabaseBranch"] = "make the branch with ./redoubt branch create",
+        ["DatabaseSnapshot"] = "take the snapshot with ./redoubt snapshot create",
+    };
+
+    /// <summary>Refuses a manifest that asks for data which <c>up</c> or a restore would not provide.</summary>
+    /// <param name="manifest">What is applied.</param>
+    /// <param name="isNew">The cluster does not exist yet, and no option names its origin.</param>
+    /// <exception cref="CliException">It does.</exception>
+    public static void Require(Manifest manifest, bool isNew)
+    {
+        if (manifest.Others.FirstOrDefault(other => Kinds.ContainsKey(other.Split(' ')[0])) is { } other)
+        {
+            throw new CliException(
+                $"{manifest.File}: a local cluster does not apply {other}; remove it from the file, "
+                + $"and {Kinds[other.Split(' ')[0]]} when the cluster runs.",
+                CliException.WrongUsage);
+        }
+
+        if (Actions.Concat(isNew ? ["spec.bootstrap.import"] : []).FirstOrDefault(manifest.Has) is { } field)
+        {
+            throw manifest.Refusal(field, $"a local cluster does not apply that; remove the field, and use {Alternatives[field]}");
+        }
+    }
+
     /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>
     public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
         ? $"Not applied, because only Kubernetes supports them: {string.Join(", ", names)}." : null;

@@ -10,9 +10,9 @@ internal static partial class Remedies
     {
         (string text, "integer" or "number") when YamlScalar.Resolve(text) is long => $"the text \"{node.Shown}\"; remove the quotes",
         (string text, "boolean") when YamlScalar.Resolve(text) is bool => $"the text \"{node.Shown}\"; remove the quotes",
-        (long or double, "string") when IsQuantity(schema["pattern"]?.Text) =>
+        (long or double, "string") when IsQuantity(ValidationRules.FormOf(schema)?.Pattern) =>
             $"{node.Shown}; write it with a unit, such as {node.Shown}Gi",
-        (long or double or bool, "string" or "integer or string") when !IsRetention(schema["pattern"]?.Text) =>
+        (long or double or bool, "string" or "integer or string") when !IsRetention(ValidationRules.FormOf(schema)?.Pattern) =>
             $"{node.Shown}; put it in quotes",
         (long, "string") => $"{node.Shown}; write it with a unit, such as {node.Shown}d",
         (_, "integer") => $"{node.Shown}; write a whole number",
@@ -22,7 +22,7 @@ internal static partial class Remedies
         _ => $"{node.Shown}; write a single value",
     };
 
-    public static string ForPattern(string text, string pattern, string path)
+    public static string ForPattern(string text, string pattern, string remedy, string path)
     {
         if (text.EndsWith('\n'))
         {
@@ -35,17 +35,8 @@ internal static partial class Remedies
                 ? $"write {bytes.Groups[1].Value}{bytes.Groups[2].Value.ToUpperInvariant()}i" : "write a quantity such as 10Gi";
         }
 
-        return path[(path.LastIndexOf('.') + 1)..] switch
-        {
-            "retention" => "write days or hours, such as 35d or 12h",
-            "url" => "write s3://bucket/prefix or azure://account/container/prefix; "
-                + "a folder is given on the command line, as file:///folder",
-            "endpoint" => "write a URL such as https://minio.example.com:9000",
-            "time" => "write a time with its zone, such as 2026-03-01T14:03:00+01:00",
-            "lsn" => "write an LSN such as 0/1A2B3C4",
-            _ when pattern == "^[a-z_][a-z0-9_]*$" => $"write lower-case letters, digits and _ (it must match {pattern})",
-            _ => $"write it so that it matches {pattern}",
-        };
+        return path.EndsWith(".url", StringComparison.Ordinal)
+            ? $"{remedy}; a folder is given on the command line, as file:///folder" : remedy;
     }
 
     public static string ForUnknownField(string name, ManifestNode schema, string path)

@@ -203,9 +203,9 @@ internal sealed class SchemaValidator
     private JsonValue ConvertText(ManifestNode node, string text, ManifestNode schema, string path)
     {
         if (HasCount(node, text.EnumerateRunes().Count(), schema, "Length", path)
-            && schema["pattern"]?.Text is { } pattern && !ValidationRules.Matches(text, pattern))
+            && ValidationRules.FormOf(schema) is var (pattern, remedy) && !ValidationRules.Matches(text, pattern))
         {
-            Refuse(node, $"{path} is {node.Shown}; {Remedies.ForPattern(text, pattern, path)}");
+            Refuse(node, $"{path} is {node.Shown}; {Remedies.ForPattern(text, pattern, remedy, path)}");
         }
 
         return JsonValue.Create(text);

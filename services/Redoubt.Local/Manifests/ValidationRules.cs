@@ -18,6 +18,9 @@ internal sealed partial class ValidationRules
     public ValidationRules()
     {
         _cel.RegisterFunction("quantity", [typeof(string)], arguments => Quantity((string)arguments[0]!));
+
+        // Rules run once every value has its form.
+        _cel.RegisterFunction("isQuantity", [typeof(string)], _ => true);
         _cel.RegisterFunction(
             "compareTo", [typeof(double), typeof(double)], arguments => (long)((double)arguments[0]!).CompareTo(arguments[1]));
         _cel.RegisterFunction("re2", [typeof(string), typeof(string)], arguments => Matches((string)arguments[0]!, (string)arguments[1]!));
@@ -26,6 +29,19 @@ internal sealed partial class ValidationRules
     /// <summary>Whether a text matches a pattern of Go, whose <c>$</c> allows no line break after it.</summary>
     public static bool Matches(string text, string pattern) =>
         Regex.IsMatch(text, pattern.Replace("$", @"\z", StringComparison.Ordinal), RegexOptions.CultureInvariant);
+
+    /// <summary>The pattern of a text, and what to write if it does not match; null: any text is taken.</summary>
+    /// <remarks>A definition has it as its first rule where it can, because the API server has no message for a <c>pattern</c>.</remarks>
+    public static (string Pattern, string Remedy)? FormOf(ManifestNode schema)
+    {
+        if (schema["x-kubernetes-validations"]?.Items is [var first, ..]
+            && FormPattern().Match(first["rule"]!.Text) is { Success: true } form)
+        {
+            return (form.Groups[1].Value, first["message"]!.Text);
+        }
+
+        return schema["pattern"]?.Text is { } pattern ? (pattern, $"write it so that it matches {pattern}") : null;
+    }
 
     /// <summary>The rules of one schema node that a value breaks.</summary>
     /// <param name="schema">The node.</param>
@@ -36,9 +52,9 @@ internal sealed partial class ValidationRules
         Dictionary<string, object?>? variables = null;
         foreach (var validation in schema["x-kubernetes-validations"]?.Items ?? [])
         {
-            // A rule with oldSelf is about changes, and one with the status spares clusters that exist.
+            // A rule with oldSelf is about changes, and one with the status spares clusters that exist. Forms are checked before.
             if (validation["rule"]!.Text is var rule && !rule.Contains("oldSelf", StringComparison.Ordinal)
-                && !rule.Contains("self.status", StringComparison.Ordinal)
+                && !rule.Contains("self.status", StringComparison.Ordinal) && !FormPattern().IsMatch(rule)
                 && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
             {
                 var named = FieldPattern().Matches(rule.Replace(EscapedImport, "import")).Select(field => written.At(field.Groups[1].Value))
@@ -96,4 +112,7 @@ internal sealed partial class ValidationRules
 
     [GeneratedRegex(@"\bself\.(\w+(\.\w+\b(?!\())*)")]
     private static partial Regex FieldPattern();
+
+    [GeneratedRegex(@"^self\.matches\(r'([^']*)'\)$")]
+    private static partial Regex FormPattern();
 }

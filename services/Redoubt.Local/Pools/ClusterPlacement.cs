@@ -37,7 +37,7 @@ internal static class ClusterPlacement
         catch (CliException e) when (spec.RestoredFrom is not null)
         {
             // The cluster or the branch that it replaces has stopped already.
-            await Console.Error.WriteLineAsync($"Warning: {spec.Name} gets dedicated storage. {e.Message}");
+            Console.Error.WriteLine($"Warning: {spec.Name} gets dedicated storage. {e.Message}");
             return spec with { StoragePool = null, StorageSizeBytes = null };
         }
     }

@@ -33,12 +33,13 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
             Require(
                 !Directory.Exists(paths.Folder) || Directory.GetFileSystemEntries(paths.Folder).All(IsHarmless),
                 $"{paths.Folder} is neither a storage pool nor empty; choose an empty folder with --dir.");
-            UserFolders.Create(paths.Folder);
+            _ = UserFolders.CreatePrivate(paths.Folder);
             BranchFolder.WritePrivate(paths.Key, RandomNumberGenerator.GetHexString(64), isDurable: true);
             PoolNodeSpec[] all = [.. Enumerable.Range(0, nodes ?? UsualNodes).Select(i => NewNode(i, ClusterDefinition.ZoneOf(i)))];
             PoolJson.Write(paths.Spec, new PoolSpec(PoolSpec.CurrentFormat, name, Guid.NewGuid(), 1, all), PoolJson.Default.PoolSpec);
         }
 
+        PrivateFiles.Close(paths.Folder);
         int has = paths.Load().Present.Count();
         Require((nodes ?? has) == has, $"The pool has {has} nodes; change that with ./redoubt storage-pool add-node or drain.");
         var spec = await paths.ChangeAsync(

@@ -56,7 +56,10 @@ internal sealed class PoolSupervisor(PoolPaths paths)
                 }
                 catch (Exception e) when (Failure.Foreseen(e) is not null)
                 {
-                    await (e.Message == said ? Task.CompletedTask : Console.Error.WriteLineAsync(said = e.Message));
+                    if (e.Message != said)
+                    {
+                        Console.Error.WriteLine(said = e.Message);
+                    }
                 }
 
                 await Task.Delay(Poll, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -140,6 +143,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             [Variables.HttpListen] = node.Http,
             [Variables.TlsDir] = paths.Common.TlsOf(ClusterPaths.StorageRole),
             [Variables.Drills] = "1",
+            [Variables.DrillTokenFile] = DrillToken.FilePath,
             ["DOTNET_ROOT"] = _build.DotnetRoot,
         };
         return new ManagedProcess.Definition(

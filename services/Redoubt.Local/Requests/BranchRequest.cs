@@ -31,6 +31,9 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>Null: the application's database, else <c>postgres</c>.</summary>
     public string? ScriptDatabase { get; init; }
 
+    /// <summary>The role in the URI of the answer; null: the branch's own choice.</summary>
+    public string? User { get; init; }
+
     /// <summary>The cluster that a detach makes.</summary>
     public DetachTarget? Target { get; init; }
 

@@ -63,7 +63,8 @@ internal sealed record StreamChange
             throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, topics, size, TLS and SASL.");
         }
 
-        return StreamRules.ProblemOf(stream) is { } problem ? throw Wrong($"{problem}.") : (stream, secrets);
+        return (StreamRules.ProblemOf(stream) ?? StreamRules.LoginProblem(stream)) is { } problem ? throw Wrong($"{problem}.")
+            : (stream, secrets);
     }
 
     private KafkaTarget ApplyTo(KafkaTarget kafka, Dictionary<string, string> secrets)

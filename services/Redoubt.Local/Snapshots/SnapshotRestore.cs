@@ -119,12 +119,12 @@ internal static class SnapshotRestore
         var from = new RestoredFrom(of.Name, source.Folder, of.Volume, snapshot, pin.Id, pinName, of.Groups);
         try
         {
-            Directory.CreateDirectory(paths.Folder);
+            _ = Toolchain.UserFolders.CreatePrivate(paths.Folder);
             Directory.CreateDirectory(paths.Logs);
             spec = spec with { RestoredFrom = from, CopyId = spec.Volume };
             RestoreFiles.IssueCertificate(source, of, paths);
             RestoreFiles.Write(paths, from, of.WithoutTls, status.Processes.Where(p => p.Role == "storage").Select(p => p.Endpoint!));
-            new SecretFolder(source).PassLoginTo(new SecretFolder(paths));
+            new ClusterLogins(source).PassTo(paths);
             RestoreFiles.Register(source, name, paths);
             spec.Save(paths.Spec);
             return spec;

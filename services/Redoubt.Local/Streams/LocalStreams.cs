@@ -235,9 +235,12 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         if (change.SnapshotRequests?.Keys.Where(key => key != StreamDefinition.AllTables).ToList() is [_, ..] requested)
         {
             await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
-            var held = (await running.DescribeAsync()).Tables.Where(table => table.State == StreamTableStates.Held).ToList();
+            var listing = await running.DescribeAsync();
+            var held = listing.Tables.Where(table => table.State == StreamTableStates.Held).ToList();
             var others = requested.Select(SqlTableName.Parse).Where(table => !held.Exists(one => one.Name == table.ToString()));
-            await TableCheck.RequirePublishedAsync(primary, stream, others, _stop.Token);
+
+            // A stream can stop at the change of a table that is dropped, or not in its publication yet.
+            await TableCheck.RequirePublishedAsync(primary, stream, listing.State == StreamStates.Stopped ? [] : others, _stop.Token);
         }
 
         var record = before with { Definition = stream };

@@ -93,7 +93,7 @@ internal static class StreamClient
     {
         if ((await AskAsync(paths, request, cancellation)).Notice is { } notice)
         {
-            await Console.Error.WriteLineAsync(notice);
+            Console.Error.WriteLine(notice);
         }
 
         // In any other state, it is a new stream of the same name.

@@ -7,20 +7,10 @@ namespace Redoubt.Local.Streams;
 /// <summary>What <c>up -f</c> and an in-place restore must do about a cluster's streams.</summary>
 internal static class StreamCompatibility
 {
-    private const string Kind = "ChangeStream";
-
-    /// <summary>Refuses a manifest that has a stream, or that would stop the cluster's.</summary>
+    /// <summary>Refuses a manifest that would stop the cluster's streams.</summary>
     /// <exception cref="CliException">It does.</exception>
     public static void Require(Manifest manifest, ClusterSpec spec, ClusterPaths paths)
     {
-        if (manifest.Others.FirstOrDefault(other => other.Split(' ')[0].Equals(Kind, StringComparison.OrdinalIgnoreCase)) is { } stream)
-        {
-            throw new CliException(
-                $"{manifest.File}: up -f does not apply {stream}; remove it from the file, "
-                + "and make the stream with ./redoubt stream create when the cluster runs.",
-                CliException.WrongUsage);
-        }
-
         if (StreamLife.IsLevelTooLow(spec.Parameters) && new StreamFolder(paths).Names() is [var first, ..])
         {
             throw manifest.Refusal(

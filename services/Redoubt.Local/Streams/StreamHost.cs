@@ -43,7 +43,7 @@ internal sealed record StreamHost(
     public static NpgsqlConnection ConnectionTo(ManagedProcess compute, string database)
     {
         int port = int.Parse(compute.Is.Environment[Variables.Port], CultureInfo.InvariantCulture);
-        string? passFile = SecretFolder.PassFileOf(compute.Is.Environment[Variables.SuperuserPasswordFile]);
+        string? passFile = ClusterLogins.PassFileOf(compute.Is.Environment[Variables.SuperuserPasswordFile]);
         return new NpgsqlConnection(new NpgsqlConnectionStringBuilder(LocalDatabase.ConnectionString(port, database, passFile))
         {
             Options = "-c search_path=pg_catalog -c statement_timeout=0 -c transaction_timeout=0 -c idle_session_timeout=0",

@@ -19,6 +19,10 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     public const string ReaderSuffix = "-reader";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>The variables that change with the cluster.</summary>
+    private static readonly string[] Followed =
+        [Variables.StreamGateway, Variables.Segments, Variables.ServerTlsDir, Variables.SuperuserPasswordFile];
     private readonly StreamHost _host;
     private readonly int[] _ports = FreePorts.Take(2);
     private readonly LogFile _streamLog, _readerLog;
@@ -198,7 +202,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     private List<(ManagedProcess Process, ManagedProcess.Definition Wanted)> Outdated() =>
     [
         .. new[] { (Process: Stream, Wanted: DefineStream(_wanted ?? _record)), (Process: Reader, Wanted: DefineReader()) }
-            .Where(p => (p.Process == Stream && _wanted is not null) || new[] { Variables.StreamGateway, Variables.Segments }
+            .Where(p => (p.Process == Stream && _wanted is not null) || Followed
                 .Any(name => p.Process.Is.Environment.GetValueOrDefault(name) != p.Wanted.Environment.GetValueOrDefault(name))),
     ];
 
@@ -218,8 +222,8 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
             Definition = record.Definition,
             Primary = $"127.0.0.1:{_host.Primary().Is.Environment[Variables.Port]}",
             Gateway = _host.Gateway()?.Is.Environment[Variables.Listen] ?? "",
-            SuperuserPasswordFile = new SecretFolder(_host.Paths).SuperuserPassword,
-            ServerTlsDir = "",
+            SuperuserPasswordFile = new ClusterLogins(_host.Paths).PasswordFile,
+            ServerTlsDir = new ClusterLogins(_host.Paths).ProofFolder ?? "",
             ReaderSocket = ReaderSocket,
             KafkaSecretsDir = record.Definition.Kafka is null ? "" : _host.Folder.SecretsOf(Name),
             HttpListen = $"127.0.0.1:{_ports[0]}",

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
+using Redoubt.Archive.Stores;
+using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Upgrades;
@@ -46,6 +48,14 @@ internal static class ArchiveDrain
     /// <exception cref="CliException">It does not get there; the cluster serves again.</exception>
     public static async Task RunningAsync(IUpgradeHost host, KeptVolumes kept, CancellationToken stop)
     {
+        // Storage answers only for the archive that it was started with.
+        if (ClusterSpec.Load(host.Paths.Spec)?.Archive is { } archive && archive != host.Spec.Archive)
+        {
+            string options = host.Paths.Options(host.Spec.Name);
+            throw new CliException($"{host.Spec.Name} is not deleted, because its archive has changed since it was started; add --force "
+                + $"to give that archive up, or repeat the command after: ./redoubt down {options} && ./redoubt up {options} --detach");
+        }
+
         foreach (var volume in host.Spec.Kept ?? [])
         {
             Require(host.Spec, await AwaitAsync(() => kept.BacklogAsync(volume.Volume), stop));
@@ -59,7 +69,7 @@ internal static class ArchiveDrain
         try
         {
             await Task.WhenAll(writers.Select(process => process.StopAsync(TimeSpan.FromSeconds(60))));
-            await DrainAsync(host.Spec, host.Spec.Volume, host.Status, host.Storage, host.Client, stop);
+            await DrainAsync(host.Spec, host.Paths, host.Spec.Volume, host.Status, host.Storage, host.Client, stop);
         }
         catch (CliException)
         {
@@ -82,17 +92,39 @@ internal static class ArchiveDrain
     public static async Task StoppedAsync(ClusterSpec spec, ClusterPaths paths, FileStream held, CancellationToken cancellation)
     {
         await using var offline = new OfflineStorage(spec, paths, held);
+        await RequireMountedAsync(spec, paths, cancellation);
         foreach (var volume in (spec.Kept ?? []).Where(kept => !kept.IsSettled).Select(kept => kept.Volume).Append(spec.Volume))
         {
             var storage = await offline.StartAsync(volume);
-            await DrainAsync(spec, volume, offline.Status, storage.Processes, storage.Client, cancellation);
+            await DrainAsync(spec, paths, volume, offline.Status, storage.Processes, storage.Client, cancellation);
+        }
+    }
+
+    /// <summary>Storage would write a new archive into an empty mount point, where the disk hides it afterwards.</summary>
+    private static async Task RequireMountedAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        using var store = ObjectStores.Open(spec.Archive!);
+        try
+        {
+            if (store is FolderStore
+                && !(await store.FoldersAsync(cancellation)).Any(name => Guid.TryParse(name, out var id) && spec.Has(id)))
+            {
+                throw new CliException($"{spec.Name} is not deleted, because its archive is missing from {spec.Archive}; mount that disk "
+                    + "and repeat the command. To write a new archive there first: "
+                    + $"./redoubt up {paths.Options(spec.Name)} --archive {UserText.ShellWord(spec.Archive!)} --detach");
+            }
+        }
+        catch (ObjectStoreException)
+        {
+            // Storage meets the same error, and reports it.
         }
     }
 
     private static async Task DrainAsync(
-        ClusterSpec spec, Guid volume, StatusReader status, IReadOnlyList<ManagedProcess> copies, StorageClient client,
+        ClusterSpec spec, ClusterPaths paths, Guid volume, StatusReader status, IReadOnlyList<ManagedProcess> copies, StorageClient client,
         CancellationToken cancellation)
     {
+        bool hadDatabase = File.Exists(paths.For(spec.Kept?.FirstOrDefault(kept => kept.Volume == volume)?.In(spec) ?? spec).VolumeMarker);
         var clock = Stopwatch.StartNew();
         Lsn? last = null;
         Require(spec, await AwaitAsync(ObserveAsync, cancellation));
@@ -105,7 +137,7 @@ internal static class ArchiveDrain
                 last ??= await FindEndAsync(client, volume.ToString("D"), cancellation);
             }
 
-            return ArchiveBacklog.Of(reports, spec.WriteQuorum, last);
+            return ArchiveBacklog.Of(reports, spec.WriteQuorum, last, hadDatabase);
         }
     }
 

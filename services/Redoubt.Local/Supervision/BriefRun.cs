@@ -9,7 +9,7 @@ internal static class BriefRun
     public static async Task<T> RunAsync<T>(ClusterSpec spec, ClusterPaths paths, Func<Task<T>> work, CancellationToken cancellation)
     {
         await Prerequisites.PrepareAsync(spec, paths, Console.Error.WriteLine, cancellation);
-        await using var supervisor = await Supervisor.StartAsync(spec, paths, _ => { }, cancellation);
+        await using var supervisor = await Supervisor.StartAsync(LocalAuth.AtStart(spec), paths, _ => { }, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
         return await work();
     }

@@ -38,6 +38,12 @@ internal static class ClusterStop
             new FolderOwnership(paths, spec).RequireNewest();
         }
 
+        if (spec is not null && !force && KeptDisks.Absent(paths, spec) is [_, ..] absent)
+        {
+            throw new CliException($"{spec.Name} is not deleted, because its data is missing from {string.Join(", ", absent)}; "
+                + "mount the disk and repeat the command, or add --force to leave whatever is on that disk.");
+        }
+
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
         await ImportAtStop.WarnAsync(destroy ? null : status);
@@ -64,7 +70,7 @@ internal static class ClusterStop
         if (status?.Processes.FirstOrDefault(p => p.Role == "primary")?.Message is { } waiting
             && waiting.StartsWith("waiting for a quorum", StringComparison.Ordinal))
         {
-            await Console.Error.WriteLineAsync(
+            Console.Error.WriteLine(
                 $"No write quorum answered: the commits that waited for one were not acknowledged ({waiting}).");
         }
 
@@ -95,12 +101,12 @@ internal static class ClusterStop
             var (mounts, foreign) = ClusterFolder.Destroy(paths);
             foreach (string mount in mounts)
             {
-                await Console.Error.WriteLineAsync($"{mount} is a mount point: it stays, empty.");
+                Console.Error.WriteLine($"{mount} is a mount point: it stays, empty.");
             }
 
             if (foreign.Count > 0)
             {
-                await Console.Error.WriteLineAsync(
+                Console.Error.WriteLine(
                     $"{paths.Folder} stays, with files that Redoubt did not create: "
                     + $"{string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
             }

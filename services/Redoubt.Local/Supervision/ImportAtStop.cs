@@ -50,7 +50,7 @@ internal static class ImportAtStop
         }
         catch (CliException e)
         {
-            await Console.Error.WriteLineAsync($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
+            Console.Error.WriteLine($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
             return false;
         }
 

@@ -1,3 +1,5 @@
+using Redoubt.Archive.Stores;
+using Redoubt.Control.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
@@ -8,7 +10,8 @@ namespace Redoubt.Local.Supervision;
 internal static class Prerequisites
 {
     /// <summary>Makes the folder, and fetches and checks the programs that a cluster needs.</summary>
-    public static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
+    /// <returns>The folder of PostgreSQL's programs.</returns>
+    public static async Task<string> PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
     {
         _ = Tool.Require("setsid", "apt-get install util-linux");
         string setpriv = Tool.Require("setpriv", "apt-get install util-linux");
@@ -19,8 +22,10 @@ internal static class Prerequisites
 
         try
         {
-            UserFolders.Create(paths.Folder);
+            // Closed at every start: its user or an earlier release may have made it.
+            PrivateFiles.Close(UserFolders.CreatePrivate(paths.Folder), OsAccount.ForPostgres());
             Directory.CreateDirectory(paths.Logs);
+            CloseArchive(spec);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -29,7 +34,7 @@ internal static class Prerequisites
         }
 
         string[] found = await Task.WhenAll(
-            PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation), PgShim.EnsureAsync(cancellation));
+            ClusterBuild.ResolveAsync(spec, paths, say, cancellation), PgShim.EnsureAsync(cancellation));
         var (bin, shim) = (found[0], found[1]);
         if (OsAccount.ForPostgres() is { MustChange: true } account)
         {
@@ -48,5 +53,33 @@ internal static class Prerequisites
         _ = RepositoryLayout.Service("Redoubt.Compute");
         _ = spec.Gateway is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
         _ = new StreamFolder(paths).Names() is [] ? null : RepositoryLayout.Service("Redoubt.Stream");
+        return bin;
+    }
+
+    /// <summary>Only what is Redoubt's in it: the archive's own folder may hold other things, and other users' volumes.</summary>
+    private static void CloseArchive(ClusterSpec spec)
+    {
+        using var store = spec.Archive is null ? null : ObjectStores.Open(spec.Archive);
+        if (store is not FolderStore { Root: var root } || !Directory.Exists(root))
+        {
+            return;
+        }
+
+        foreach (string folder in Directory.EnumerateDirectories(root))
+        {
+            string name = Path.GetFileName(folder);
+            if ((Guid.TryParseExact(name, "D", out _) || name == BranchArchive.Folder)
+                && NativeFile.IsOwnedByUs(folder, OsAccount.ForPostgres()))
+            {
+                try
+                {
+                    PrivateFiles.Close(folder);
+                }
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+                {
+                    // A file system without modes, or a read-only one. Storage reports an archive that it cannot write.
+                }
+            }
+        }
     }
 }

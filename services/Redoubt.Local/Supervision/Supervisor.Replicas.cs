@@ -50,7 +50,9 @@ internal sealed partial class Supervisor
         {
             if (await _status.SaysAsync(replica) is (ProcessRoles.Replica, ProcessStates.Ready))
             {
-                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.InDatabase(LocalDatabase.Uri(replica.Is.Environment[Variables.Port]), _spec.AppDatabase, new SecretFolder(_paths).PassFile)}";
+                var logins = new ClusterLogins(_paths);
+                string uri = LocalDatabase.As(LocalDatabase.Uri(replica.Is.Environment[Variables.Port]), ClusterLogins.Superuser, logins.Shown);
+                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.InDatabase(uri, _spec.AppDatabase, logins.PassFile)}";
             }
 
             if (asOf is not null && await _status.FailureAsync(replica) is { } problem)
@@ -81,7 +83,7 @@ internal sealed partial class Supervisor
         {
             // Outside the lock: a failover does not wait for it.
             int port = int.Parse(replica.Is.Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture);
-            string server = LocalDatabase.ConnectionString(port, passFile: new SecretFolder(_paths).PassFile);
+            string server = LocalDatabase.ConnectionString(port, passFile: new ClusterLogins(_paths).PassFile);
             bool isIdle = await _drain.RunAsync(replica, server, _stop.Token);
             return await DeleteReplicaAsync(name) + (isIdle ? "" : $"; sessions that were still busy after {ReplicaDrain.Limit.Seconds} s were ended");
         }

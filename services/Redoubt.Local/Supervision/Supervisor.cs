@@ -104,9 +104,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Starts the processes of a cluster; a taken port is said and replaced by the next free one.</summary>
     public static async Task<Supervisor> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
     {
-        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
+        string bin = await ClusterBuild.ResolveAsync(spec, paths, say, cancellation);
         string shim = await PgShim.EnsureAsync(cancellation);
-        int port = FreePorts.From(spec.Port);
+        int port = FreePorts.From(spec.Port, reserved: new BranchFolder(paths).Ports);
         if (port != spec.Port)
         {
             say($"Port {spec.Port} is in use; PostgreSQL listens on {port}.");
@@ -133,15 +133,16 @@ internal sealed partial class Supervisor : IAsyncDisposable
         new FolderOwnership(paths, spec).MarkEarlier(spec.Kept?.Select(kept => kept.Volume) ?? []);
 
         // The ports that the cluster keeps are claimed first, or one of them could be drawn for another of its processes.
-        var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
         Array.ForEach([port, spec.ReadPort, spec.Gateway?.Port ?? 0], kept => FreePorts.TryKeep(kept));
+        new BranchFolder(paths).KeepPorts();
+        var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
         var zones = spec.Router is null ? ZoneLinks.FromEnvironment() : null;
         spec = zones is null ? spec : spec with { Router = zones.NewRouter() };
         var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held) { _zones = zones };
         supervisor._replicas = [.. replicas.Select(supervisor.MakeReplica)];
-        if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas))
+        if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas) || spec.BuildOf(spec.Postgres) != pgBin)
         {
-            supervisor.Change(now => now with { ReadPort = supervisor._reads.Port, Replicas = replicas });
+            supervisor.Change(now => now.WithBuild(spec.Postgres, pgBin) with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
         RollbackMarks.Reopen(paths, spec);
@@ -397,9 +398,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         return processes.Concat(replicas);
     }
 
-    private Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => _status.WithGatewayAsync(
-        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase, PassFile = new SecretFolder(_paths).PassFile } },
-        _gateway.Process, _gateway.Wanted);
+    private async Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => (await _status.WithGatewayAsync(
+        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase } },
+        _gateway.Process, _gateway.Wanted)).With(new ClusterLogins(_paths));
 
     private async Task WaitUntilLinkedAsync(ManagedProcess gateway)
     {
@@ -477,10 +478,12 @@ internal sealed partial class Supervisor : IAsyncDisposable
     {
         try
         {
-            using var answer = await _http.PostAsync($"http://{process.Is.Http}/drill/{drill}", null);
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{process.Is.Http}/drill/{drill}");
+            request.Headers.Authorization = new("Bearer", DrillToken.Read());
+            using var answer = await _http.SendAsync(request);
             if (!answer.IsSuccessStatusCode)
             {
-                throw new CliException($"{process.Is.Name} does not know the drill '{drill}' (HTTP {(int)answer.StatusCode}).");
+                throw new CliException($"{process.Is.Name} refuses the drill '{drill}' (HTTP {(int)answer.StatusCode}).");
             }
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)

@@ -28,9 +28,6 @@ public static class PostgresBinaries
         return Found.TryGetValue(major, out string? bin) ? bin : Found[major] = await source.EnsureAsync(cancellation);
     }
 
-    /// <summary>Takes the folder that a command has found, whose environment a supervisor does not have.</summary>
-    internal static void Remember(int major, string bin) => Found[major] = bin;
-
     /// <summary>Path of a client program such as psql, by preference the one that came with the server. Nothing is downloaded.</summary>
     public static string? FindClient(string program, int major = 17) => PostgresFolders.OfThisMachine.FindClient(program, major);
 

@@ -43,7 +43,7 @@ public static class RepositoryLayout
             Environment.GetEnvironmentVariable(PublishedVariable) is { Length: > 0 } published ? published : null,
         ];
         return folders.OfType<string>().Select(f => Path.GetFullPath(Path.Combine(f, project, project)))
-            .Append(Path.Combine(Root, "services", project, "bin", "Release", "net10.0", project))
+            .Append(Path.Combine(Root, "services", project, "bin", "Release", "net11.0", project))
             .FirstOrDefault(File.Exists)
             ?? throw new CliException($"{project} is not built; run ./redoubt at the top of the project, which builds it.");
     }

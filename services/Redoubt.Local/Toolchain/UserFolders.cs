@@ -77,6 +77,16 @@ internal static class UserFolders
         return folder;
     }
 
+    /// <summary>Makes a folder for data, which is closed to other users. Missing parents are made as by <see cref="Create"/>.</summary>
+    public static string CreatePrivate(string folder)
+    {
+        _ = Create(Path.GetDirectoryName(folder)!);
+        return CreateInside(folder);
+    }
+
+    /// <summary>The same inside a cluster's folder, where missing parents are closed too.</summary>
+    public static string CreateInside(string folder) => PrivateFiles.CreateFolder(folder, OsAccount.ForPostgres());
+
     /// <summary>The specification has an empty or relative value ignored.</summary>
     private static string? Find(Func<string, string?> variable, string name, string belowHome) =>
         variable(name) is ['/', ..] named ? Path.GetFullPath(Path.Combine(named, "redoubt"))

@@ -48,6 +48,17 @@ internal static class DesiredArchive
                 + "name the key's file with --archive-key, or use --archive none");
         }
 
+        // Only a manifest that has brought the key can take it away.
+        bool dropsItsKey = store is not null && spec.ArchiveKey?.Contains($"/{SecretFolder.Name}/", StringComparison.Ordinal) == true;
+        if (key is null && (manifest?.Spec.ObjectStore?.EncryptionSecretName is not null
+            || (spec is { Archive: not null, ArchiveKey: not null } && !dropsItsKey)))
+        {
+            throw new CliException(
+                $"The cluster's archive is encrypted, but {PlaceOf(url)} would not be; name a key with --archive-key, "
+                + "or turn encryption off with --archive none first.",
+                CliException.WrongUsage);
+        }
+
         return spec with
         {
             Archive = url,

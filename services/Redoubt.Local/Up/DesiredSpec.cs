@@ -53,6 +53,8 @@ internal static class DesiredSpec
             Postgres = Fixed("--postgres", request.Postgres, "spec.postgres.version", existing?.Postgres, spec.Postgres),
             Port = request.Port ?? spec.Port,
             WithoutTls = !request.Tls ?? spec.WithoutTls,
+            Auth = request.Auth ?? spec.Auth,
+            Trusts = request.Auth is null ? spec.Trusts : request.Auth == LocalAuth.Trust,
             Replicas = (request.Replicas ?? manifest?.Number("spec.replicas")) switch
             {
                 null => spec.Replicas,
@@ -71,7 +73,13 @@ internal static class DesiredSpec
 
         // A Secret's key has been checked, and is in no file yet.
         (request.Secrets?.Archive?.KeyFile is null ? spec : spec with { ArchiveKey = null }).Validate();
-        return DesiredGateway.In(DesiredPool.In(DesiredPeer.In(spec, existing, request), existing, request), request);
+        spec = DesiredGateway.In(DesiredPool.In(DesiredPeer.In(spec, existing, request), existing, request), request);
+        if (spec.Gateway is not null)
+        {
+            LocalGatewaySpec.RequireApplies(spec);
+        }
+
+        return spec;
     }
 
     /// <summary>What counts only when the database is made.</summary>
@@ -141,6 +149,7 @@ internal static class DesiredSpec
         Require((spec.AppUser ?? database.Owner) == database.Owner, "spec.database.owner", $"has the owner {spec.AppUser}");
         Require(SourceOf(bootstrap) == spec.Bootstrap, "spec.bootstrap.restore", "was not made from this archive and point in time");
         Require(SourceOf(bootstrap) == spec.Bootstrap, "spec.bootstrap.snapshot", "was not made from this snapshot");
+        Require(false, "spec.bootstrap.branch", "was not made from a DatabaseBranch");
         Require(
             spec.Bootstrap is not null || WithoutDefault(spec.InitDb).SetEquals(WithoutDefault(InitDb(manifest))),
             "spec.bootstrap.initdb",

@@ -8,7 +8,6 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
-using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Up;
@@ -41,6 +40,7 @@ internal static class ManifestBootstrap
     {
         ClusterFolder.RequireUnused(paths);
         _ = request.Secrets?.Save();
+        await EarlierData.RequireNoneAsync(spec, request, paths, cancellation);
         return VolumeOrigin.Of(request.Manifest?.Spec.Bootstrap ?? new BootstrapSpec()) switch
         {
             VolumeOrigin.Archive archive => await RestoreAsync(spec, archive.Source, request, paths, cancellation),
@@ -138,10 +138,7 @@ internal static class ManifestBootstrap
         const string Path = "spec.bootstrap.snapshot";
         var manifest = request.Manifest!;
         var holders = new List<(ClusterPaths Paths, ClusterSpec Spec)>();
-        foreach (var neighbour in new[] { RepositoryLayout.Home, System.IO.Path.GetDirectoryName(paths.Folder) }.Distinct()
-            .Where(Directory.Exists)
-            .SelectMany(parent => Directory.EnumerateDirectories(parent!)).Select(folder => new ClusterPaths(folder))
-            .Where(other => File.Exists(other.Spec)))
+        foreach (var neighbour in paths.Neighbours())
         {
             if (await ControlClient.TryAskAsync(neighbour, new ControlRequest("status"), cancellation) is { Status: not null })
             {

@@ -15,11 +15,11 @@ internal static class RestoreWithManifest
     public static ClusterSpec Describe(UpRequest request, string? option)
     {
         var manifest = request.Manifest!;
+        KubernetesOnly.Require(manifest, isNew: false);
         var spec = DesiredSpec.Of(null, request with { IsRestored = true });
         var replaced = ((string[])["spec.bootstrap.restore", "spec.bootstrap.snapshot"])
             .Where(path => option is not null && manifest.Has(path))
-            .Select(path => $"{path} is not applied: {option} takes precedence.")
-            .Concat(manifest.Has("spec.pointInTimeReplicas") ? ["spec.pointInTimeReplicas is not applied; run up -f afterwards."] : []);
+            .Select(path => $"{path} is not applied: {option} takes precedence.");
         foreach (string notice in ManifestNotices.Of(manifest, null, spec, request.Secrets).Concat(replaced))
         {
             Console.Error.WriteLine(notice);

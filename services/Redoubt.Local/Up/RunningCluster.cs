@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -21,7 +22,8 @@ internal static class RunningCluster
         Console.WriteLine($"{spec.Name} is running already.");
         await DesiredLayout.ApplyAsync(before, spec, paths, cancellation);
         await DesiredPool.ApplyAsync(before, spec, paths, cancellation);
-        bool reloads = spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
+        bool changesAuth = spec.Trusts != before.Trusts;
+        bool reloads = changesAuth || spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
         if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
         {
             var now = ClusterSpec.Load(paths.Spec)!;
@@ -36,7 +38,8 @@ internal static class RunningCluster
             Console.WriteLine(spec.Peer is { } peer ? $"Its peer archives to {DesiredArchive.PlaceOf(peer.Url)}." : "It has no peer now.");
         }
 
-        if (spec.Gateway is not null || before.Gateway is not null)
+        // That request also gives the streams their new settings.
+        if (spec.Gateway is not null || before.Gateway is not null || changesAuth)
         {
             await ApplyGatewayAsync(before, spec, paths, cancellation);
         }
@@ -57,7 +60,7 @@ internal static class RunningCluster
             }
         }
 
-        if (hasNewSecrets && spec.Follows is null)
+        if ((hasNewSecrets || changesAuth) && spec.Follows is null)
         {
             await WaitForPasswordAsync(paths, cancellation);
         }
@@ -70,7 +73,32 @@ internal static class RunningCluster
             Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
         }
 
-        return await ControlClient.StatusAsync(paths, cancellation);
+        // An object may have been installed or dropped since the agent's last look. Nothing changes in a sleep.
+        var status = await ControlClient.StatusAsync(paths, cancellation);
+        bool applies = spec.Declared != before.Declared
+            || (spec.Declared is not null && status.Processes.Any(p => p is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }));
+        return applies && spec.Follows is null ? await ApplyDeclarationsAsync(paths, cancellation) : status;
+    }
+
+    /// <returns>The status once the primary has tried all of the roles, databases and extensions that are declared now.</returns>
+    private static async Task<ClusterStatus> ApplyDeclarationsAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        var asked = DateTimeOffset.UtcNow;
+        _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(50, cancellation))
+        {
+            var status = await ControlClient.StatusAsync(paths, cancellation);
+            if (status.Processes.Any(process => process.DeclarationsReadAt >= asked))
+            {
+                return status;
+            }
+
+            if (clock.Elapsed > (status.Phase is ClusterPhases.Ready or ClusterPhases.Degraded ? StartWatch.Deadline : ReloadTimeout))
+            {
+                throw new CliException("The roles, databases and extensions are stored, but the primary has not applied them "
+                    + $"({status.Message ?? status.Phase}); see ./redoubt status.");
+            }
+        }
     }
 
     /// <returns>Whether a value has changed.</returns>
@@ -83,7 +111,7 @@ internal static class RunningCluster
         bool isChanged = secrets?.Save() == true;
         if (isFollowed)
         {
-            folder.Complete(spec);
+            new ClusterLogins(paths).Complete(spec with { WithoutTls = !File.Exists(paths.AuthorityCertificate) || before.WithoutTls });
         }
 
         if (isChanged && isFollowed && !before.WithoutTls)
@@ -179,12 +207,6 @@ internal static class RunningCluster
 
     private static void Describe(ClusterSpec before, ClusterSpec spec, ClusterPaths paths)
     {
-        if (spec.Declared != before.Declared)
-        {
-            Console.WriteLine(
-                "Its roles, databases and extensions follow the manifest within seconds; ./redoubt status reports any failure.");
-        }
-
         if (spec.CacheSizeMb != before.CacheSizeMb)
         {
             string size = spec.CacheSizeMb == 0 ? "what is free on the disk" : $"{spec.CacheSizeMb} MiB";
@@ -193,6 +215,8 @@ internal static class RunningCluster
 
         (bool Changed, string What)[] atStart =
         [
+            (spec.Trusts && !LocalAuth.AtStart(spec).Trusts, $"--auth {LocalAuth.Password}"),
+            (ClusterBuild.Change(spec) is not null, $"the PostgreSQL in {ClusterBuild.Change(spec)}"),
             (spec.Port != before.Port, $"--port {spec.Port}"),
             ((spec.Gateway?.Port - before.Gateway?.Port) is not (null or 0), $"--gateway-port {spec.Gateway?.Port}"),
             (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),

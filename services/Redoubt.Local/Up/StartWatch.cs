@@ -41,7 +41,7 @@ internal sealed class StartWatch
     }
 
     /// <summary>In its first attempt, and with no known obstacle.</summary>
-    private static bool IsStarting(ClusterStatus.Member process) =>
+    public static bool IsStarting(ClusterStatus.Member process) =>
         process is { Restarts: 0 } and ({ State: ProcessStates.Recovering } or { State: ProcessStates.Starting, Message: null });
 
     /// <summary>Whether some processes have failed or lack a standby, and all others are ready: waiting longer changes nothing.</summary>

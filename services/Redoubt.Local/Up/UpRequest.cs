@@ -28,6 +28,9 @@ internal sealed record UpRequest(string Name)
 
     public bool? Tls { get; init; }
 
+    /// <summary><c>password</c> or <c>trust</c>.</summary>
+    public string? Auth { get; init; }
+
     public bool? Gateway { get; init; }
 
     public int? GatewayPort { get; init; }
@@ -68,6 +71,9 @@ internal sealed record UpRequest(string Name)
 
     /// <summary>A new cluster begins with an archive or a snapshot, whatever the manifest's <c>spec.bootstrap</c> says.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>A new cluster may be empty although its pool or its archive has data of its name.</summary>
+    public bool StartsOver { get; init; }
 
     public Manifest? Manifest { get; init; }
 

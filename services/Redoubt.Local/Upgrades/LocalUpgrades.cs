@@ -176,7 +176,7 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
                 throw new CliException($"{host.Spec.Name} has PostgreSQL {host.Spec.Postgres} by now.");
             }
 
-            PostgresBinaries.Remember(request.Postgres, request.Bin!);
+            host.ChangeVolumes(spec => spec.WithBuild(request.Postgres, request.Bin!));
             var progress = _progress = new UpgradeProgress(request, host.Note);
             Track(Task.Run(() => RunAsync(progress)));
             return progress;

@@ -53,7 +53,7 @@ internal sealed class UpgradeJob(IUpgradeHost host, int postgres, string bin)
 
     public async Task StartAsync(UpgradeEnvironment upgrade)
     {
-        UserFolders.Create(Folder);
+        _ = UserFolders.CreateInside(Folder);
         NativeIo.SyncDirectory(host.Paths.Folder);
         var primary = host.Primary.Is;
         int[] ports = FreePorts.Take(2);

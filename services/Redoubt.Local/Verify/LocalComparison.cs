@@ -10,35 +10,44 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Verify;
 
 /// <summary>
-/// Compares the pages that are data in the compute's files with storage's, masked as PostgreSQL masks pages when it checks redo: hint bits
-/// and unused space differ by right. When the two are of different LSNs they are looked at again after a checkpoint: PostgreSQL's must then be of the LSN that storage's was
-/// before, or newer. What stays different because somebody goes on writing is not comparable.
+/// Compares the pages that are data in the compute's files with storage's, by <see cref="PageComparison"/>. When the two are not of the
+/// same point in the WAL, or differ, they are looked at again after a checkpoint: PostgreSQL's must then be of the LSN that storage's was
+/// before, or newer. A difference counts when both pages have stayed as they were; a page that somebody goes on writing is not checked.
 /// </summary>
-internal sealed class LocalComparison(string dataDir, RelationKinds kinds, GroupRouter router, Action<string> say)
+internal sealed class LocalComparison(
+    string dataDir, RelationKinds kinds, GroupRouter router, LocalComparison.Fetch fetch, VerifyReport report)
 {
     private const int Batch = 128;
     private const int Rounds = 4;
-    private static readonly Lsn FirstRealLsn = new(0x1000000);
+    private const uint BlocksPerFile = (1 << 30) / PageRedo.PageSize;
+    private const string InUse = "the compute has changed them meanwhile, or has not written its last change yet";
+    private static readonly byte[] Zeros = new byte[PageRedo.PageSize];
     private readonly string _data = Path.Combine(dataDir, "pgdata");
+    private readonly byte[] _local = new byte[PageRedo.PageSize];
+    private readonly ServerHints _hints = new(router, fetch);
+
+    /// <summary>Gets pages of one group.</summary>
+    internal delegate Task<Fetched> Fetch(int group, IReadOnlyList<PageKey> keys, CancellationToken cancellation);
 
     /// <summary>Storage's pages at an LSN.</summary>
-    internal readonly record struct Fetched(Lsn At, ReadOnlyMemory<byte> Pages, ReadOnlyMemory<byte> Found);
+    internal readonly record struct Fetched(Lsn At, ReadOnlyMemory<byte> Pages, ReadOnlyMemory<byte> Found)
+    {
+        public bool Has(int index) => Found.Span[index] != 0;
+
+        /// <summary>Zeros if storage has no such page.</summary>
+        public ReadOnlyMemory<byte> Page(int index) => Has(index) ? Pages.Slice(index * PageRedo.PageSize, PageRedo.PageSize) : Zeros;
+    }
 
     /// <summary>Pages compared.</summary>
     public long Compared { get; private set; }
 
-    /// <summary>Pages that differ at the same LSN, that storage lacks, or that are of an LSN at which they cannot be.</summary>
-    public long Mismatches { get; private set; }
-
-    /// <summary>Pages without a log (unlogged relations, fresh pages) or never at rest.</summary>
-    public long Skipped { get; private set; }
-
     /// <summary>Compares all, in rounds.</summary>
-    /// <param name="fetch">Gets pages of one group.</param>
     /// <param name="checkpoint">Makes PostgreSQL write what it changed.</param>
     /// <param name="cancellation">Ends it early.</param>
-    public async Task RunAsync(Func<int, IReadOnlyList<PageKey>, CancellationToken, Task<Fetched>> fetch, Func<Task<Checkpoints.Written>> checkpoint, CancellationToken cancellation)
+    public async Task RunAsync(Func<Task<Checkpoints.Written>> checkpoint, CancellationToken cancellation)
     {
+        int slruFiles = SlruFile.Enumerate(_data).Count();
+        report.NotChecked.Add("files", "a compute's files of transaction status have no LSN to compare them at", slruFiles);
         var waiting = Enumerate().ToList();
         var written = default(Checkpoints.Written);
         for (int round = 1; waiting.Count > 0; round++)
@@ -51,9 +60,9 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
                     var pages = await fetch(group.Key, [.. batch.Select(page => page.Key)], cancellation);
                     for (int i = 0; i < batch.Length; i++)
                     {
-                        if (!Compare(ref batch[i], pages.Pages.Slice(i * PageRedo.PageSize, PageRedo.PageSize).Span, pages.Found.Span[i] != 0, pages.At, written.Upto, round == Rounds))
+                        if (await CompareAsync(batch[i], pages, i, written.Upto, round == Rounds, cancellation) is { } open)
                         {
-                            again.Add(batch[i]);
+                            again.Add(open);
                         }
                     }
                 }
@@ -62,7 +71,12 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
             if (again.Count > 0)
             {
                 written = await checkpoint();
-                again.RemoveAll(page => page.Local > written.End && Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but its WAL ends at {written.End}"));
+                foreach (var page in again.Where(page => page.Local > written.End))
+                {
+                    Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but its WAL ends at {written.End}");
+                }
+
+                again.RemoveAll(page => page.Local > written.End);
             }
 
             waiting = again;
@@ -74,25 +88,82 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
     /// <param name="Block">Which page of the relation.</param>
     /// <param name="Local">Its LSN when it was looked at last.</param>
     /// <param name="Stored">Storage's at that time.</param>
-    private readonly record struct LocalPage(RelationFile File, uint Block, Lsn Local, Lsn Stored)
+    /// <param name="At">Where storage was read then.</param>
+    /// <param name="Hash">Of both pages then.</param>
+    private readonly record struct LocalPage(
+        RelationFile File, uint Block, Lsn Local = default, Lsn Stored = default, Lsn At = default, int Hash = 0)
     {
         public PageKey Key => new(File.Rel, File.Fork, Block);
+
+        /// <summary>It is the first page after the file's end, which storage must not have.</summary>
+        public bool IsBeyondEnd { get; init; }
     }
 
-    /// <summary>Every page that is data, not a hole, of logged relations. Free-space maps are hints and not compared.</summary>
+    /// <summary>Every page that is data, not a hole, and that the WAL describes.</summary>
     private IEnumerable<LocalPage> Enumerate()
     {
-        foreach (var file in RelationFile.Enumerate(_data))
+        var files = RelationFile.Enumerate(_data).Where(file => !file.IsTemporary).ToList();
+        var withInitFork = files.Where(file => file.Fork == Fork.Init).Select(file => file.Rel).ToHashSet();
+        foreach (var file in files)
         {
-            if (file.IsTemporary || file.Fork == Fork.FreeSpaceMap || (file.Fork != Fork.Init && kinds.Find(file.Rel) is { Logged: false }))
+            var blocks = DataBlocks(file);
+            bool isLogged = kinds.Find(file.Rel)?.Logged ?? !withInitFork.Contains(file.Rel);
+            if (file.Fork == Fork.FreeSpaceMap || (file.Fork != Fork.Init && !isLogged))
             {
+                report.NotChecked.Add(NotChecked.Pages, isLogged ? PageComparison.FreeSpaceMaps : PageComparison.Unlogged, blocks.Count);
                 continue;
             }
 
-            foreach (uint block in DataBlocks(file))
+            foreach (uint block in blocks)
             {
-                yield return new LocalPage(file, block, Lsn.Invalid, Lsn.Invalid);
+                yield return new LocalPage(file, block);
             }
+
+            if (file.Fork == Fork.Main && EndOf(file) is { } end && end - file.FirstBlock < BlocksPerFile)
+            {
+                yield return new LocalPage(file, end) { IsBeyondEnd = true };
+            }
+        }
+    }
+
+    /// <summary>Null for a file that is gone meanwhile.</summary>
+    private static uint? EndOf(RelationFile file) =>
+        new FileInfo(file.Path) is { Exists: true } info ? file.FirstBlock + (uint)(info.Length / PageRedo.PageSize) : null;
+
+    /// <summary>A file that lacks a page of storage is too short, unless the relation was truncated or has grown meanwhile.</summary>
+    private LocalPage? CompareEnd(LocalPage before, Fetched pages, int index, Lsn written, bool last)
+    {
+        Lsn stored = BufferMask.LsnOf(pages.Page(index).Span);
+        if (!stored.IsValid || EndOf(before.File) != before.Block)
+        {
+            return null;
+        }
+
+        if (stored == before.Stored && stored <= written && written <= pages.At)
+        {
+            Differs(before.Key, "PostgreSQL's file ends before this page of storage");
+            return null;
+        }
+
+        report.NotChecked.Add(NotChecked.Pages, InUse, last ? 1 : 0);
+        return last ? null : before with { Stored = stored };
+    }
+
+    /// <summary>The masks hide the hints that only the server has.</summary>
+    private async Task CheckHintsAsync(PageKey key, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
+    {
+        byte? rmgr = key.Fork == Fork.Main ? kinds.FindAnywhere(key.Rel)?.Rmgr : null;
+        if (rmgr is RmgrId.Heap or RmgrId.Heap2
+            && await _hints.IsAnyFalseAsync(UnloggedHints.OutcomesOnlyOnServer(stored.Span, _local), cancellation))
+        {
+            Differs(key, "PostgreSQL's page has a hint bit that pg_xact contradicts");
+            return;
+        }
+
+        Compared++;
+        if (rmgr is { } index && UnloggedHints.HasDeadOnlyOnServer(index, stored.Span, _local))
+        {
+            report.NotChecked.Add("index pages", "whether the entries that only the compute has marked dead are so");
         }
     }
 
@@ -120,97 +191,138 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
         return blocks;
     }
 
-    /// <summary>True when there is nothing more to say about this page.</summary>
-    private bool Compare(ref LocalPage page, ReadOnlySpan<byte> stored, bool found, Lsn at, Lsn written, bool last)
+    /// <summary>Returns the page if it has to be looked at again.</summary>
+    private async ValueTask<LocalPage?> CompareAsync(
+        LocalPage before, Fetched pages, int index, Lsn written, bool last, CancellationToken cancellation)
     {
-        Span<byte> local = stackalloc byte[PageRedo.PageSize];
-        if (!ReadLocal(page, local))
+        if (before.IsBeyondEnd)
         {
-            return Skip();
+            return CompareEnd(before, pages, index, written, last);
         }
 
-        var before = page;
-        page = page with { Local = PageLsn(local), Stored = found ? PageLsn(stored) : Lsn.Invalid };
-        if (page.Local < FirstRealLsn && page.Stored < FirstRealLsn)
+        var key = before.Key;
+        var stored = pages.Page(index);
+        if (!ReadLocal(before, _local))
         {
-            return Skip(); // added but never filled, or of a relation whose changes are not logged
+            report.NotChecked.Add(NotChecked.Pages, "they have left the compute's disk meanwhile");
+            return null;
         }
+
+        var page = before with { Local = BufferMask.LsnOf(_local), Stored = BufferMask.LsnOf(stored.Span), At = pages.At };
 
         // A clean stop logs a sequence's exact value, and leaves the local page as it is.
-        if (found && page.Local < page.Stored && SequencePage.IsExactVersion(stored, local))
+        if (page.Local < page.Stored && SequencePage.IsExactVersion(stored.Span, _local))
         {
             Compared++;
-            return true;
+            return null;
         }
 
-        if (page.Local < before.Stored && before.Stored <= written)
+        // An init fork never changes, whatever its LSN is.
+        bool isOlder = page.Local < page.Stored && key.Fork != Fork.Init;
+        if (page.Local < before.Stored && before.Stored <= written && key.Fork != Fork.Init)
         {
-            return Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but must have at least {before.Stored}");
+            Differs(key, $"PostgreSQL's page has LSN {page.Local}, but must have at least {before.Stored}");
+            return null;
         }
 
-        if (page.Local != page.Stored && (found || page.Local > at))
+        // A local page with a newer LSN that storage has passed must be equal too: some records advance the LSN on a primary alone.
+        if (isOlder || page.Local > pages.At)
         {
-            return last && Skip();
+            report.NotChecked.Add(NotChecked.Pages, InUse, last ? 1 : 0);
+            return last ? null : page;
         }
 
-        if (found && Equal(page.Key, local, stored))
+        var verdict = PageComparison.Compare(key, kinds.FindAnywhere(key.Rel), stored.Span, _local, out _);
+        if (verdict == PageVerdict.Same || (verdict == PageVerdict.MapBitsDiffer && await AreBitsTrueAsync(key, stored, cancellation)))
         {
-            Compared++;
-            return true;
+            await CheckHintsAsync(key, stored, cancellation);
+            return null;
         }
 
-        // A visibility map changes without a new LSN, and hint bits may be half way: only what stays different counts.
-        return last && Differs(page.Key, found ? $"PostgreSQL's page and storage's differ at {page.Local}" : $"PostgreSQL has it at {page.Local}, storage has no such page at {at}");
+        if (PageComparison.ReasonOf(verdict) is { } reason)
+        {
+            report.NotChecked.Add(NotChecked.Pages, reason);
+            return null;
+        }
+
+        page = page with { Hash = Hash(_local, stored.Span) };
+        if (!last)
+        {
+            return page;
+        }
+
+        // Visibility changes without a new LSN. It is settled only if a checkpoint lies between the two readings of storage.
+        bool hasNoLsn = verdict is PageVerdict.MapBitsDiffer or PageVerdict.AllVisibleInRedo or PageVerdict.AllVisibleOnServer;
+        bool mayBeTruncated = !pages.Has(index) && written < before.At; // a replica has not replayed that far
+        if (page.Hash != before.Hash || mayBeTruncated || (hasNoLsn && (written < before.At || page.At < written)))
+        {
+            report.NotChecked.Add(NotChecked.Pages, InUse);
+        }
+        else
+        {
+            Conclude(page, verdict, pages.Has(index));
+        }
+
+        return null;
     }
 
-    private bool Differs(in PageKey key, string how)
+    private void Conclude(in LocalPage page, PageVerdict verdict, bool isStored)
+    {
+        if (verdict == PageVerdict.AllVisibleOnServer)
+        {
+            report.NotChecked.Add(NotChecked.Pages, "only the compute has marked them all-visible, as when a crash has lost that record");
+            return;
+        }
+
+        string how = verdict switch
+        {
+            PageVerdict.SequenceBehind => "storage's sequence is behind PostgreSQL's, and would return values again",
+            PageVerdict.MapBitsDiffer => "PostgreSQL's page and storage's differ in a visibility bit that the table's page contradicts",
+            _ when isStored => $"PostgreSQL's page and storage's differ at {page.Local}",
+            _ => $"PostgreSQL has it at {page.Local}, storage has no such page at {page.At}",
+        };
+        Differs(page.Key, how);
+    }
+
+    /// <summary>Whether the heap's pages in storage bear out every bit that only one of the two maps has.</summary>
+    /// <remarks>
+    /// A map may lack true bits. A replica clears some when it replays records that are older than the map it has fetched, and keeps
+    /// that map when it is promoted. Storage lacks those of a database that release 0.4.0 or earlier has copied.
+    /// </remarks>
+    private async Task<bool> AreBitsTrueAsync(PageKey map, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
+    {
+        var claims = HeapVisibilityBits.Differences(map.Block, stored.Span, _local)
+            .Select(difference => (Key: new PageKey(map.Rel, Fork.Main, difference.Block), difference.Bits));
+        foreach (var group in claims.GroupBy(claim => router.GroupOf(claim.Key)))
+        {
+            foreach (var batch in group.Chunk(Batch))
+            {
+                var heap = await fetch(group.Key, [.. batch.Select(claim => claim.Key)], cancellation);
+                if (batch.Where((claim, i) => !HeapVisibilityBits.AreTrue(claim.Bits, heap.Page(i).Span)).Any())
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+    }
+
+    private void Differs(in PageKey key, string how)
     {
         Compared++;
-        Mismatches++;
-        say($"{kinds.Find(key.Rel)?.Name ?? "unknown relation"} ({key}): {how}");
-        return true;
+        var kind = kinds.Find(key.Rel);
+        var fix = kind is { IsIndex: true } index ? VerifyReport.Fix.Reindex(index.Database, index.QualifiedName) : null;
+        report.Mismatch($"{kind?.Name ?? "unknown relation"} ({key}): {how}", fix);
     }
 
-    private bool Skip()
+    private static int Hash(ReadOnlySpan<byte> local, ReadOnlySpan<byte> stored)
     {
-        Skipped++;
-        return true;
+        var hash = default(HashCode);
+        hash.AddBytes(local);
+        hash.AddBytes(stored);
+        return hash.ToHashCode();
     }
-
-    private bool Equal(in PageKey key, ReadOnlySpan<byte> local, ReadOnlySpan<byte> stored)
-    {
-        Span<byte> a = stackalloc byte[PageRedo.PageSize], b = stackalloc byte[PageRedo.PageSize];
-        local.CopyTo(a);
-        stored.CopyTo(b);
-        if (a.SequenceEqual(b))
-        {
-            return true;
-        }
-
-        byte rmgr = key.Fork == Fork.VisibilityMap ? RmgrId.Generic : kinds.FindAnywhere(key.Rel)?.Rmgr ?? RmgrId.Generic;
-        if (rmgr == RmgrId.Sequence)
-        {
-            // The log runs up to 32 values ahead of the page.
-            return true;
-        }
-
-        try
-        {
-            PageMask.Apply(rmgr, a, key.Block);
-            PageMask.Apply(rmgr, b, key.Block);
-            UnloggedHints.Hide(rmgr, a, key.Block);
-            UnloggedHints.Hide(rmgr, b, key.Block);
-        }
-        catch (InvalidPageException)
-        {
-            return false;
-        }
-
-        return a.SequenceEqual(b);
-    }
-
-    private static Lsn PageLsn(ReadOnlySpan<byte> page) => new(
-        ((ulong)System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));
 
     /// <summary>False when the page is not here any more.</summary>
     private static bool ReadLocal(in LocalPage page, Span<byte> into)

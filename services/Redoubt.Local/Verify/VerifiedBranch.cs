@@ -1,8 +1,8 @@
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Local.Verify;
 
@@ -15,9 +15,9 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
     /// <exception cref="CliException">There is no such branch, or it does not start.</exception>
     public static async Task<VerifiedBranch> OpenAsync(ClusterPaths paths, string name, CancellationToken cancellation)
     {
-        var start = new BranchRequest(BranchVerb.Start, name);
+        var start = new BranchRequest(BranchVerb.Start, name) { User = ClusterLogins.Superuser };
         string uri = (await BranchCalls.AskAsync(paths, start, cancellation)).Branches[0].Uri;
-        var session = new NpgsqlConnection(BranchUri.ConnectionString(uri));
+        var session = new NpgsqlConnection(LocalDatabase.Parse(uri).RequireProof(new ClusterLogins(paths).ProofFolder).ToString());
         try
         {
             // A session that listens cannot be moved, so the branch cannot sleep.
@@ -29,7 +29,10 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
             var status = cluster with
             {
                 Postgres = answer.Branches[0].Postgres ?? cluster.Postgres,
-                Endpoints = new ClusterStatus.Addresses(answer.Compute!.Uri, []),
+                Endpoints = new ClusterStatus.Addresses(answer.Compute!.Uri, [])
+                {
+                    PassFile = ClusterLogins.PassFileOf(new BranchFolder(paths).PasswordFile(answer.Branches[0].Volume)),
+                },
                 Processes =
                 [
                     answer.Compute with { Role = ProcessRoles.Primary, Uri = null },

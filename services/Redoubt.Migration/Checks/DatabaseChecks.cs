@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Migration.Catalogs;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Checks;
@@ -25,6 +26,12 @@ internal static class DatabaseChecks
               'Leave it out by naming the other databases, or run as a superuser: ' || CASE WHEN rolsuper
                 THEN format('ALTER DATABASE %I OWNER TO %s;', datname, {Me}) ELSE format('GRANT %I TO %s;', rolname, {Me}) END
             FROM pg_database JOIN pg_roles r ON r.oid = datdba WHERE datname = current_database() AND NOT pg_has_role(datdba, 'USAGE')
+            """),
+        (Severity.Blocker, "fenced", $"""
+            SELECT 'An earlier cutover has fenced it, so another server may have later commits.',
+              'Move that server''s database instead, or open this one with the statements in the status of that import or export.'
+            FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+            WHERE datname = current_database() AND '{LoginFence.Setting}' = ANY (setconfig)
             """),
         (Severity.Blocker, "create-right", $"""
             SELECT format('User %s may not create a publication.', {Me}), format('Run: GRANT CREATE ON DATABASE %I TO %s;', datname, {Me})
@@ -61,6 +68,13 @@ internal static class DatabaseChecks
               SELECT FROM aclexplode(coalesce(lomacl, acldefault('L', lomowner)))
               WHERE privilege_type = 'SELECT' AND CASE grantee WHEN 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END)
             GROUP BY rolname, rolsuper ORDER BY 1
+            """),
+        (Severity.ReverseBlocker, "large-object-owner", $"""
+            SELECT format('User %s cannot replace %s of the large objects of %I, such as %s.', {Me}, count(*), rolname, min(l.oid)),
+              CASE WHEN rolsuper THEN format('Connect as a superuser, or run ALTER LARGE OBJECT … OWNER TO %s for each of them.', {Me})
+                ELSE format('Run: GRANT %I TO %s;', rolname, {Me}) END
+            FROM pg_largeobject_metadata l JOIN pg_roles r ON r.oid = lomowner
+            WHERE NOT pg_has_role(lomowner, 'USAGE') GROUP BY rolname, rolsuper ORDER BY 1
             """),
         (Severity.Blocker, "hash-partition", $"""
             WITH RECURSIVE hashed_by_oid (type) AS (
@@ -194,13 +208,13 @@ internal static class DatabaseChecks
     }
 
     /// <summary>The stored values and rules that the target's version may read otherwise; null when there are none.</summary>
-    public static async Task<Obstacle?> TextAsync(NpgsqlConnection connection, int targetMajor, CancellationToken cancellation)
+    public static async Task<Obstacle?> TextAsync(NpgsqlConnection connection, int targetMajor, Skips skips, CancellationToken cancellation)
     {
         int major = connection.PostgreSqlVersion.Major;
         var affected = await TextChanges.FindAsync(connection, major, targetMajor, hasOtherUnicode: true, cancellation);
         string names = string.Join(", ", affected.Where(one => one.Index.Length == 0).Select(one => one.Name));
-        return names.Length == 0 ? null : new(
-            Severity.Warning, "stored-text", connection.Database,
+        return names.Length == 0 ? null : Consents.Ask(
+            skips, Consents.StoredText, "stored-text", connection.Database,
             $"PostgreSQL {targetMajor} may fold or stem some words differently from {major}, which affects {names}.",
             "Generated columns are computed anew. Compute the others again after the cutover, or searches miss those words.");
     }

@@ -17,11 +17,11 @@ public sealed record Obstacle(Severity Severity, string Code, string? Database, 
     /// <summary>That, as <c>--skip</c> takes it.</summary>
     public string? Skip => Subject is null ? null : Skips.NameOf(Database, Subject);
 
-    /// <summary>Whether it is a warning that still holds after the cutover.</summary>
-    public bool Lasts => Code is "stored-text" or "column-order" or "hidden-setting";
+    /// <summary>Whether it is one of <see cref="Consents"/>, which still hold after the cutover.</summary>
+    public bool IsConsent { get; init; }
 
     /// <summary>The fix, and how to do without the subject.</summary>
-    public string Advice => Skip is null ? Fix : $"{Fix} To leave it out: --skip {UserText.ShellWord(Skip)}";
+    public string Advice => Skip is null ? Fix : $"{Fix} To {(IsConsent ? "go on" : "leave it out")}: --skip {UserText.ShellWord(Skip)}";
 
     /// <summary>The problem with its database, in which the fix's SQL must run, and with what it prevents.</summary>
     public string Sentence => (Severity == Severity.ReverseBlocker ? "For reverse replication: " : "")

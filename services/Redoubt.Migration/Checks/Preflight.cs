@@ -58,7 +58,7 @@ public static class Preflight
                     found.AddRange(await DatabaseChecks.RunAsync(session, cancellation));
                     found.AddRange(await DatabaseChecks.GuardedAsync(session, source, target, cancellation));
                     found.AddRange(await DatabaseChecks.EventTriggersAsync(session, request.Export ? target : source, cancellation));
-                    found.Add(await DatabaseChecks.TextAsync(session, targetMajor, cancellation));
+                    found.Add(await DatabaseChecks.TextAsync(session, targetMajor, request.Source.Skips, cancellation));
                     requirements.Add(await Requirements.ReadAsync(session, cancellation));
                     return await session.ScalarAsync<long>(Size, cancellation);
                 },

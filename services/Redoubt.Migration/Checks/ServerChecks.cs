@@ -129,8 +129,9 @@ internal static partial class ServerChecks
         found.AddRange((await connection.TextsAsync(OldTransactions, cancellation)).Select(pid => Warning(
             "open-transaction", $"Process {pid} of the source has written in a transaction for over a minute; the copy waits for its end.",
             $"Let it finish, or run: SELECT pg_terminate_backend({pid});")));
-        found.AddRange((await connection.TextsAsync(Superusers, cancellation, names)).Select(user => Warning(
-            "superuser-session", $"The superuser {user} is connected to the source, and no revoked privilege keeps a superuser out.",
+        var superusers = source.Is("superuser") ? [] : await connection.TextsAsync(Superusers, cancellation, names);
+        found.AddRange(superusers.Select(user => Warning(
+            "superuser-session", $"The superuser {user} is connected to the source, and user {source.User} cannot end its sessions.",
             "Stop its sessions before the cutover, or run the application as an ordinary role.")));
         found.AddRange((await connection.TextsAsync(Slots, cancellation, names)).Select(slot => Warning(
             "other-slot", $"The replication slot {slot} stays on the source, and gets no changes after the cutover.",
@@ -160,6 +161,9 @@ internal static partial class ServerChecks
             "A schema change that the target lacks refuses the cutover, a table that loses its key can no longer be updated, "
             + "and ALTER TABLE and TRUNCATE wait while their table is copied or compared.",
             "Pause schema migrations until the cutover, or run them on both servers.");
+        yield return Warning("host-list",
+            "The source refuses logins after the cutover, and libpq then tries no further host.",
+            "Name the target first in a list of hosts, as in host=new,old.");
         if (source.Number("standbys") > 0)
         {
             yield return Warning("source-failover",

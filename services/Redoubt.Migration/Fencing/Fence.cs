@@ -4,8 +4,8 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.Migration.Fencing;
 
 /// <summary>
-/// A trigger on each table of an old server, which stops the clients that override its read-only default (docs/decisions/0247). It does
-/// nothing once that default is reset, nor for a replication worker. The sessions are in that database.
+/// A trigger on each table of an old server, for the sessions that pass its <see cref="LoginFence"/> (docs/decisions/0247). It does nothing
+/// once the read-only default is reset, nor for a replication worker. The sessions are in that database.
 /// </summary>
 internal static class Fence
 {
@@ -52,11 +52,6 @@ internal static class Fence
         FROM {Scope.Relations} WHERE relkind IN ('r', 'p') AND {Scope.UserRelation}
           AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '{Scope.OwnSchema}')
         """;
-
-    /// <summary>Whether anybody but an administrator can log in.</summary>
-    public static Task<bool> HasClientsAsync(NpgsqlConnection old, CancellationToken cancellation) => old.ScalarAsync<bool>(
-        $"SELECT true FROM pg_roles WHERE rolcanlogin AND NOT rolsuper AND rolname <> current_user AND rolname !~ '^{Scope.OwnSchema}_'",
-        cancellation);
 
     /// <summary>Adds what is missing of it.</summary>
     /// <param name="old">In no transaction.</param>

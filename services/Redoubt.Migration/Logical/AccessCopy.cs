@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Npgsql;
 using Redoubt.Migration.Checks;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
@@ -43,8 +44,10 @@ internal sealed class AccessCopy(ImportRun run)
                 : record.ClusterIsSource,
             Defers = !isFinal && record is { IsReversed: false, ClusterIsSource: false },
             IsReversed = record.IsReversed,
-            IsHeld = fact => (fact.Role == source.UserName || fact.Role == target.UserName) && Holds.IsOfWorker(fact.Name)
-                && record.Databases.Exists(database => database.Name == fact.Database && database.Holds is not null),
+            IsFinal = isFinal,
+            IsHeld = fact => fact is { Role: "", Database: not "", Name: LoginFence.Parameter } ? IsLocked || record.IsReversed
+                : (fact.Role == source.UserName || fact.Role == target.UserName) && Holds.IsOfWorker(fact.Name)
+                    && record.Databases.Exists(database => database.Name == fact.Database && database.Holds is not null),
             Password = run.Source.Uri?.Password,
         };
         _roles = null;
@@ -146,14 +149,13 @@ internal sealed class AccessCopy(ImportRun run)
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         _privileges.TryRemove(database.Slot, out _);
         string[] fingerprint = (await source.TableAsync(Securable.Fingerprint, cancellation))[0];
-        var copy = new PrivilegeCopy(source, target, run.Skips)
+        bool isFenced = !IsLocked && OldServer.RefusesLogins(database.TargetLock);
+        var found = await CopyAsync(IsLocked || isFenced, isNested: false);
+        if (isFenced)
         {
-            Foreign = roles.Foreign,
-            Stronger = [.. roles.Stronger],
-            IsLocked = IsLocked || database.TargetLock.Exists(Holds.IsOfConnect),
-            HasStandIn = run.Record is { IsReversed: true, ClusterIsSource: false },
-        };
-        var found = await copy.RunAsync(cancellation);
+            // Only CONNECT is left, so this transaction takes few locks.
+            found = await OldServer.WithConnectAsync(run, database, target, () => CopyAsync(isLocked: false, isNested: true), cancellation);
+        }
 
         // On the way back, what such a role owns on both servers has been its own all along.
         found.AddRange(await PrivilegeCopy.LentAsync(source, run.Record.IsReversed ? [] : roles.Stronger, cancellation));
@@ -163,5 +165,14 @@ internal sealed class AccessCopy(ImportRun run)
         }
 
         return found;
+
+        Task<List<Obstacle>> CopyAsync(bool isLocked, bool isNested) => new PrivilegeCopy(source, target, run.Skips)
+        {
+            Foreign = roles.Foreign,
+            Stronger = [.. roles.Stronger],
+            IsLocked = isLocked,
+            IsNested = isNested,
+            HasStandIn = run.Record is { IsReversed: true, ClusterIsSource: false },
+        }.RunAsync(cancellation);
     }
 }

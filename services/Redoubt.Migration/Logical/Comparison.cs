@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using Redoubt.Processes;
@@ -62,10 +63,9 @@ internal sealed class Comparison(ImportRun run)
     public async Task<bool> FollowSchemaAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool waits, CancellationToken cancellation)
     {
-        if (database.TargetLock.Exists(Holds.IsOfConnect))
+        if (OldServer.RefusesLogins(database.TargetLock) && await Fence.WrittenAsync(target, cancellation) is null)
         {
-            database.TargetLock = await OldServer.AdmitAsync(target, database.TargetLock, follows: true, cancellation);
-            await run.SaveAsync(cancellation);
+            await Fence.RaiseAsync(target, admitsAdministrators: true, cancellation);
         }
 
         int before = _match.Generation;

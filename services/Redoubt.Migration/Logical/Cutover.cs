@@ -20,17 +20,12 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     /// <summary>The pause begins only when catching up takes less.</summary>
     private static readonly TimeSpan CaughtUp = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a client that can connect again gets to show that it overrides the read-only default.</summary>
-    private static readonly TimeSpan Probation = TimeSpan.FromMilliseconds(700);
-
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly ParallelOptions AtOnce = new() { MaxDegreeOfParallelism = 8 };
 
     /// <summary>The databases whose rights have changed on the source since they were copied. The first stands for the roles too.</summary>
     private readonly ConcurrentBag<DatabaseRecord> _regranted = [];
-    private string _lockedAt = "";
-    private Task _probation = Task.CompletedTask;
 
     private List<DatabaseRecord> Databases => run.Record.Databases;
 
@@ -75,7 +70,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             await using var source = await run.Source.OpenAsync(database.Name, cancellation);
             database.SourceLock = await Holds.OfSourceAsync(source, cancellation);
-            database.TargetLock = [database.SourceLock[0], .. database.TargetLock.Skip(1)]; // the source's own read-only default
+
+            // The target gets the source's own values of the two parameters that lock it.
+            var others = database.TargetLock.Skip(1).Select(hold => LoginFence.IsRaisedBy(hold) ? database.SourceLock[1] : hold);
+            database.TargetLock = [database.SourceLock[0], .. others];
             await NoteRightsAsync(database, source, cancellation);
         }
 
@@ -92,9 +90,11 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await Sessions.RequireLockableAsync(server, Names, cancellation);
         await EachAsync(run.Source, (database, source) =>
             source.CommitAsync(database.SourceLock.Select(hold => hold.Apply).Prepend(Impatient), cancellation), cancellation);
-        _lockedAt = await Sessions.NowAsync(server, cancellation);
-        bool mayReturn = await WithinAsync(token => Sessions.EndAsync(server, Names, _lockedAt, token), cancellation);
-        _probation = mayReturn ? Task.Delay(Probation, CancellationToken.None) : Task.CompletedTask;
+
+        // A session that was logging in has read the old settings.
+        await WithinAsync(token => Sessions.AwaitLoginsAsync(server, Names, token), cancellation);
+        await WithinAsync(token => Sessions.EndAsync(server, Names, token), cancellation);
+        await Parallel.ForEachAsync(Names, AtOnce, async (name, _) => await LoginFence.ProveAsync(run.Source, name, cancellation));
         await EndReadersAsync(cancellation);
     }
 
@@ -103,9 +103,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     {
         run.Message = "Copying the last changes.";
         await using var server = await run.Source.OpenAsync(null, cancellation);
-
-        // A session that was logging in has read the old settings, and shows only now.
-        await WithinAsync(token => Sessions.EndAsync(server, Names, _lockedAt, token), cancellation);
         long first = await server.ScalarAsync<long>(NextXid, cancellation);
         await RequireNoWriterAsync(server, cancellation);
         await EachAsync(run.Source, (database, source) => DrainAsync(database, source, cancellation), cancellation);
@@ -117,7 +114,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await EachAsync(run.Target, (database, target) => CreateReverseSlotAsync(database, target, cancellation), cancellation);
         }
 
-        await _probation;
         await RequireNoWriterAsync(server, cancellation);
 
         // Each marker took one transaction id. If nobody else took any, no WAL has to be decoded.
@@ -144,7 +140,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await source.CommitAsync(Holds.Release(database.SourceLock), cancellation);
             if (wasLocked)
             {
-                await Sessions.EndAsync(source, [database.Name], await Sessions.NowAsync(source, cancellation), cancellation);
+                await Sessions.EndAsync(source, [database.Name], cancellation);
             }
         }, cancellation);
         var next = IsCancelled ? Stage.Cancelling : Stage.Following;
@@ -179,7 +175,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
                 List<Hold> holds = [.. database.TargetLock.Where(h => !Holds.IsOfJob(h)), .. database.SourceLock.Where(Holds.IsOfJob)];
                 await target.CommitAsync(
                     [.. unsubscribe, .. Holds.Release(database.Holds), .. database.Unpin, .. Holds.Release(holds)], cancellation);
-                await Sessions.EndAsync(target, [database.Name], await Sessions.NowAsync(target, cancellation), cancellation);
+                await Sessions.EndAsync(target, [database.Name], cancellation);
             }
         }, cancellation);
         run.Record.PauseMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - run.Record.LockedAtMs;
@@ -187,7 +183,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await run.SaveAsync(Stage.Opened, cancellation);
     }
 
-    /// <summary>Takes a last look through each slot, and removes it. The source stays read-only.</summary>
+    /// <summary>Takes a last look through each slot, and removes it. The source stays fenced.</summary>
     public async Task ReleaseSourceAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Removing the slots from the source.";
@@ -197,7 +193,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await RemoveReverseAsync(cancellation);
         }
 
-        await Parallel.ForEachAsync(Databases, AtOnce, async (database, _) => await AdmitAsync(database, cancellation));
+        await Parallel.ForEachAsync(Databases, AtOnce, async (database, _) => await AddTriggersAsync(database, cancellation));
         foreach (var database in Databases)
         {
             await using (var source = await run.Source.OpenIfThereAsync(database.Name, cancellation))
@@ -270,7 +266,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     public static string ReverseName(DatabaseRecord database) => database.Prefix + "back";
 
     private static MigrationException StillWrites(string who) =>
-        new($"{who} goes on writing to the locked source, by overriding default_transaction_read_only; stop it, and repeat the cutover.");
+        new($"{who} goes on writing to the locked source, by passing its fence; stop it, and repeat the cutover.");
 
     private static async Task<bool> HasLateWritesAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation) =>
         await SourceWrites.CountUnreplicatedAsync(source, cancellation) > database.UnreplicatedWrites
@@ -287,13 +283,13 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             "SELECT FROM pg_create_logical_replication_slot($1::name, 'pgoutput')", cancellation, ReverseName(database));
     }
 
-    private static async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> wait, CancellationToken cancellation, string? late = null)
+    private static async Task WithinAsync(Func<CancellationToken, Task> wait, CancellationToken cancellation, string? late = null)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(DrainTimeout);
         try
         {
-            return await wait(timeout.Token);
+            await wait(timeout.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -308,8 +304,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         foreach (var database in Databases)
         {
             await Publisher.RemoveAsync(run.Source, database, cancellation);
-            run.Warn($"Database \"{database.Name}\" of the cluster stays locked; if the target is lost for good, run there: "
-                + string.Join("; ", Holds.Release(database.SourceLock)));
+            run.Warn($"Database \"{database.Name}\" of the cluster stays locked; if the target is lost for good, run there "
+                + $"{LoginFence.HowToConnect}: " + string.Join("; ", Holds.Release(database.SourceLock)));
         }
     }
 
@@ -352,13 +348,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await target.ExecuteAsync($"{Impatient}; ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
         database.UnreplicatedWrites = await SourceWrites.CountUnreplicatedAsync(source, cancellation);
         string marker = database.Marker = await Publisher.MarkAsync(source, cancellation);
-        await WithinAsync(
-            async token =>
-            {
-                await Subscriber.AwaitAsync(run, target, database, marker, token);
-                return true;
-            },
-            cancellation);
+        await WithinAsync(token => Subscriber.AwaitAsync(run, target, database, marker, token), cancellation);
 
         // This commit makes the worker's asynchronous ones durable. It fails if the target has crashed since they were seen.
         await target.RunAsync($"ALTER SUBSCRIPTION {database.Slot} DISABLE", cancellation);
@@ -379,11 +369,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     private Task CompareRestAsync(CancellationToken cancellation) =>
         Databases.SelectMany(database => database.UnprovedTables ?? []).FirstOrDefault() is not { } table ? Task.CompletedTask
             : WithinAsync(
-                async token =>
-                {
-                    await comparison.RequireSameRestAsync(token);
-                    return true;
-                },
+                comparison.RequireSameRestAsync,
                 cancellation,
                 $"Table {table} could not be locked for its comparison, which takes too long for the pause; let the import's user update "
                 + "it, and repeat the cutover when no long transaction writes to it.");
@@ -404,18 +390,16 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         return changed.Count == 0 ? Task.CompletedTask : access.RunAsync(changed, isFinal: true, cancellation);
     }
 
-    private async Task AdmitAsync(DatabaseRecord database, CancellationToken cancellation)
+    private async Task AddTriggersAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         await using var old = await run.Source.OpenIfThereAsync(database.Name, cancellation);
         try
         {
-            database.SourceLock = old is null ? []
-                : await OldServer.AdmitAsync(old, database.SourceLock, run.Record.HasReverse, cancellation);
+            await (old is null ? Task.CompletedTask : Fence.RaiseAsync(old, admitsAdministrators: run.Record.HasReverse, cancellation));
         }
         catch (PostgresException e) when (!Failures.IsOutage(e))
         {
-            run.Warn($"Database \"{database.Name}\" of the old server refuses logins, because it could not be fenced ({e.MessageText}); "
-                + "name only the new server in the clients' connection strings.", isUrgent: true);
+            // No client can log in without them either. A database that follows gets them before its schema is next compared.
         }
     }
 
@@ -432,7 +416,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     private async Task EndReadersAsync(CancellationToken cancellation)
     {
         await using var target = await run.Target.OpenAsync(null, cancellation);
-        await Sessions.EndAsync(target, Names, await Sessions.NowAsync(target, cancellation), cancellation);
+        await Sessions.EndAsync(target, Names, cancellation);
     }
 
     private Task EachAsync(Endpoint side, Func<DatabaseRecord, NpgsqlConnection, Task> work, CancellationToken cancellation) =>

@@ -53,18 +53,25 @@ internal static class Holds
           AND setrole = CASE WHEN $2 THEN (SELECT oid FROM pg_roles WHERE rolname = session_user) ELSE 0 END
         """;
 
-    /// <summary>Everybody but this user loses CONNECT, and so does the owner. The import's replication roles keep it.</summary>
+    /// <summary>
+    /// Everybody but this user loses CONNECT, and so does the owner. The import's replication roles keep it. The releases run in the order
+    /// of the access control list, so that a grantor has his grant option back before he grants again.
+    /// </summary>
     private const string Connect = $"""
-        WITH acl AS (SELECT datname, datdba, a.* FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) a
+        WITH acl AS (SELECT datname, datdba, a.* FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) WITH ORDINALITY a
                      WHERE datname = current_database() AND privilege_type = 'CONNECT'),
         me AS (SELECT oid, rolsuper FROM pg_roles WHERE rolname = current_user)
         SELECT format('GRANT CONNECT ON DATABASE %I TO %I', current_database(), current_user),
-          format('REVOKE CONNECT ON DATABASE %I FROM %I', current_database(), current_user)
+          format('REVOKE CONNECT ON DATABASE %I FROM %I', current_database(), current_user), NULL::int8 AS place
         FROM me WHERE NOT rolsuper AND oid NOT IN (SELECT grantee FROM acl WHERE grantor = datdba)
         UNION ALL SELECT format('REVOKE CONNECT ON DATABASE %I FROM %s CASCADE', datname, who),
-          format('GRANT CONNECT ON DATABASE %I TO %s%s', datname, who, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
-        FROM acl, me, LATERAL (SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END) w (who)
+          CASE WHEN grantor <> datdba
+            AND pg_has_role(grantor, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END)
+          THEN format('DO %L', format('BEGIN SET LOCAL ROLE %s; %s; RESET ROLE; END', grantor::regrole, again)) ELSE again END, ordinality
+        FROM acl, me, LATERAL (SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END) w (who),
+          format('GRANT CONNECT ON DATABASE %I TO %s%s', datname, who, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END) again
         WHERE grantee <> me.oid AND who NOT LIKE {Scope.OwnNames}
+        ORDER BY place DESC
         """;
 
     /// <summary>The last is new in PostgreSQL 17.</summary>
@@ -129,10 +136,18 @@ internal static class Holds
     public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ScalarAsync<bool>($"SELECT {Fence.IsReadOnly}", cancellation);
 
+    /// <summary>Leaves only administrators the choice to pass the <see cref="LoginFence"/>.</summary>
+    public static Task<List<Hold>> OfConnectAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        ReadAsync(connection, Connect, cancellation);
+
     /// <summary>What keeps a source's writers out once their sessions have ended.</summary>
     public static async Task<List<Hold>> OfSourceAsync(NpgsqlConnection source, CancellationToken cancellation)
     {
-        List<Hold> holds = [await ReadOnlyAsync(source, cancellation), .. await ReadAsync(source, Connect, cancellation)];
+        List<Hold> holds =
+        [
+            await ReadOnlyAsync(source, cancellation), await SettingAsync(source, LoginFence.Setting, ofUser: false, cancellation),
+            .. await OfConnectAsync(source, cancellation),
+        ];
         if (await source.ScalarAsync<bool>(
             "SELECT to_regclass('cron.job') IS NOT NULL AND to_regproc('cron.alter_job') IS NOT NULL", cancellation))
         {

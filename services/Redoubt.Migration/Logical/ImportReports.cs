@@ -1,4 +1,5 @@
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Fencing;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -44,7 +45,11 @@ internal static class ImportReports
             Refusal = isUndoing ? null : steps.RefusalOf(order) ?? Pointless(order, view),
             Problem = Failure(view, record) ?? watched?.Failure ?? run.Problem ?? watched?.Problem,
             Findings = run.Findings,
-            Warnings = watched is not null && lack is not null ? [lack, .. record.Warnings] : record.Warnings,
+            Warnings =
+            [
+                .. watched is not null && lack is not null ? [lack] : (string[])[], .. record.Warnings,
+                .. record.Databases.Select(database => OldServer.HowToLift(record, database)).OfType<string>(),
+            ],
             Databases = view.Stage == Stage.None ? steps.CheckedDatabases : [.. record.Databases.Select(database => database.Name)],
             BytesTotal = hasBytes ? record.BytesTotal : null,
             BytesCopied = hasBytes ? copied : null,
@@ -114,6 +119,8 @@ internal static class ImportReports
         statements.AddRange(
             publishes ? [$"DROP PUBLICATION IF EXISTS {published}", $"SELECT pg_drop_replication_slot('{published}')"] : []);
         statements.AddRange(subscribes ? Subscriber.DropStatements(record.ClusterIsSource ? forward : back) : []);
-        return statements.Count == 0 ? [] : [$"In database \"{database.Name}\": {string.Join("; ", statements)};"];
+        bool isFenced = (record.ClusterIsSource ? database.TargetLock : database.SourceLock).Exists(LoginFence.IsRaisedBy);
+        string how = isFenced ? $" {LoginFence.HowToConnect}" : "";
+        return statements.Count == 0 ? [] : [$"In database \"{database.Name}\"{how}: {string.Join("; ", statements)};"];
     }
 }

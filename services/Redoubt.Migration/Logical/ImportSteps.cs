@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
-using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration;
 using Redoubt.Processes;
@@ -229,7 +228,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
                 cancellation);
         }
 
-        _run.Require([.. _check.Obstacles.Where(obstacle => obstacle.Lasts)]);
+        _run.Require([.. _check.Obstacles.Where(obstacle => obstacle.IsConsent)]);
         await _run.ForgetDigestsAsync(cancellation);
         await _run.SaveAsync(Stage.Copying, cancellation);
     }
@@ -284,20 +283,26 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             await RunCheckAsync([.. _run.Record.Databases.Select(database => database.Name)], reverse, cancellation);
         }
 
-        if (_order.Databases is null or [])
-        {
-            await WarnOfOtherDatabasesAsync(cancellation);
-        }
-
+        await RequireConsentsAsync(cancellation);
         await _cutover.PrepareAsync(reverse, cancellation);
     }
 
-    private async Task WarnOfOtherDatabasesAsync(CancellationToken cancellation)
+    /// <summary>For what the source has gained since the start.</summary>
+    private async Task RequireConsentsAsync(CancellationToken cancellation)
     {
-        foreach (string name in await Emptiness.OthersAsync(_run.Source.Server, _run.Record.Databases.Select(d => d.Name), cancellation))
+        var (source, skips) = (_run.Source.Server, _run.Skips);
+        string[] names = [.. _run.Record.Databases.Select(database => database.Name)];
+        var others = _order.Databases is null or [] ? await Emptiness.OthersAsync(source, names, cancellation) : [];
+        var found = others.ConvertAll<Obstacle?>(name => Consents.Ask(
+            skips, Consents.Database + name, "database", null,
+            $"Database \"{name}\" was created or filled after the start, and stays on the source.", "Copy it with pg_dump."));
+        int major = await _run.Target.Server.InSessionAsync(null, target => Task.FromResult(target.PostgreSqlVersion.Major), cancellation);
+        foreach (string name in names)
         {
-            _run.Warn($"Database \"{name}\" was created or filled after the start, and stays on the source; copy it with pg_dump.");
+            found.Add(await source.InSessionAsync(name, s => DatabaseChecks.TextAsync(s, major, skips, cancellation), cancellation));
         }
+
+        _run.Require([.. found.OfType<Obstacle>()]);
     }
 
     private async Task RecordCancelAsync(CancellationToken cancellation)
@@ -334,9 +339,6 @@ internal sealed class ImportSteps : IPlatform<View, Step>
                         await target.TryAsync(statement, cancellation);
                     }
                 }
-
-                _run.Warn($"Database \"{database.Name}\" of the old server stays locked; to open it, run there: "
-                    + string.Join("; ", Holds.Release(database.TargetLock).Append(Fence.Drop)));
             }
         }
 

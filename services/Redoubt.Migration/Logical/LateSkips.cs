@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Values;
+using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
@@ -58,9 +59,12 @@ internal static class LateSkips
 
         if (names.Except(declined).ToList() is [_, ..] accepted)
         {
-            string state = record.HasRoles ? "no longer copied or compared, so drop what the target has of it" : "left out";
-            run.Warn($"This is {state}: {string.Join(", ", accepted)}.");
             record.Skip = [.. record.Skip ?? [], .. accepted];
+            if (accepted.FindAll(name => !Consents.Name().IsMatch(name)) is [_, ..] objects)
+            {
+                string state = record.HasRoles ? "no longer copied or compared, and stays as the target has it" : "left out";
+                run.Warn($"This is {state}: {string.Join(", ", objects)}.");
+            }
         }
 
         await run.SaveAsync(cancellation);

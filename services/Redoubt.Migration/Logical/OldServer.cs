@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
@@ -9,24 +10,50 @@ namespace Redoubt.Migration.Logical;
 internal static class OldServer
 {
     /// <summary>
-    /// Lets the clients log in again behind a <see cref="Fence"/>, because libpq tries no other host after a refused login. A database
-    /// that follows the new server always gets one: its statistics count the worker's writes too.
+    /// Lets <paramref name="copy"/> compare the privileges of a database that follows with CONNECT as it will be once the fence is lifted.
+    /// All of it is one transaction, so no other session sees CONNECT granted.
     /// </summary>
-    /// <returns>The holds that are left.</returns>
-    public static async Task<List<Hold>> AdmitAsync(NpgsqlConnection old, List<Hold> locks, bool follows, CancellationToken cancellation)
+    public static async Task<List<Obstacle>> WithConnectAsync(
+        ImportRun run, DatabaseRecord database, NpgsqlConnection old, Func<Task<List<Obstacle>>> copy, CancellationToken cancellation)
     {
-        if (follows || await Fence.HasClientsAsync(old, cancellation))
+        await old.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
+
+        // A role may have been dropped or renamed since.
+        foreach (string statement in Holds.Release(database.TargetLock.Where(Holds.IsOfConnect)))
         {
-            await Fence.RaiseAsync(old, admitsAdministrators: true, cancellation);
+            await old.AttemptAsync([statement], cancellation);
         }
 
-        // A role may have been dropped since.
-        foreach (string statement in Holds.Release(locks.Where(Holds.IsOfConnect)))
+        var found = await copy();
+        var revoked = await Holds.OfConnectAsync(old, cancellation);
+        database.TargetLock = [.. database.TargetLock.Where(hold => !Holds.IsOfConnect(hold)), .. revoked];
+        await run.SaveAsync(cancellation);
+        foreach (string statement in revoked.Select(hold => hold.Apply).Append("COMMIT"))
         {
-            await old.TryAsync(statement, cancellation);
+            await old.RunAsync(statement, cancellation);
         }
 
-        return locks.FindAll(hold => !Holds.IsOfConnect(hold));
+        return found;
+    }
+
+    /// <summary>Whether these holds keep clients from logging in. Release 0.4.0 has let them in again.</summary>
+    public static bool RefusesLogins(List<Hold> holds) => holds.Exists(hold => Holds.IsOfConnect(hold) || LoginFence.IsRaisedBy(hold));
+
+    /// <summary>Tells how to put the database back as it was before the cutover; null while it is no old server.</summary>
+    public static string? HowToLift(ImportRecord record, DatabaseRecord database)
+    {
+        IEnumerable<string>? statements = record switch
+        {
+            { Stage: Stage.Released, HasReverse: false } => Holds.Release(database.SourceLock),
+            { Stage: Stage.Cancelled, IsReversed: true } => Holds.Release(database.TargetLock),
+            { Stage: Stage.Following, IsReversed: true } =>
+                [.. Subscriber.DropStatements(database.Slot), .. Holds.Release(database.Holds), .. Holds.Release(database.TargetLock)],
+            _ => null,
+        };
+        string when = record.HasEnded ? "" : " if the new server is lost, with sequences that may lag by seconds";
+        return statements is null ? null
+            : $"Database \"{database.Name}\" of the old server stays locked; to open it{when}, run there {LoginFence.HowToConnect}: "
+                + string.Join("; ", statements.Append(Fence.Drop));
     }
 
     /// <summary>Before its large objects and unlogged tables are replaced, which no comparison of rows covers.</summary>
@@ -34,13 +61,13 @@ internal static class OldServer
     public static async Task RequireUnwrittenAsync(
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, CancellationToken cancellation)
     {
-        const string Subject = "late writes";
         var unlogged = (await TableCopy.ListAsync(old, TableCopy.Unlogged, cancellation)).Select(table => table.Name);
         if ((LateWrites.HasUnlocated(run, database) || unlogged.Intersect(database.LateTables ?? []).Any())
-            && !run.Skips.Has(database.Name, Subject))
+            && !run.Skips.Has(database.Name, Consents.LateWrites))
         {
             const string Problem = "The old server may have late writes to large objects or unlogged tables, which would be replaced.";
-            run.Require([new(Severity.Blocker, "late-write", database.Name, Problem, "Save what you need of them.") { Subject = Subject }]);
+            const string Fix = "Save what you need of them.";
+            run.Require([Consents.Ask(run.Skips, Consents.LateWrites, "late-write", database.Name, Problem, Fix)]);
         }
     }
 
@@ -50,7 +77,7 @@ internal static class OldServer
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, bool follows, CancellationToken cancellation)
     {
         var before = (database.HasLateWrite, database.LateTables, database.Writes, database.Files);
-        if (follows && run.Record.IsReversed && !database.TargetLock.Exists(Holds.IsOfConnect))
+        if (follows && run.Record.IsReversed)
         {
             await Fence.ExtendAsync(old, cancellation);
         }

@@ -41,7 +41,7 @@ internal sealed class Rehearsal(ImportRun run)
     }
 
     /// <summary>A dump puts inherited columns first, wherever they were.</summary>
-    private static async Task<IEnumerable<Obstacle>> ReorderedAsync(
+    private async Task<IEnumerable<Obstacle>> ReorderedAsync(
         NpgsqlConnection source, NpgsqlConnection scratch, CancellationToken cancellation)
     {
         const string Columns = $"""
@@ -52,8 +52,9 @@ internal sealed class Rehearsal(ImportRun run)
         return from here in await source.TableAsync(Columns, cancellation)
                join there in await scratch.TableAsync(Columns, cancellation) on Statements.Plain(here[0]) equals Statements.Plain(there[0])
                where here[1] != there[1]
-               select new Obstacle(
-                   Severity.Warning, "column-order", source.Database, $"Table {here[0]} gets its columns in another order: {there[1]}.",
+               select Consents.Ask(
+                   run.Skips, Consents.ColumnOrderOf + here[0], "column-order", source.Database,
+                   $"Table {here[0]} gets its columns in another order: {there[1]}.",
                    "Name the columns in its INSERT, COPY and SELECT statements, or import with --physical.");
     }
 

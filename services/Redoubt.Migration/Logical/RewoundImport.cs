@@ -1,4 +1,5 @@
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
@@ -79,7 +80,7 @@ internal sealed class RewoundImport(ImportRun run, ImportRecord stale, ImportMil
             if (statements.Length > 0)
             {
                 yield return $"Database \"{database.Name}\" of the cluster is as it was during the {Noun}, and may lack rows; "
-                    + $"to open it for writes, run there: {string.Join("; ", statements)}";
+                    + $"to open it for writes, run there {LoginFence.HowToConnect}: {string.Join("; ", statements)}";
             }
         }
     }

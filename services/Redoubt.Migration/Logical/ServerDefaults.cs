@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Control.Postgres;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
@@ -25,21 +26,22 @@ internal static partial class ServerDefaults
 
     private const string Shown = $"SELECT name, setting FROM {Known} AND NOT {IsHidden}";
 
-    /// <summary>An application's own and the hidden ones, which only the files show.</summary>
+    /// <summary>An application's own and the hidden ones, which only the files show. A volume's id is no default.</summary>
     private const string InFiles = $"""
         SELECT coalesce(hidden.name, f.name), setting FROM pg_catalog.pg_file_settings f
           LEFT JOIN (SELECT name FROM {Known} AND {IsHidden}) hidden ON lower(hidden.name) = lower(f.name)
         WHERE applied AND (hidden.name IS NOT NULL OR f.name LIKE '%.%' AND f.name NOT IN (SELECT name FROM pg_catalog.pg_settings))
+          AND f.name <> '{VolumeParameter.Name}'
         """;
 
-    /// <summary>A warning about the hidden ones that <see cref="ReadAsync"/> did not find.</summary>
+    /// <summary>The hidden ones that <see cref="ReadAsync"/> did not find.</summary>
     public static async Task<IEnumerable<Obstacle>> UnknownAsync(
         Endpoint source, string database, IEnumerable<string> found, CancellationToken cancellation)
     {
         await using var session = await source.OpenAsApplicationAsync(database, cancellation);
         var hidden = await session.TextsAsync($"SELECT name FROM {Known} AND {IsHidden}", cancellation);
-        return hidden.Except(found).Select(name => new Obstacle(
-            Severity.Warning, "hidden-setting", null,
+        return hidden.Except(found).Select(name => Consents.Ask(
+            source.Server.Skips, Consents.DefaultOf + name, "hidden-setting", null,
             $"The source's default for {name} is not carried over, because user \"{session.UserName}\" has a value that hides it.",
             "Remove that from the role or the connection's options, or set the default on the source with ALTER DATABASE."));
     }
@@ -61,9 +63,16 @@ internal static partial class ServerDefaults
         foreach (var (name, value) in ofSource.Where(setting => Plain(setting.Value) != Plain(present.GetValueOrDefault(setting.Key, ""))))
         {
             string alter = $"ALTER DATABASE {Quote.Name(target.Database)} {SetClause.For($"{name}={value}")}";
-            run.Warn(await target.TryAsync(alter, cancellation) is { } error
-                ? $"The source's {name} cannot be set in database \"{target.Database}\" of the target: {error}."
-                : $"The source's configuration has another {name} than the target's, so the copied databases set it.");
+            if (await target.TryAsync(alter, cancellation) is { } error)
+            {
+                string problem = $"The source's default for {name} cannot be set on the target: {error}.";
+                const string Fix = "Set it in the target's configuration.";
+                run.Require([Consents.Ask(run.Skips, Consents.DefaultOf + name, "setting", target.Database, problem, Fix)]);
+            }
+            else
+            {
+                run.Warn($"The source's configuration has another {name} than the target's, so the copied databases set it.");
+            }
         }
     }
 

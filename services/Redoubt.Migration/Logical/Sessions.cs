@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
@@ -7,13 +8,13 @@ namespace Redoubt.Migration.Logical;
 internal static class Sessions
 {
     /// <summary>
-    /// All but the import's and the agent's sessions, and the WAL senders of slots. Without pg_read_all_stats the type and the start of
-    /// another role's session are null. Autovacuum has no role.
+    /// All but the import's and the agent's sessions, and the WAL senders of slots. Any other WAL sender can run SQL, and so can a client
+    /// that holds a slot. Without pg_read_all_stats the type and the start of another role's session are null. Autovacuum has no role.
     /// </summary>
     private const string Clients = $"""
         pg_stat_activity a JOIN pg_roles r ON r.oid = usesysid
-        WHERE datname = ANY($1) AND coalesce(backend_type, 'client backend') = 'client backend' AND rolname <> 'rdsadmin'
-          AND pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE active_pid IS NOT NULL)
+        WHERE datname = ANY($1) AND coalesce(backend_type, 'client backend') IN ('client backend', 'walsender') AND rolname <> 'rdsadmin'
+          AND pid NOT IN (SELECT active_pid FROM pg_replication_slots JOIN pg_stat_replication sender ON sender.pid = active_pid)
           AND NOT (rolname = session_user AND application_name ~ '^({Endpoint.ApplicationName}|redoubt agent)( |$)')
         """;
 
@@ -32,6 +33,11 @@ internal static class Sessions
         UNION ALL SELECT format('User %I cannot lock writers out of database %I of the source; make it a member of the owner',
           session_user, datname)
         FROM pg_database WHERE datname = ANY($1) AND NOT pg_has_role(datdba, 'USAGE')
+        UNION ALL SELECT format('Role %I would pass the fence by a setting of its own; run ALTER ROLE %1$I%s RESET {LoginFence.Parameter}',
+          rolname, ' IN DATABASE ' || quote_ident(datname))
+        FROM pg_db_role_setting JOIN pg_roles r ON r.oid = setrole LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+        WHERE starts_with(setting, '{LoginFence.Parameter}=') AND (setdatabase = 0 OR datname = ANY($1))
+          AND pg_has_role(r.oid, session_user, 'USAGE')
         LIMIT 1
         """;
 
@@ -45,28 +51,34 @@ internal static class Sessions
     }
 
     /// <summary>
-    /// Ends the sessions that began before a time of that server and that the user may end, and waits until they are gone.
+    /// Waits for the logins that are under way. One holds a lock on its database from before it reads the settings until pg_stat_activity
+    /// shows it.
     /// </summary>
-    /// <returns>Whether one was of a role that can connect again.</returns>
-    public static async Task<bool> EndAsync(NpgsqlConnection server, string[] databases, string before, CancellationToken cancellation)
+    public static async Task AwaitLoginsAsync(NpgsqlConnection server, string[] databases, CancellationToken cancellation)
     {
-        const string End = $"""
-            SELECT pid, has_database_privilege(r.oid, datid, 'CONNECT'), pg_terminate_backend(pid)
-            FROM {Clients} AND {CanEnd} AND coalesce(backend_start <= $2::timestamptz, true)
+        const string Logins = """
+            SELECT virtualtransaction FROM pg_locks JOIN pg_database d ON (d.tableoid, d.oid) = (classid, objid)
+            WHERE datname = ANY($1) AND mode = 'RowExclusiveLock'
             """;
+        var logins = await server.TextsAsync(Logins, cancellation, [databases]);
+        while (logins.Count > 0)
+        {
+            await Task.Delay(5, cancellation);
+            logins = [.. logins.Intersect(await server.TextsAsync(Logins, cancellation, [databases]))];
+        }
+    }
+
+    /// <summary>Ends the sessions that have begun by now and that the user may end, and waits until they are gone.</summary>
+    public static async Task EndAsync(NpgsqlConnection server, string[] databases, CancellationToken cancellation)
+    {
+        const string End = $"SELECT pid, pg_terminate_backend(pid) FROM {Clients} AND {CanEnd}";
         const string Left = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = ANY($1))";
-        var ended = await server.RowsAsync(End, row => (Pid: row.GetInt32(0), Can: row.GetBoolean(1)), cancellation, databases, before);
-        int[] pids = [.. ended.Select(session => session.Pid)];
+        int[] pids = [.. await server.RowsAsync(End, row => row.GetInt32(0), cancellation, [databases])];
         while (pids.Length > 0 && await server.ScalarAsync<bool>(Left, cancellation, pids))
         {
             await Task.Delay(5, cancellation);
         }
-
-        return ended.Exists(session => session.Can);
     }
-
-    public static async Task<string> NowAsync(NpgsqlConnection server, CancellationToken cancellation) =>
-        (await server.ScalarAsync<string>("SELECT clock_timestamp()::text", cancellation))!;
 
     /// <summary>The role of a client whose transaction has written; null when there is none.</summary>
     public static Task<string?> WriterAsync(NpgsqlConnection server, string[] databases, CancellationToken cancellation) =>

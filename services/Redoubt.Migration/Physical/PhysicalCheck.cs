@@ -43,8 +43,6 @@ public sealed class PhysicalCheck
             "The cutover is refused while the source has prepared transactions: {0}.", "Commit them or roll them back before it."),
         (false, "SELECT string_agg(rolname, ', ' ORDER BY rolname) FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%'",
             "These roles have MD5 passwords, which a scram-sha-256 rule refuses: {0}.", "Set their passwords again, or add an md5 rule."),
-        (false, "SELECT string_agg(datname, ', ' ORDER BY datname) FROM pg_database WHERE NOT datallowconn AND datname <> 'template0'",
-            "These databases allow no connections, so they are copied unchecked: {0}.", "Allow connections to have them checked."),
         (false, "SELECT string_agg(spcname, ', ' ORDER BY spcname) FROM pg_tablespace WHERE oid >= 16384",
             "These tablespaces keep their names, but not their locations: {0}.", "Size the cluster's storage for all of them."),
     ];
@@ -168,6 +166,8 @@ public sealed class PhysicalCheck
             return;
         }
 
+        // Later, the import's own cutover may have closed them.
+        _findings.AddRange(await UnloggedData.ClosedAsync(session, cancellation) is { } closed ? [closed] : []);
         if (!hasRoom)
         {
             _findings.Add(new(true, "The source has no free replication slot.", "Drop one, or raise max_replication_slots there."));

@@ -41,7 +41,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         """;
 
     /// <summary>Tells the user how to undo it.</summary>
-    public string Notice => "The source's tables take no writes now. To reopen them, without what is written to the cluster, "
+    public string Notice => "The source's databases are closed now. To reopen them, without what is written to the cluster, "
         + $"run this in its database \"{Database}\": {string.Join(' ', Reopen)}";
 
     /// <summary>The closure that this import has committed; null when the source is open.</summary>
@@ -71,14 +71,13 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     {
         await using var unlogged = await UnloggedData.WatchAsync(source, cancellation);
         await using var session = await OpenOutsideAsync(source, cancellation);
-        if ((await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation)) is { } early)
+        if (await ObstacleAsync(session, unlogged, cancellation) is { } early)
         {
             return early;
         }
 
         paused();
-        string? refusal = await StopWritersAsync(source, session, cancellation)
-            ?? await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation);
+        string? refusal = await StopWritersAsync(source, session, cancellation) ?? await ObstacleAsync(session, unlogged, cancellation);
         if (refusal is not null)
         {
             return refusal;
@@ -107,9 +106,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         uint.Parse(xid, CultureInfo.InvariantCulture),
         database,
         [
-            .. from name in closed
-               from change in (string[])["ALLOW_CONNECTIONS true", "RESET default_transaction_read_only", $"RESET {ClosedSource.State}"]
-               select $"ALTER DATABASE {Quote.Name(name)} {change};",
+            .. closed.Select(name => $"ALTER DATABASE {Quote.Name(name)} ALLOW_CONNECTIONS true;"),
             $"ALTER DATABASE {Quote.Name(database)} RESET {Mark};",
             $"ALTER DATABASE {Quote.Name(database)} RESET {ClosedSource.State};",
         ]);
@@ -124,6 +121,10 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         bool hasData = await source.Server.InSessionAsync("postgres", s => s.ScalarAsync<bool>(HasData, cancellation), cancellation);
         return await source.Server.OpenAsync(hasData ? "template1" : "postgres", cancellation);
     }
+
+    private static async Task<string?> ObstacleAsync(NpgsqlConnection session, UnloggedData unlogged, CancellationToken cancellation) =>
+        await UnloggedData.ClosedAsync(session, cancellation) is { } closed ? $"{closed.Problem} {closed.Fix}"
+            : await PreparedAsync(session, cancellation) ?? await unlogged.FindAsync(cancellation);
 
     private static async Task<string?> PreparedAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         await session.ScalarAsync<string>("SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 1", cancellation) is { } gid

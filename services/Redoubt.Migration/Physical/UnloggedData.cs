@@ -41,6 +41,17 @@ internal sealed class UnloggedData : IAsyncDisposable
         }
     }
 
+    /// <summary>The obstacle of the databases that cannot be looked into; null when there is none.</summary>
+    public static async Task<ImportFinding?> ClosedAsync(NpgsqlConnection session, CancellationToken cancellation)
+    {
+        const string Closed = "SELECT quote_ident(datname) FROM pg_database WHERE NOT datallowconn AND datname <> 'template0' ORDER BY 1";
+        var names = await session.TextsAsync(Closed, cancellation);
+        return names.Count == 0 ? null : new ImportFinding(
+            Blocks: true,
+            $"These databases allow no connections, so they cannot be checked for what a copy would lose: {string.Join(", ", names)}.",
+            $"Run there: {string.Join(' ', names.Select(name => $"ALTER DATABASE {name} ALLOW_CONNECTIONS true;"))}");
+    }
+
     /// <summary>An obstacle for each one in the session's database.</summary>
     public static async Task<List<ImportFinding>> FindAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
@@ -48,7 +59,9 @@ internal sealed class UnloggedData : IAsyncDisposable
         await session.ExecuteAsync("SET lock_timeout = '2s'", cancellation);
         foreach (var (name, isSequence) in await session.RowsAsync(Relations, row => (row.GetString(0), row.GetBoolean(1)), cancellation))
         {
-            string used = isSequence ? $"SELECT is_called FROM {name}" : $"SELECT EXISTS (SELECT FROM ONLY {name})";
+            string used = isSequence
+                ? $"SELECT is_called OR last_value <> (SELECT seqstart FROM pg_sequence WHERE seqrelid = s.tableoid) FROM {name} s"
+                : $"SELECT EXISTS (SELECT FROM ONLY {name})";
             if (await session.ScalarAsync<bool>(used, cancellation))
             {
                 string kind = isSequence ? "sequence" : "table";

@@ -10,7 +10,7 @@ namespace Redoubt.Migration.Rights;
 /// <c>GRANT</c> and <c>REVOKE</c> only warn when they do nothing, and one can undo another.
 /// </summary>
 /// <param name="source">In no transaction.</param>
-/// <param name="target">In no transaction.</param>
+/// <param name="target">In no transaction, unless <see cref="IsNested"/>.</param>
 /// <param name="skips">What the user leaves out.</param>
 internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection target, Skips skips)
 {
@@ -49,6 +49,9 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
 
     /// <summary>A cutover has revoked CONNECT on one side.</summary>
     public bool IsLocked { get; init; }
+
+    /// <summary>The target is in the caller's transaction, and nothing is committed.</summary>
+    public bool IsNested { get; init; }
 
     /// <summary>The source's user has stood in for the superusers of the target, as the owner of what an export has brought.</summary>
     public bool HasStandIn { get; init; }
@@ -90,7 +93,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         var present = await PresentAsync(cancellation);
         var absent = await Skips.FindAsync(source, [.. skips.Names, .. Missing], cancellation);
         List<Securable> wanted = [];
-        foreach (var original in await Securable.ListAsync(source, cancellation))
+        foreach (var original in await Securable.ListAsync(source, isNested: false, cancellation))
         {
             bool isAbsent = absent.Contains(original.Address) && !present.ContainsKey(original.Name);
             wanted.AddRange(isAbsent ? [] : [await SuccessorAsync(original, cancellation)]);
@@ -121,7 +124,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
     }
 
     private async Task<Dictionary<string, Securable>> PresentAsync(CancellationToken cancellation) =>
-        (await Securable.ListAsync(target, cancellation)).ToDictionary(securable => securable.Name);
+        (await Securable.ListAsync(target, IsNested, cancellation)).ToDictionary(securable => securable.Name);
 
     /// <summary>A new version can give a function more arguments, as for pg_stat_statements_reset. Its name must be unique.</summary>
     private async Task<Securable> SuccessorAsync(Securable original, CancellationToken cancellation)
@@ -211,7 +214,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         changes.ForEach(change => _errors.Remove(change.Text));
         foreach (var some in changes.Chunk(ChangesPerCommit))
         {
-            await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
+            await target.ExecuteAsync($"{(IsNested ? "SAVEPOINT changes" : "BEGIN")}; SET LOCAL lock_timeout = '5s'", cancellation);
             foreach (var change in await target.AttemptAsync(some.SelectMany(c => c.Statements), cancellation) is null ? [] : some)
             {
                 if (await target.AttemptAsync(change.Statements, cancellation) is { } error)
@@ -220,7 +223,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
                 }
             }
 
-            await target.ExecuteAsync("COMMIT", cancellation);
+            await target.ExecuteAsync(IsNested ? "RELEASE changes" : "COMMIT", cancellation);
         }
     }
 

@@ -7,8 +7,8 @@ using static Redoubt.Migration.Rights.RoleFact;
 namespace Redoubt.Migration.Rights;
 
 /// <summary>
-/// Carries over what has changed about the source's roles since it was last carried (docs/decisions/0246). A right that cannot be given is
-/// a warning. One that cannot be taken, and a setting or limit that fails, is an obstacle.
+/// Carries over what has changed about the source's roles since it was last carried (docs/decisions/0246). A right, setting or
+/// limit that cannot be made the same is an obstacle.
 /// </summary>
 /// <param name="source">In any database.</param>
 /// <param name="target">In any database.</param>
@@ -24,6 +24,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     private readonly HashSet<string> _open = [];
     private readonly HashSet<string> _renamed = [];
     private Dictionary<string, RoleFact> _wanted = [], _present = [];
+    private List<string> _names = [];
     private bool _sourceShows, _targetShows;
 
     public List<Obstacle> Found { get; } = [];
@@ -115,6 +116,10 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     private bool IsStronger(string role) => IsKept(role) && !Has(_wanted, role, "SUPERUSER")
         && (Has(_present, role, "SUPERUSER") || (Has(_present, role, "BYPASSRLS") && !Has(_wanted, role, "BYPASSRLS")));
 
+    /// <summary>A right that the role lacks on the target. A superuser's other rights add nothing to that one.</summary>
+    private bool IsLacking(RoleFact fact) => Wanted(fact)?.Exceeds(Present(fact)) == true && !Has(_present, fact.Role, "SUPERUSER")
+        && (fact.Name == "SUPERUSER" || !Has(_wanted, fact.Role, "SUPERUSER")) && !(fact.Kind == Membership && IsSkipped(fact.Name));
+
     private bool IsLeftOut(RoleFact fact) => policy.Skips.Has(fact.Database is "" ? null : fact.Database, fact.Subject)
         || IsSkipped(fact.Role) || policy.IsHeld(fact) || (fact.Kind == Password && !_sourceShows)
         || (fact.Role is not "" && !_present.ContainsKey(KeyOf(fact.Role)));
@@ -124,8 +129,11 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         && (Wanted(fact)?.Version != carried.GetValueOrDefault(fact.Key) || (IsNew(fact.Role) && (fact.IsRight || Wanted(fact) is not null))
             || _renamed.Contains(fact.Role));
 
-    private async Task LookAsync(CancellationToken cancellation) =>
+    private async Task LookAsync(CancellationToken cancellation)
+    {
         _present = await ReadAsync(target, policy.IsTrial ? [] : policy.Databases, _targetShows, cancellation);
+        _names = await NamesAsync(target, cancellation);
+    }
 
     private async Task CreateAsync(CancellationToken cancellation)
     {
@@ -181,7 +189,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             return true;
         }
 
-        if (takes || (wanted is not null && fact.Kind is Setting or Limit or Password))
+        if (takes || IsLacking(fact) || (wanted is not null && fact.Kind is Setting or Limit or Password))
         {
             Refuse(fact, $"cannot be carried over: {error.MessageText}", "Provide what the target lacks, or change it on the source.");
         }
@@ -202,6 +210,10 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         {
             _open.Add(fact.Key);
         }
+        else if (IsKept(role) && IsLacking(fact) && (fact.Kind != Membership || IsShared(role)))
+        {
+            Refuse(fact, "is missing on the target, whose administrators are never changed", ByHand(fact, statements));
+        }
         else if (IsKept(role) && (fact.Kind is not (Setting or Membership) || takes || IsShared(role)))
         {
             Warn(isFirst ? null : $"The {fact.Subject} has changed on the source. It stays as it is for that administrator of the target.");
@@ -217,10 +229,10 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
                 Refuse(fact, $"would give it the rights that {fact.Name} has on the target", "Grant it what it needs directly.");
             }
         }
-        else if (IsShared(role) && ((takes && !isSuperuser) || (!isFirst && fact.Kind is Setting or Limit or Password)))
+        else if (IsShared(role) && (IsLacking(fact) || ((takes || fact.Kind is Setting or Limit) && !isSuperuser)
+            || (!isFirst && fact.Kind is Setting or Limit or Password)))
         {
-            string fix = fact.Kind == Password ? "Set it there too, and skip it." : $"Run there: {string.Join("; ", statements)};";
-            Refuse(fact, "differs on the target, whose other databases may need that", fix);
+            Refuse(fact, "differs on the target, whose other databases may need that", ByHand(fact, statements));
         }
         else if (IsShared(role))
         {
@@ -238,6 +250,16 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         return false;
     }
 
+    /// <summary>How the user makes a change that the import may not. A trial's new roles are gone when it ends.</summary>
+    private string ByHand(RoleFact fact, List<string> statements) => fact.Kind switch
+    {
+        Password => "Set it there too, and skip it.",
+        Membership when !_names.Contains(fact.Name) => $"The target has no role {fact.Name}, so revoke it on the source.",
+        Membership when policy.IsTrial && policy.Created.Contains(fact.Name) =>
+            $"Skip it, and run there after the start: {string.Join("; ", statements)};",
+        _ => $"Run there: {string.Join("; ", statements)};",
+    };
+
     private void WarnOfRoles()
     {
         foreach (string role in policy.IsReversed ? [] : Stronger)
@@ -248,8 +270,14 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
 
         var unknown = Roles(_wanted).Where(role => !_sourceShows && !IsKept(role) && Has(_wanted, role, "LOGIN")
             && Present(new(Password, role, "", "", "", "")) is { Value: "" }).Select(Quote.Name).ToList();
-        Warn(policy.IsReversed && !_sourceShows
-            ? $"{HiddenPasswords}; repeat any change of one since the cutover on the target." : null);
+        if (policy.IsReversed && !_sourceShows)
+        {
+            const string Problem = $"{HiddenPasswords}, so one that was changed since the cutover has its old value on the target.";
+            const string Fix = "Repeat each such change there with ALTER ROLE.";
+            var consent = Consents.Ask(policy.Skips, Consents.Passwords, "role", null, Problem, Fix);
+            Found.Add(policy.IsFinal ? consent : consent with { Severity = Severity.Warning });
+        }
+
         Warn(unknown is [] || policy.IsTrial ? null
             : $"{HiddenPasswords}; set those of {string.Join(", ", unknown)} on the target with ALTER ROLE.");
     }

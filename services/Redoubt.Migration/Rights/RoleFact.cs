@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Npgsql;
 using Redoubt.Migration.Catalogs;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 using static System.StringComparison;
@@ -47,6 +48,7 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
             unnest(setconfig) setting
           WHERE (setrole = 0 OR rolname IS NOT NULL) AND (setdatabase = 0 OR datname = ANY ($1))
             AND NOT (setrole = 0 AND setdatabase <> 0 AND starts_with(setting, 'default_transaction_read_only='))
+            AND setting <> '{LoginFence.Setting}'
         """;
 
     private const string Parameters = $"""

@@ -17,6 +17,9 @@ internal sealed record RolePolicy(string[] Databases, HashSet<string> Created, S
     /// <summary>The target is the old server, so its roles are the originals.</summary>
     public bool IsReversed { get; init; }
 
+    /// <summary>A cutover or rollback follows.</summary>
+    public bool IsFinal { get; init; }
+
     /// <summary>The databases do not exist yet, and the transaction is rolled back.</summary>
     public bool IsTrial { get; init; }
 

@@ -103,13 +103,13 @@ internal sealed record Securable(string Kind, string Identity, string Column, st
     public string Name => Kind == Database ? "the database"
         : Statements.Plain($"{Kind.ToLowerInvariant()} {Identity}{(Column is "" ? "" : ".")}{Column}");
 
-    /// <summary>All of a database. The session must be in no transaction.</summary>
-    public static async Task<List<Securable>> ListAsync(NpgsqlConnection session, CancellationToken cancellation)
+    /// <summary>All of a database. The session is in a transaction only if <paramref name="isNested"/>.</summary>
+    public static async Task<List<Securable>> ListAsync(NpgsqlConnection session, bool isNested, CancellationToken cancellation)
     {
         List<Securable> all = [];
-        await session.ExecuteAsync("BEGIN; SET LOCAL quote_all_identifiers = on", cancellation);
+        await session.ExecuteAsync($"{(isNested ? "SAVEPOINT list" : "BEGIN")}; SET LOCAL quote_all_identifiers = on", cancellation);
         _ = await session.RowsAsync(Query, Add, cancellation);
-        await session.ExecuteAsync("COMMIT", cancellation);
+        await session.ExecuteAsync(isNested ? "ROLLBACK TO list; RELEASE list" : "COMMIT", cancellation);
         return all;
 
         bool Add(NpgsqlDataReader row)

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Migration.Catalogs;
+using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 
@@ -11,7 +12,8 @@ namespace Redoubt.Migration.Schemas;
 /// <param name="Indexes">Indexes, constraints, triggers and policies.</param>
 internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry> Indexes)
 {
-    private const string Options = "-c standard_conforming_strings=on -c role=none -c statement_timeout=0 -c idle_session_timeout=0";
+    private const string Options =
+        $"-c standard_conforming_strings=on -c role=none -c statement_timeout=0 -c idle_session_timeout=0 {LoginFence.Pass}";
 
     /// <summary>An entry also creates parts of its object, such as a table's checks, and so needs their operators too.</summary>
     private const string Describe = $"""

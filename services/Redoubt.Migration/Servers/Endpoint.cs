@@ -37,10 +37,10 @@ internal sealed class Endpoint
     /// <summary>Where PostgreSQL's user has the password or a TLS file, relative to the data directory. No base backup has it.</summary>
     public static string PrivateFile(string name) => $"pg_stat_tmp/import.{name}";
 
-    /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it.</summary>
+    /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it, and no fence.</summary>
     public static string SenderOptions(int major) =>
         "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c role=none "
-        + "-c default_transaction_read_only=off" + Cents + (major >= 17 ? " -c transaction_timeout=0" : "");
+        + "-c default_transaction_read_only=off -c local_preload_libraries=" + Cents + (major >= 17 ? " -c transaction_timeout=0" : "");
 
     /// <summary>A session whose DDL fires no event trigger, if the user has the right. The agent's own sessions fire none.</summary>
     public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
@@ -63,15 +63,12 @@ internal sealed class Endpoint
     public async Task<NpgsqlConnection> OpenAsApplicationAsync(string database, CancellationToken cancellation)
     {
         int major = await Server.InSessionAsync(database, session => Task.FromResult(session.PostgreSqlVersion.Major), cancellation);
-        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
-        {
-            Database = database,
-            Pooling = false,
-            Options = $"{Uri?["options"]} {SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal)}".Trim(),
-        }.ConnectionString);
-        await connection.OpenAsync(cancellation);
-        return connection;
+        return await OpenWithAsync(database, SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal), cancellation);
     }
+
+    /// <summary>A session that does not pass a fence.</summary>
+    public Task<NpgsqlConnection> OpenAsClientAsync(string database, CancellationToken cancellation) =>
+        OpenWithAsync(database, "-c role=none", cancellation);
 
     /// <summary>A session in a database that is not this one, which is about to be dropped or may be missing.</summary>
     public Task<NpgsqlConnection> OpenBesideAsync(string database, CancellationToken cancellation) =>
@@ -109,5 +106,17 @@ internal sealed class Endpoint
         return uri.Files.Aggregate(uri, (moved, file) => moved.With(file.Parameter, PrivateFile(file.Parameter)))
             .With("application_name", uri.ApplicationName(application)).With("connect_timeout", uri["connect_timeout"] ?? "10")
             .With("options", $"{uri["options"]} {options}".Trim()).ToConninfo(database);
+    }
+
+    private async Task<NpgsqlConnection> OpenWithAsync(string database, string options, CancellationToken cancellation)
+    {
+        var connection = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
+        {
+            Database = database,
+            Pooling = false,
+            Options = $"{Uri?["options"]} {options}".Trim(),
+        }.ConnectionString);
+        await connection.OpenAsync(cancellation);
+        return connection;
     }
 }

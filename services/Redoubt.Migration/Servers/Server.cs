@@ -14,13 +14,14 @@ public sealed class Server(string role, string connectionString)
     /// <summary>
     /// Startup options outrank the settings of a role or database. With these no timeout ends a long read, no policy hides a row, no
     /// user's function stands in for a built-in one, and equal values have equal text on every server. Behind a Redoubt gateway, a
-    /// session that cannot move reads only on the primary, and waits for no pool. Other servers ignore that option.
+    /// session that cannot move reads only on the primary, and waits for no pool. Other servers ignore that option. The last one
+    /// passes the fence of a cutover.
     /// </summary>
     private const string Options = "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 "
         + "-c row_security=off -c search_path=pg_catalog,pg_temp -c default_transaction_read_only=off -c jit=off "
         + @"-c default_transaction_isolation=read\ committed -c standard_conforming_strings=on -c quote_all_identifiers=off "
         + "-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c TimeZone=UTC -c extra_float_digits=3 -c bytea_output=hex "
-        + "-c redoubt.session_moves=off";
+        + "-c redoubt.session_moves=off -c local_preload_libraries=";
 
     private const string TransactionTimedOut = "25P04";
 

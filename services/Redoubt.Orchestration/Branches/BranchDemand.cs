@@ -26,8 +26,9 @@ internal static class BranchDemand
     /// <param name="ReleaseAfter">How long it may sleep; null: for ever.</param>
     public sealed record View(bool MayRun, bool HasCompute, bool IsWanted, ComputeReport? Report, TimeSpan? ReleaseAfter)
     {
-        /// <summary>Null: it does not sleep, or is never released.</summary>
-        public TimeSpan? ReleaseIn =>
-            Report is { State: ProcessStates.Sleeping, SleepingMs: { } ms } ? ReleaseAfter - TimeSpan.FromMilliseconds(ms) : null;
+        /// <summary>Null: it does not sleep, is never released, or has unlogged tables that storage lacks.</summary>
+        public TimeSpan? ReleaseIn => Report is { State: ProcessStates.Sleeping, SleepingMs: { } ms, UnsavedUnlogged: not true }
+            ? ReleaseAfter - TimeSpan.FromMilliseconds(ms)
+            : null;
     }
 }

@@ -6,6 +6,9 @@ internal static class UserObjects
     /// <summary>Holds what an import or export creates for itself, on either side.</summary>
     public const string OwnSchema = "redoubt_import";
 
+    /// <summary>The library that a cutover has the old server's databases preload. It does not exist, so their logins fail.</summary>
+    public const string FenceLibrary = "database_has_moved";
+
     /// <summary>The <c>LIKE</c> pattern of its publications, subscriptions and slots.</summary>
     public const string OwnNames = @"'redoubt\_%'";
 

@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Targets;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
@@ -9,7 +10,7 @@ namespace Redoubt.Storage.Archiving;
 /// Runs retention by the slowest of three clocks: the machine's date, the time that this process has run, and the dates that the store
 /// gives its objects. One that jumps ahead therefore expires nothing (docs/decisions/0273).
 /// </summary>
-internal sealed class ArchiveTrimmer(SegmentContext context, VolumeArchive archive, ArchiveOptions options)
+internal sealed class ArchiveTrimmer(SegmentContext context, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
 {
     /// <summary>Often enough that not much more is kept than has to be.</summary>
     private const int TrimsInRetention = 24;
@@ -20,6 +21,7 @@ internal sealed class ArchiveTrimmer(SegmentContext context, VolumeArchive archi
         && (_trimmed == 0 || context.Time.GetElapsedTime(_trimmed) > options.Retention / TrimsInRetention);
 
     /// <returns>As <see cref="ArchiveRetention.TrimAsync"/>.</returns>
+    /// <exception cref="SnapshotException">Too few copies answer to know all snapshots and branches.</exception>
     public async Task<(long Objects, Lsn From)> TrimAsync(LogArchiver log, CancellationToken cancellation)
     {
         _trimmed = context.Time.GetTimestamp();
@@ -40,8 +42,13 @@ internal sealed class ArchiveTrimmer(SegmentContext context, VolumeArchive archi
             Now = now,
             StoredBefore = stored - options.Retention,
             LeaseExpired = context.Logger.ArchiveLeaseExpired,
+            Pinned = PinnedAsync,
         };
         return await retention.TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation)
             .ConfigureAwait(false);
     }
+
+    /// <summary>This copy's own pins prove nothing: it may have been away, and only group 0 has the catalog of branches.</summary>
+    private async Task<IReadOnlyList<ulong>> PinnedAsync(CancellationToken cancellation) =>
+        (await snapshots.KnownAsync(cancellation, withBranches: true).ConfigureAwait(false)).NeededOfArchive();
 }

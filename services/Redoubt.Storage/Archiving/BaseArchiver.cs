@@ -33,7 +33,7 @@ internal sealed class BaseArchiver(
     private const string RepairPin = "archive-repair-";
     private static readonly TimeSpan WhileIdle = TimeSpan.FromSeconds(30);
     private readonly ArchiveAuditor _auditor = new(context, ledger, log, archive, options);
-    private readonly ArchiveTrimmer _trimmer = new(context, archive, options);
+    private readonly ArchiveTrimmer _trimmer = new(context, snapshots, archive, options);
     private readonly BaseObjects _objects = new(archive, context.Group, context.Wait) { SectionParts = options.SectionParts };
     private readonly Repeated _repeated = new();
     private BaseManifest? _newest;
@@ -205,7 +205,7 @@ internal sealed class BaseArchiver(
                 context.Logger.ArchiveTrimmed(context.Group, count, from);
             }
         }
-        catch (Exception e) when (e is ObjectStoreException or ArchiveException { IsMismatch: false })
+        catch (Exception e) when (e is ObjectStoreException or ArchiveException { IsMismatch: false } or SnapshotException)
         {
             _isKnown = false;
             context.Logger.ArchiveFailing(context.Group, $"retention cannot delete expired objects: {e.Message}");

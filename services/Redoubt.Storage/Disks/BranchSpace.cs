@@ -5,7 +5,7 @@ namespace Redoubt.Storage.Disks;
 /// is low, full when it is low, and write nothing at all well before it is tight. Thread-safe; it may be asked under a ledger's lock.
 /// </summary>
 /// <param name="options">The branch's.</param>
-/// <param name="root">The file system, as the root sees it.</param>
+/// <param name="root">The file system or the quota, as the root sees it.</param>
 internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskSpace(options, static () => null)
 {
     /// <summary>What the page stores of all branches together gather in memory.</summary>
@@ -15,11 +15,17 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     private const long SmallestMargin = 32 << 20;
     private const long MeasureAlwaysBelow = 1L << 30;
     private const int MeasureEveryMs = 10;
+    private const int CountEveryMs = 250, CountEveryMsWhenNear = 20;
+    private const string NoSpace = "No space left for branches: expand the storage volumes or delete a branch";
     private readonly Lock _gate = new();
     private long _limit = long.MaxValue / 4;
     private DiskState _ofLimit, _ofDisk;
     private DiskRoom _room;
     private long _measuredAt = long.MinValue / 2;
+    private (Func<long?> PageBytes, Action<long> Charge)? _quota;
+    private long _pageBytes;
+    private long _countedAt = long.MinValue / 2;
+    private volatile bool _isNear = true;
 
     /// <summary>The branch's size limit in bytes.</summary>
     public long Limit
@@ -43,7 +49,20 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     public long Used => StoreBytes + OtherBytes();
 
     /// <summary>False when what is left of the disk is the root's alone.</summary>
-    public bool HasSpace => Spare(root.Room) > 0;
+    public bool HasSpace => Spare > 0;
+
+    /// <summary>Free bytes that branches may still take.</summary>
+    public long Spare => MeasureLevels().Min(static level => level.Spare);
+
+    /// <summary>As <see cref="HasSpace"/>, with space for the pages in write buffers. It may list files, so no lock may be held.</summary>
+    public bool HasSpaceForPages
+    {
+        get
+        {
+            CountPages();
+            return Array.TrueForAll(MeasureLevels(), static level => level.Spare > 0 && level.Free > level.Tight + AllWriteBufferBytes);
+        }
+    }
 
     /// <inheritdoc/>
     public override DiskRoom Room
@@ -63,15 +82,36 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     }
 
     /// <inheritdoc/>
-    internal override string? StoreRefusal => !HasSpaceForPages()
-        ? "No space left for branches: expand the storage volumes or delete a branch"
+    internal override string? StoreRefusal => !HasSpaceForPages
+        ? NoSpace
         : IsFarOverLimit ? $"No space left within the branch's limit of {Limit >> 20} MiB: raise the limit, or reset the branch"
         : null;
+
+    /// <summary>Copying can wait, so it stops first, and leaves the branch and its root the space to go on.</summary>
+    internal override string? CopyRefusal => StoreRefusal ?? (IsDiskLow() ? NoSpace : null);
 
     private bool IsFarOverLimit => Room.State == DiskState.Full && Used > 2 * Ceiling;
 
     /// <summary>Where acknowledgements stop.</summary>
     private long Ceiling => Limit + Math.Max(Limit / 4, SmallestMargin);
+
+    /// <summary>Keeps a pool's quota told of this branch, which a file system does by itself. It comes before any other use.</summary>
+    /// <param name="pageBytes">Adds up the files of its page stores, also of those that are being seeded, copied or rebuilt.</param>
+    /// <param name="charge">Gets all that the branch takes. It must not block.</param>
+    public void CountAgainstQuota(Func<long?> pageBytes, Action<long> charge)
+    {
+        _quota = root is TenantSpace ? (pageBytes, charge) : null;
+        CountPages();
+    }
+
+    internal override void NoteStore(string volume, int group, long bytes)
+    {
+        base.NoteStore(volume, group, bytes);
+
+        // At once, because the WAL of these pages may be about to go.
+        Volatile.Write(ref _countedAt, long.MinValue / 2);
+        CountPages();
+    }
 
     /// <summary>
     /// A peer's WAL is within that peer's limit, and a copy that refused it would never catch up. A writer gets an allowance in each
@@ -91,34 +131,49 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
         bool Passed(DiskState state, long bound) => value > (was >= state ? bound - (Math.Abs(bound) / 16) : bound);
     }
 
-    /// <summary>Free bytes that branches may still take: down to halfway between the root's low and tight.</summary>
-    private long Spare(DiskRoom disk)
+    private bool IsDiskLow()
     {
-        var (low, tight) = root.Thresholds(disk.Total);
-        return disk.Free - ((low + tight) / 2);
+        lock (_gate)
+        {
+            _room = Measure();
+            return _ofDisk >= DiskState.Low;
+        }
     }
 
-    /// <summary>Pages come faster than the disk is usually measured, and those in write buffers are still to be written.</summary>
-    private bool HasSpaceForPages()
+    private void CountPages()
     {
-        var disk = Spare(root.Room) < MeasureAlwaysBelow ? root.MeasureNow() : root.Room;
-        return Spare(disk) > 0 && disk.Free > root.Thresholds(disk.Total).Tight + AllWriteBufferBytes;
+        long now = Environment.TickCount64;
+        if (_quota is { } quota && now - Volatile.Read(ref _countedAt) >= (_isNear ? CountEveryMsWhenNear : CountEveryMs))
+        {
+            Volatile.Write(ref _countedAt, now);
+            Volatile.Write(ref _pageBytes, quota.PageBytes() ?? Volatile.Read(ref _pageBytes));
+        }
+    }
+
+    /// <summary>Branches write faster than the disk is usually measured.</summary>
+    private SpaceLevel[] MeasureLevels()
+    {
+        _quota?.Charge(Volatile.Read(ref _pageBytes) + OtherBytes());
+        var levels = root.Levels(isFresh: _isNear);
+        _isNear = Array.Exists(levels, static level => level.Spare < MeasureAlwaysBelow);
+        return levels;
     }
 
     private DiskRoom Measure()
     {
-        var disk = root.Room;
-        long used = Used, low = root.Thresholds(disk.Total).Low;
+        var levels = MeasureLevels();
+        var nearest = levels.MinBy(static level => level.Spare);
+        long used = Used;
         _ofLimit = Judge(_ofLimit, used, _limit / 4 * 3, _limit, Ceiling);
-        _ofDisk = Judge(_ofDisk, -disk.Free, -(low + (low / 2)), -(low + (low / 4)), -low);
+        _ofDisk = levels.Max(l => Judge(_ofDisk, -l.Free, -(l.Low + (l.Low / 2)), -(l.Low + (l.Low / 4)), -l.Low));
         var state = _ofLimit > _ofDisk ? _ofLimit : _ofDisk;
-        return new DiskRoom(Math.Min(_limit, disk.Total), Math.Max(0, Math.Min(Ceiling - used, Spare(disk))), state)
+        return new DiskRoom(Math.Min(_limit, root.Room.Total), Math.Max(0, Math.Min(Ceiling - used, nearest.Spare)), state)
         {
-            Reason = state == DiskState.Ample ? null : Describe(state, used, disk),
+            Reason = state == DiskState.Ample ? null : Describe(state, used, Math.Max(0, nearest.Free)),
         };
     }
 
-    private string Describe(DiskState state, long used, DiskRoom disk)
+    private string Describe(DiskState state, long used, long free)
     {
         string effect = state switch
         {
@@ -128,6 +183,6 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
         };
         return state == _ofLimit
             ? $"the branch uses {used >> 20} MiB of its limit of {_limit >> 20} MiB{effect}: raise the limit, delete data, or reset it"
-            : $"storage has {disk.Free >> 20} MiB free, which the branch leaves to the cluster{effect}: expand it or delete branches";
+            : $"storage has {free >> 20} MiB free, which the branch leaves to the cluster{effect}: expand it or delete branches";
     }
 }

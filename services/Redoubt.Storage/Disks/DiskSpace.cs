@@ -141,6 +141,23 @@ internal class DiskSpace
     /// <summary>Why no page may be written now, although the file system would take it; null: it may.</summary>
     internal virtual string? StoreRefusal => null;
 
+    /// <summary>Why the copying of a remote base must wait now; null: it may go on.</summary>
+    internal virtual string? CopyRefusal => StoreRefusal;
+
+    /// <summary>The limits that branches must keep to. Each has thresholds of its own.</summary>
+    /// <param name="isFresh">The file system is measured now.</param>
+    internal virtual SpaceLevel[] Levels(bool isFresh)
+    {
+        var room = isFresh ? MeasureNow() : Room;
+        return [LevelOf(room.Total, room.Free)];
+    }
+
+    private protected SpaceLevel LevelOf(long total, long free)
+    {
+        var (low, tight) = Thresholds(total);
+        return new SpaceLevel(free, low, tight);
+    }
+
     /// <summary>Whether WAL is taken while the volume is full; null: as far as its allowance goes.</summary>
     internal virtual bool? AdmitsWhenFull(bool isFromWriter) => null;
 

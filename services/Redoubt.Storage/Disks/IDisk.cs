@@ -10,6 +10,9 @@ internal interface IDisk
 
     bool FileExists(string path);
 
+    /// <summary>Null: this disk is not the operating system's, or cannot tell.</summary>
+    FileIdentity? Identify(string path) => null;
+
     /// <summary>Paths of a folder's files whose names end so, in ordinal order.</summary>
     IReadOnlyList<string> Files(string folder, string ending);
 

@@ -18,6 +18,8 @@ internal sealed class RealDisk(Ballast? ballast = null) : IDisk
 
     public bool FileExists(string path) => File.Exists(path);
 
+    public FileIdentity? Identify(string path) => FileIdentity.Of(path);
+
     public IReadOnlyList<string> Files(string folder, string ending) => [.. Directory.EnumerateFiles(folder, "*" + ending).Order(StringComparer.Ordinal)];
 
     public IDiskFile Open(string path, bool create) => new RealFile(File.OpenHandle(

@@ -12,13 +12,14 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
     /// <summary>What the page stores of all tenants' roots together gather in memory.</summary>
     public const long AllWriteBufferBytes = 4L * NodeOptions.WriteBufferBytes;
 
-    private long _branchBytes;
-
     /// <summary>Bytes of the root's log files and temporary files.</summary>
     public Func<long> OtherBytes { get; set; } = static () => 0;
 
+    /// <summary>Bytes of the lasting branches, open or closed.</summary>
+    public Func<long> BranchBytes { get; set; } = static () => 0;
+
     /// <summary>Bytes that count against the quota.</summary>
-    public long Used => StoreBytes + OtherBytes() + Volatile.Read(ref _branchBytes);
+    public long Used => StoreBytes + OtherBytes() + BranchBytes();
 
     /// <inheritdoc/>
     public override DiskRoom Room
@@ -41,7 +42,8 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
     /// <summary>No write fails at the quota, and one short record can copy a whole database.</summary>
     private bool IsFarOverQuota => base.Room is { State: DiskState.Full, Total: var total } && Used / 2 > total;
 
-    public void NoteBranches(long bytes) => Volatile.Write(ref _branchBytes, bytes);
+    internal override SpaceLevel[] Levels(bool isFresh) =>
+        quota() is > 0 and long total ? [LevelOf(total, total - Used), .. node.Levels(isFresh)] : node.Levels(isFresh);
 
     /// <summary>Each epoch has an allowance, so something must also bound a writer that keeps opening epochs.</summary>
     internal override bool? AdmitsWhenFull(bool isFromWriter) => isFromWriter && IsFarOverQuota ? false : null;
@@ -56,8 +58,17 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
 
     internal override void RefillBallast() => node.RefillBallast();
 
-    private protected override (long Total, long Free)? MeasureBytes() =>
-        quota() is > 0 and long total ? (total, Math.Max(0, total - Used)) : null;
+    private protected override (long Total, long Free)? MeasureBytes()
+    {
+        long total = quota();
+        if (total <= 0)
+        {
+            return null;
+        }
+
+        // What branches have written never stops the root. They count the root's bytes and their own.
+        return (total, Math.Max(0, total - StoreBytes - OtherBytes()));
+    }
 
     private static string Describe(DiskRoom room)
     {
@@ -67,6 +78,7 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
             DiskState.Tight => ", so tables cannot grow",
             _ => ", so commits wait",
         };
-        return $"{room.Free >> 20} MiB of its quota of {room.Total >> 20} MiB are free{effect}: raise the storage size, or delete data";
+        return $"{room.Free >> 20} MiB of its quota of {room.Total >> 20} MiB are free{effect}: "
+            + "raise the storage size, or delete data, snapshots or branches";
     }
 }

@@ -18,7 +18,7 @@ internal static class CallRules
     private static readonly FrozenSet<string> OfComputes = Names(
         Segments,
         "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "ConfirmEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
-        "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").Append("/redoubt.load.v1.LoadService/PutLoad").ToFrozenSet();
+        "HoldWal", "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").Append("/redoubt.load.v1.LoadService/PutLoad").ToFrozenSet();
 
     /// <summary>Computes and peers make these.</summary>
     private static readonly FrozenSet<string> OfBoth = Names(Segments, "GetState", "GetPages", "FetchLog").ToFrozenSet();
@@ -80,6 +80,7 @@ internal static class CallRules
         CatchUpRequest r => r.Segment?.Volume,
         EndEpochRequest r => r.Segment?.Volume,
         ConfirmEpochRequest r => r.Segment?.Volume,
+        HoldWalRequest r => r.Segment?.Volume,
         FetchLogRequest r => r.Segment?.Volume,
         AttendRequest r => r.Segment?.Volume,
         GetSlotRequest r => r.Segment?.Volume,

@@ -53,6 +53,9 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     public override Task<ConfirmEpochReply> ConfirmEpoch(ConfirmEpochRequest request, ServerCallContext context) =>
         Task.FromResult(new ConfirmEpochReply { Vote = context.Segment(request.Segment).ConfirmEpoch(request.Epoch) });
 
+    public override Task<SegmentState> HoldWal(HoldWalRequest request, ServerCallContext context) =>
+        Task.FromResult(context.Segment(request.Segment).HoldWal(request));
+
     public override Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context) =>
         context.SendAsync(stream, context.Segment(request.Segment).FetchLogAsync(request, context.CancellationToken));
 

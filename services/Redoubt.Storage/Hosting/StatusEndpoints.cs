@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Prometheus;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
@@ -36,7 +38,8 @@ internal static class StatusEndpoints
         if (node.Options.Drills)
         {
             app.MapPost(prefix + "/drill/{what}", Answer((tenant, host, context) =>
-                host is null ? Unavailable(tenant.Refusal) : Drill((string)context.GetRouteValue("what")!, context, host, tenant.Logger)));
+                !MayDrill(context.Request, node.Options.DrillTokenFile) ? Results.StatusCode(StatusCodes.Status403Forbidden)
+                : host is null ? Unavailable(tenant.Refusal) : Drill((string)context.GetRouteValue("what")!, context, host, tenant.Logger)));
         }
 
         Tenant? Find(HttpContext context) => dedicated ?? tenants.Find((string)context.GetRouteValue("volume")!);
@@ -88,6 +91,10 @@ internal static class StatusEndpoints
             await registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
         }
     }
+
+    private static bool MayDrill(HttpRequest request, string? tokenFile) => tokenFile is null
+        || (File.Exists(tokenFile) && CryptographicOperations.FixedTimeEquals(
+            [.. "Bearer "u8, .. File.ReadAllBytes(tokenFile)], Encoding.UTF8.GetBytes(request.Headers.Authorization.ToString())));
 
     private static IResult Drill(string what, HttpContext context, OpenTenant host, ILogger logger)
     {

@@ -16,6 +16,7 @@ internal sealed class LogFile : IDisposable
     private const int FillLength = 1 << 20;
 
     private readonly IDisk _disk;
+    private readonly FileIdentity? _identity;
 
     private uint _format;
 
@@ -23,6 +24,7 @@ internal sealed class LogFile : IDisposable
     {
         _format = format;
         _disk = disk;
+        _identity = disk.Identify(path);
         Path = path;
         Sequence = sequence;
         Handle = new ParkableFile(handle, () => disk.Open(Path, create: false));
@@ -30,6 +32,9 @@ internal sealed class LogFile : IDisposable
     }
 
     public string Path { get; private set; }
+
+    /// <summary>True when somebody has deleted, moved or replaced it: the next start would not find what it holds.</summary>
+    public bool IsGone => _identity?.IsGoneFrom(Path) == true;
 
     public ulong Sequence { get; private set; }
 

@@ -53,6 +53,8 @@ internal sealed partial class SegmentLog
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
+                // Another file would take the frames, behind a gap that only a start could see.
+                _loss ??= _current is { IsGone: true } gone ? Gone(gone) : null;
                 _failing = true;
                 _sink.Failing(e);
 
@@ -79,7 +81,8 @@ internal sealed partial class SegmentLog
     {
         lock (_appendLock)
         {
-            if (_stopping.IsSet || PretendFull || _current is not { IsMarked: false } file || Stopwatch.GetElapsedTime(_writtenAt) < idle)
+            if (_stopping.IsSet || PretendFull || _loss is not null || _current is not { IsMarked: false } file
+                || Stopwatch.GetElapsedTime(_writtenAt) < idle)
             {
                 return;
             }
@@ -165,6 +168,11 @@ internal sealed partial class SegmentLog
 
     private void Write(IReadOnlyList<PendingAppend> batch)
     {
+        if (_loss is { } loss)
+        {
+            throw new IOException(loss);
+        }
+
         _isWriterParked = false;
         int next = 0;
         while (next < batch.Count)
@@ -206,6 +214,12 @@ internal sealed partial class SegmentLog
             using (StorageTracing.Source.StartActivity("storage.fsync"))
             {
                 _writer.Write(file, length);
+            }
+
+            // After the write and before its acknowledgement. It costs one look into the kernel's cache of names.
+            if (file.IsGone)
+            {
+                throw new IOException(Gone(file));
             }
 
             _metrics.Synced(Stopwatch.GetElapsedTime(began), length);

@@ -6,7 +6,45 @@ namespace Redoubt.Storage.LogFiles;
 internal sealed partial class SegmentLog
 {
     private const int CheckBytes = 1 << 20;
+
+    /// <summary>A folder that has changed more recently may change again without getting another time.</summary>
+    private static readonly TimeSpan TimeGranularity = TimeSpan.FromSeconds(2);
+
     private byte[] _checking = [];
+    private volatile string? _loss;
+    private DateTime? _namesCheckedAsOf;
+
+    /// <summary>Why it takes no frames until it is opened again: files are gone. Null: none is known to be.</summary>
+    public string? Loss => _loss;
+
+    /// <summary>Takes no frames from now on, and tells the sink why.</summary>
+    public void Lose(string why) => _sink.Failing(new IOException(_loss ??= why));
+
+    /// <summary>Says which file has lost its name; null when none has. Only on a real disk, and one caller at a time.</summary>
+    public string? FindLoss()
+    {
+        var changed = Directory.GetLastWriteTimeUtc(_folder);
+        LogFile[] files;
+        lock (_filesLock)
+        {
+            files = changed == _namesCheckedAsOf && _current is { } current ? [current] : [.. _files.Values];
+        }
+
+        foreach (var file in files.Where(static file => file.IsGone))
+        {
+            lock (_filesLock)
+            {
+                // Trimming may have removed or recycled it since the list was made.
+                if (_files.ContainsValue(file) && file.IsGone)
+                {
+                    return Gone(file);
+                }
+            }
+        }
+
+        _namesCheckedAsOf = DateTime.UtcNow - changed > TimeGranularity ? changed : null;
+        return null;
+    }
 
     /// <summary>Reads everything that is durable in log files again, envelopes and what is between frames included. Headers and indexes that have rotted are
     /// mended here: what they say is known. One caller at a time.</summary>
@@ -74,6 +112,8 @@ internal sealed partial class SegmentLog
             Overwrite(file, new LogEnvelope(frame.Length, file.Sequence, offset, offset));
         }
     }
+
+    private static string Gone(LogFile file) => $"{file.Path} was deleted or replaced";
 
     private string? MendAround(LogFile file)
     {

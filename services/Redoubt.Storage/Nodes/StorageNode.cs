@@ -15,6 +15,7 @@ internal sealed class StorageNode : IDisposable
     private const long ParkedBytes = 2 << 20;
 
     private readonly FileStream _lockFile;
+    private readonly FileIdentity? _lockIdentity;
     private readonly MemoryReturn? _memory;
     private readonly MemoryRelease? _garbage;
     private DiskState _loggedState;
@@ -26,6 +27,7 @@ internal sealed class StorageNode : IDisposable
         (Options, Metrics, Logger) = (options, metrics, logger);
         Directory.CreateDirectory(options.DataDir);
         _lockFile = Lock(options.DataDir);
+        _lockIdentity = FileIdentity.Of(_lockFile.Name);
         Ballast = new Ballast(options.DataDir, options.Time);
         Ballast.Open();
         Space = new DiskSpace(options) { Ballast = Ballast, MergedStores = options.IsShared ? options.ActiveSegments : null };
@@ -67,6 +69,9 @@ internal sealed class StorageNode : IDisposable
     public WriteBuffers TenantBuffers { get; }
 
     public Scheduler Scheduler { get; }
+
+    /// <summary>True when the data directory was emptied, deleted or replaced, and so is not locked any more.</summary>
+    public bool HasLostLock => _lockIdentity?.IsGoneFrom(_lockFile.Name) == true;
 
     /// <summary>Frees the data directory. All tenants have closed.</summary>
     public void Dispose()

@@ -3,14 +3,15 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <content>Free space of heap pages: marked here, found out later by <see cref="FreeSpaceTable"/>.</content>
+/// <content>Free space of pages: marked here, found out later by <see cref="FreeSpaceTable"/>.</content>
 internal sealed partial class ApplyBatch
 {
     /// <remarks>The map's fork grows with the heap, as PostgreSQL's redo makes it grow, so that a data directory is made with a map.</remarks>
     private void MarkSpace(in BlockChange change, ChangeRun? run)
     {
-        var effect = HeapSpace.Of(_version, change);
-        if (effect == SpaceEffect.None || effect == run?.Marked)
+        var effect = change.Rmgr is RmgrId.Heap or RmgrId.Heap2 ? HeapSpace.Of(_version, change) : IndexSpace.Of(change);
+        if (effect == SpaceEffect.None || effect == run?.Marked
+            || (effect == SpaceEffect.Reused && SizeOf(change.Key.Rel, (byte)Fork.FreeSpaceMap) is null or 0))
         {
             return;
         }

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// How much room there is on each heap page, for free-space maps, which PostgreSQL does not log. Applying only marks blocks as stale; their pages are
+/// How much room there is on each heap page, and which index pages are free, for free-space maps, which PostgreSQL does not log. Applying only marks blocks as stale; their pages are
 /// made later, slowly in the background or at once when a map page is asked for. It is advice: a wrong category costs PostgreSQL another try.
 /// </summary>
 /// <remarks>
@@ -335,7 +335,8 @@ internal sealed class FreeSpaceTable(PageStore store)
                     remote |= answer == PageAnswer.NeedsBase ? HeapStripe.Bit(i) : 0;
                     if (answer == PageAnswer.Page)
                     {
-                        row.Set(block, FreeSpaceMap.Category(HeapSpace.FreeBytes(page)));
+                        int free = IndexSpace.IsIndexPage(page) ? IndexSpace.FreeBytes(page) : HeapSpace.FreeBytes(page);
+                        row.Set(block, FreeSpaceMap.Category(free));
                         made++;
                     }
                 }

@@ -92,6 +92,11 @@ internal sealed class PageStore : IDisposable
     /// <summary>True while it flushes or merges.</summary>
     public bool IsWritingFiles => Files.GetNumber("rocksdb.num-running-compactions") > 0 || Files.GetNumber("rocksdb.num-running-flushes") > 0;
 
+    /// <inheritdoc cref="MissingTables.Find"/>
+    public string? FindMissingFile() => _rows is RocksDb files ? Missing.Find(files, Folder) : null;
+
+    private MissingTables Missing => field ??= new MissingTables();
+
     /// <summary>For what is about files, which only RocksDB has.</summary>
     private RocksDb Files => (RocksDb)_rows;
 

@@ -16,6 +16,9 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>Long enough for the tenant's cluster to see it broken, which makes its issuer look for a new disk.</summary>
+    private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(1);
+
     private readonly SemaphoreSlim _changing = new(1);
     private readonly Lock _writing = new();
     private readonly ChangeSignal _changes = new();
@@ -198,11 +201,12 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
             Tenant? tenant = null;
             try
             {
+                RestoreOrder();
                 tenant = tenants.Add(files.OptionsOf(WriteFiles(), () => (long)Math.Min(_order?.QuotaBytes ?? 0, long.MaxValue)));
                 await tenant.OpenAsync().WaitAsync(stop).ConfigureAwait(false);
                 (_open, _failure) = (tenant, null);
                 Announce();
-                await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(false);
+                _failure = await tenant.Lost.WaitAsync(stop).ConfigureAwait(false);
             }
             catch (Exception e)
             {
@@ -213,7 +217,30 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
             var closing = tenant is null ? Task.CompletedTask : tenants.RemoveAsync(tenant);
             await closing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Announce();
-            await Task.Delay(RetryAfter, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = tenant is { Lost.IsCompleted: true } ? ReopenAfter : RetryAfter;
+            await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>The order may have gone with the tenant's folder, and the node needs it at its next start.</summary>
+    private void RestoreOrder()
+    {
+        // A change that is under way writes or deletes the order itself.
+        if (!_changing.Wait(0))
+        {
+            return;
+        }
+
+        try
+        {
+            if (_order is { } order && !File.Exists(orders.Folders.OrderOf(order.Id)))
+            {
+                orders.Write(order);
+            }
+        }
+        finally
+        {
+            _changing.Release();
         }
     }
 

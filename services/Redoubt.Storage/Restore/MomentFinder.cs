@@ -28,6 +28,13 @@ internal static class MomentFinder
             var target = TargetOf(settings);
             using var store = ObjectStores.Open(url);
             var catalog = new ArchiveCatalog(store, ObjectSeal.FromFile(keyFile));
+            if (settings.Optional(Variables.Cluster) is { } cluster)
+            {
+                var earlier = await EarlierAsync(catalog, cluster, cancellation).ConfigureAwait(false);
+                await File.WriteAllTextAsync(answer, earlier.ToJson(), cancellation).ConfigureAwait(false);
+                return;
+            }
+
             string volume = await VolumeAsync(catalog, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
             var finder = new TargetFinder(catalog, Console.WriteLine)
             {
@@ -50,6 +57,17 @@ internal static class MomentFinder
         {
             throw new ConfigurationException(e.Message);
         }
+    }
+
+    private static async Task<EarlierArchive> EarlierAsync(ArchiveCatalog catalog, string cluster, CancellationToken cancellation)
+    {
+        var volumes = new List<EarlierVolume>();
+        foreach (string volume in (await catalog.LastOfAsync(cluster, cancellation).ConfigureAwait(false)).Take(EarlierArchive.MostVolumes))
+        {
+            volumes.Add(new(volume, string.Join("; ", await catalog.DescribeAsync(volume, cancellation).ConfigureAwait(false))));
+        }
+
+        return new(volumes);
     }
 
     private static Task ProveAsync(TargetProof proof, RestorePoint point, Settings settings, CancellationToken cancellation) =>

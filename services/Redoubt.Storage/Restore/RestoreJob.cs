@@ -29,7 +29,7 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
-                Report(remote, e);
+                Report(e);
                 cancellation.WaitHandle.WaitOne(RetryAfter);
             }
         }
@@ -48,7 +48,19 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
 
     private bool Copy(RemoteBase remote, IRemotePages pages, CancellationToken cancellation)
     {
-        remote.Copy(pages, context.Options.Node.HydrationFileBytes, count => Pace(remote, count, cancellation), cancellation);
+        // Here, so that a lease on the source is renewed meanwhile.
+        while (slot.Base == remote && LacksSpace())
+        {
+            cancellation.WaitHandle.WaitOne(RetryAfter);
+            cancellation.ThrowIfCancellationRequested();
+        }
+
+        if (slot.Base != remote)
+        {
+            return false;
+        }
+
+        remote.Copy(pages, context.Options.Node.HydrationFileBytes, count => Pace(remote, count, cancellation), LacksSpace, cancellation);
         if (remote.HasEnded)
         {
             context.Metrics.Hydrating(remote.Progress.Done, remote.Progress.Done);
@@ -58,16 +70,22 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
         return remote.HasEnded;
     }
 
-    private void Pace(RemoteBase remote, int pages, CancellationToken cancellation)
+    private bool LacksSpace()
     {
-        // A branch leaves the last free space to its root.
-        while (context.Space.StoreRefusal is { } refusal)
+        if (context.Space.CopyRefusal is not { } refusal)
         {
-            remote.Problem = refusal;
-            cancellation.WaitHandle.WaitOne(RetryAfter);
-            cancellation.ThrowIfCancellationRequested();
+            return false;
         }
 
+        Stall(refusal);
+        return true;
+    }
+
+    /// <summary>The status reads the base of the store that is open now, which may not be that of the attempt.</summary>
+    private void Stall(string cause) => (slot.Base as RemoteBase)?.Problem = cause;
+
+    private void Pace(RemoteBase remote, int pages, CancellationToken cancellation)
+    {
         if (source.Rate(context.Options) is > 0 and long rate)
         {
             cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds((double)pages * PageRedo.PageSize / rate));
@@ -78,7 +96,7 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
         context.Metrics.Hydrating(remote.Progress.Done + (ulong)pages, remote.Progress.Total);
     }
 
-    private void Report(RemoteBase remote, Exception error)
+    private void Report(Exception error)
     {
         // A store that has come from a peer meanwhile needs no source.
         if (slot.IsWhole)
@@ -92,7 +110,8 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
             ledger.Store.SuspectStore();
         }
 
-        remote.Problem = $"{source.Name}: {(error is RpcException rpc ? rpc.Reason() : error.Message)}";
-        context.BackgroundFailed($"copying pages of {remote.Problem}");
+        string cause = $"{source.Name}: {(error is RpcException rpc ? rpc.Reason() : error.Message)}";
+        Stall(cause);
+        context.BackgroundFailed($"copying pages of {cause}");
     }
 }

@@ -25,7 +25,7 @@ internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<strin
     {
         if (refusal() is { } why)
         {
-            throw new RocksDbException(why);
+            throw new RocksDbException(why) { IsWithheld = true };
         }
     }
 }

@@ -10,4 +10,7 @@ internal sealed class RocksDbException(string message) : Exception(message)
 
     /// <summary>The disk is full: RocksDB goes on by itself once it is not.</summary>
     public bool IsNoSpace { get; } = message.Contains("No space left", StringComparison.Ordinal);
+
+    /// <summary>The write was withheld from RocksDB, which is therefore sound.</summary>
+    public bool IsWithheld { get; init; }
 }

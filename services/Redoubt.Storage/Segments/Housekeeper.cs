@@ -340,10 +340,12 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         ledger.Log.KeepSpares(retention.Spares);
+        ulong held = ledger.Hold.NeededFrom(ledger.Store.Applied, ledger.Scl);
         SlotsNeed = _slotsNeed.Of(store, ledger.Chain.LogStart);
+        ulong needed = Math.Min(held, SlotsNeed);
         var limits = (parks || store.IsParked) && store.FlushedApplied >= SegmentCore.FirstRecordLsn
-            ? retention.Limits(SlotsNeed, (ledger.Positions().Horizon, _countersNeed.Of(store, SegmentCore.FirstRecordLsn)))
-            : retention.Limits(SlotsNeed);
+            ? retention.Limits(needed, (ledger.Positions().Horizon, _countersNeed.Of(store, SegmentCore.FirstRecordLsn)))
+            : retention.Limits(needed);
         if (ledger.Trimming.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, limits) is var (last, begins))
         {
             // Its pages count against a branch's limit before the log stops counting.

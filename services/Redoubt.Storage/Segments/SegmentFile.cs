@@ -105,6 +105,10 @@ internal sealed record SegmentFile
     /// <summary>End of this group's last entry at or below it.</summary>
     public ulong GroupVdl { get; init; }
 
+    /// <summary>How far this copy may have acknowledged WAL, in case its log files are lost. Null: only they say it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LogMark? Promised { get; init; }
+
     /// <summary>Why this copy has taken itself out; empty: it has not.</summary>
     public string Quarantine { get; init; } = "";
 
@@ -124,6 +128,10 @@ internal sealed record SegmentFile
     /// <summary>Null: the volume has not been archived since release 0.3.0, which drops them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryToken[]? ArchiveTokens { get; init; }
+
+    /// <summary>Null: no writer has held WAL here, or release 0.4.0 has dropped the entry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HeldWal? HeldWal { get; init; }
 
     /// <summary>Of format 5, until there is a configuration: the disks that replaced the first ones.</summary>
     public List<PlaceHolder> Members { get; init; } = [];

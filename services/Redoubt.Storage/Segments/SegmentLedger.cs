@@ -45,6 +45,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
         Horizon = new LedgerHorizon(context, Shared, Members, Store);
         Trimming = new LedgerTrimming(Shared, Damage, Shards);
         Archive = new LedgerArchive(Shared);
+        Hold = new LedgerHold(Shared);
         Appends = new LedgerAppends(context, Shared, Damage, Members, Store);
         Status = new LedgerStatus(context, Shared, Damage, Members, Shards, Store, Archive, Appends);
         Epochs = new LedgerEpochs(context, Shared, Members, Store, Status);
@@ -80,6 +81,8 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
     public LedgerTrimming Trimming { get; }
 
     public LedgerArchive Archive { get; }
+
+    public LedgerHold Hold { get; }
 
     public LedgerAppends Appends { get; }
 
@@ -131,7 +134,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
     /// <summary>Opens the log files and takes in what they hold.</summary>
     public void OpenLog()
     {
-        var marks = new List<LogMark>();
+        List<LogMark> marks = Shared.File.Promised is { } promised ? [promised] : [];
         var options = Shared.Context.Options.Node;
         var found = Log.Open(options.ScrubBytesPerSecond > 0 ? options.StartReadBytes : long.MaxValue, RecoverFrame, marks);
         foreach (var damage in found)
@@ -140,6 +143,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
         }
 
         Shared.Core.Recovered(marks.Select(m => (m.Scl, m.Epoch)), damaged: Damage.Exists);
+        Shared.NoteLogOpen();
         if (Shared.Core.LacksLog)
         {
             Shared.Context.Logger.LogLacking(Shared.Context.Group, new Lsn(Shared.Core.Chain.Scl), new Lsn(Shared.Core.Promised));

@@ -49,7 +49,7 @@ internal sealed class StoreFailure(string folder)
     /// <summary>A write, flush or merge failed; what is corrupt is not opened again but copied from a peer.</summary>
     public void Failed(Exception error)
     {
-        if (error is not RocksDbException { IsCorruption: false } failure)
+        if (error is not RocksDbException { IsCorruption: false, IsWithheld: false } failure)
         {
             return;
         }

@@ -18,6 +18,9 @@ internal static class StoreFolders
     /// <summary>For a checkpoint that a peer copies; nothing has this name yet.</summary>
     public static string NewCheckpoint(string folder) => Path.Combine(folder, $"{Checkpoint}{Guid.NewGuid():N}");
 
+    /// <summary>Whether a folder of this name is a checkpoint, whose files are hard links.</summary>
+    public static bool IsCheckpoint(ReadOnlySpan<char> name) => name.StartsWith(Checkpoint, StringComparison.Ordinal);
+
     /// <summary>Removes one of these folders, if it is there.</summary>
     public static void Remove(string path)
     {

@@ -151,7 +151,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             cancellation.ThrowIfCancellationRequested();
             var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not valid");
             channel.ReceiveExactly(data);
-            if (context.Space is BranchSpace { HasSpace: false })
+            if (context.Space is BranchSpace { HasSpaceForPages: false })
             {
                 throw new IOException("the free space that is left is reserved for the cluster", NoSpace);
             }

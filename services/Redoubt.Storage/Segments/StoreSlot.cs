@@ -57,6 +57,13 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
         ? new OpenPages(store.Held.Now & (Parent?.Held ?? Partitions.All), store.FlushedApplied, store.Held.HasLeftovers)
         : null;
 
+    /// <inheritdoc cref="PageStore.FindMissingFile"/>
+    public string? FindMissingFile()
+    {
+        using var lease = AcquireOpen();
+        return lease?.Store.FindMissingFile();
+    }
+
     /// <inheritdoc cref="PageStore.EndIdleReads"/>
     public void EndIdleReads()
     {
@@ -169,7 +176,9 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
             }
 
             var old = _held;
-            _latest = Open(StoreFolders.Of(folder, wanted));
+            var opened = Open(StoreFolders.Of(folder, wanted));
+            (opened.Base as RemoteBase)?.KeepStallOf(_latest?.Base);
+            _latest = opened;
             Volatile.Write(ref _held, new Held(wanted, _latest));
             old?.Store.Retire(() => remove(old.Store.Folder));
         }

@@ -82,7 +82,9 @@ internal sealed class ArchiveRepair(
     {
         var audit = new ArchiveAudit(archive);
         var trust = new ArchiveTrust(archive, audit);
-        var bases = await archive.BasesAsync(cancellation).ConfigureAwait(false);
+
+        // A pin may have been made after its base backup was retired, and has kept that since.
+        var bases = await archive.BasesAsync(withRetired: true, cancellation).ConfigureAwait(false);
         var log = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
         var damaged = _failures.Where(failure => failure.Value >= Attempts).Select(failure => failure.Key).ToList();
         var starts = new List<RepairPlan.Start>();

@@ -33,6 +33,17 @@ internal sealed class KnownPins(
         }
     }
 
+    /// <summary>
+    /// The LSNs that the archive must be able to restore: of each snapshot and branch that any copy has in force, and none knows to be
+    /// deleted. A deleted branch is in force until its last child is gone.
+    /// </summary>
+    public IReadOnlyList<ulong> NeededOfArchive() =>
+    [
+        .. _byId.Where(same => !IsDeleted(same.Key)).SelectMany(same => same, (_, p) => SnapshotPin.Of(p.Pin))
+            .Where(pin => pin.HoldsData() || pin.IsOfBranch())
+            .Select(pin => pin.Branch is { IsFromArchive: true } branch ? branch.PinnedAt : pin.At),
+    ];
+
     /// <summary>Pins of a name that any copy has in force.</summary>
     public IEnumerable<Pin> AnywhereInForce(string name) => Distinct(p => p.Name == name);
 

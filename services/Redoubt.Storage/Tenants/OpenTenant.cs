@@ -184,7 +184,7 @@ internal sealed class OpenTenant : IDisposable
     private void CountAgainst(TenantSpace quota)
     {
         quota.OtherBytes = () => Segments.Sum(static segment => segment.Log.Bytes) + Root.Spills.Bytes;
-        Root.Maintained += () => quota.NoteBranches(Branches.Report?.Bytes ?? 0);
+        quota.BranchBytes = () => Branches.LastingBytes;
         foreach (var segment in Segments)
         {
             quota.NoteStore(Root.Id, segment.Group, segment.Store.Bytes);

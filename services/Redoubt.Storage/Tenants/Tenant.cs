@@ -17,6 +17,7 @@ internal sealed class Tenant : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly Holds _requests = new();
     private readonly Lock _gate = new();
+    private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? _opened, _closed;
     private RestoreSource? _source;
     private volatile OpenTenant? _open;
@@ -50,6 +51,9 @@ internal sealed class Tenant : IAsyncDisposable
 
     /// <summary>Why it is <see cref="TenantState.Broken"/>.</summary>
     public string? Failure { get; private set; }
+
+    /// <summary>Completes with the reason when its root has lost files. Its owner then closes it, and opens what is left.</summary>
+    public Task<string> Lost => _lost.Task;
 
     /// <summary>Null until it has opened. A request uses <see cref="TryEnter"/> instead.</summary>
     public OpenTenant? Open => _open;
@@ -95,6 +99,9 @@ internal sealed class Tenant : IAsyncDisposable
     public OpenTenant? TryEnter() => _open is { } open && _requests.TryEnter() ? open : null;
 
     public void Exit() => _requests.Exit();
+
+    /// <summary>Completes <see cref="Lost"/>.</summary>
+    public void ReportLoss(string reason) => _lost.TrySetResult(reason);
 
     /// <summary>Ends its restore, connections and background work, and flushes its volumes. Its folder stays.</summary>
     public ValueTask DisposeAsync()

@@ -13,4 +13,7 @@ internal static partial class TenantLog
 
     [LoggerMessage(903, LogLevel.Warning, "{Folder} is left as it is: {Reason}")]
     public static partial void FolderLeft(this ILogger log, string folder, string reason);
+
+    [LoggerMessage(920, LogLevel.Error, "{Loss}: this copy is closed, and gets what it lacks from the others")]
+    public static partial void FilesLost(this ILogger log, string loss);
 }

@@ -171,6 +171,9 @@ internal sealed partial class Segment : IDisposable
     /// <summary>How much room its disk has.</summary>
     public DiskState Room => _context.Space.Room.State;
 
+    /// <summary>How much log it keeps.</summary>
+    public LogRetention Retention => _parts.Retention;
+
     /// <summary>Bytes of finished log files that replication slots need.</summary>
     public long HeldForSlots => Log.Finished().Where(f => f.MaxEnd > _parts.Housekeeper.SlotsNeed).Sum(f => (long)f.Size);
 
@@ -233,7 +236,18 @@ internal sealed partial class Segment : IDisposable
         request.Generation));
 
     /// <inheritdoc cref="LedgerEpochs.EndEpoch"/>
-    public void EndEpoch(EndEpochRequest request) => _ledger.Epochs.EndEpoch(request);
+    public void EndEpoch(EndEpochRequest request)
+    {
+        _ledger.Epochs.EndEpoch(request);
+        _ledger.Hold.Set(request.Epoch, 0);
+    }
+
+    /// <inheritdoc cref="LedgerHold.Set"/>
+    public SegmentState HoldWal(HoldWalRequest request)
+    {
+        _ledger.Hold.Set(request.Epoch, request.From);
+        return State();
+    }
 
     /// <inheritdoc cref="LedgerEpochs.ConfirmEpoch"/>
     public Vote? ConfirmEpoch(ulong epoch)
@@ -293,7 +307,7 @@ internal sealed partial class Segment : IDisposable
     public async Task<GetSlotReply> SlotAsync(GetSlotRequest request, CancellationToken cancellation) => new()
     {
         State = await _parts.Bootstrap.ReadSlotAsync(request, cancellation).ConfigureAwait(false),
-        LimitBytes = (ulong)(_parts.Retention.OfSlots * _context.Options.Shape.Groups),
+        LimitBytes = (ulong)Retention.MostForSlots,
     };
 
     /// <inheritdoc cref="LogForPeers.ReadAsync"/>
@@ -394,15 +408,14 @@ internal sealed partial class Segment : IDisposable
         state.PageStoreBytes = (ulong)_parts.Slot.Bytes;
         state.Idle = IsIdle;
         state.TakesCompressedFrames = true;
-        state.KeepsWal = _context is { Seat: null, Window.OutlastsCheckpoints: true };
+        state.KeepsWal = _context is { Seat: null, Window.IsLarge: true };
         state.Zone = _context.Options.Node.Zone;
         state.Archives = _archive?.Works ?? false;
         state.ArchiveFormat = Redoubt.Archive.ObjectSeal.SplitFormat;
-        if (_parts.Slot.Base.Remote is { Progress: var (done, total), Problem: var problem })
+        if (_parts.Slot.Base.Remote is { Progress: var (done, total) } remote)
         {
             (state.Hydrating, state.HydratedPages, state.PagesToHydrate) = (true, done, Math.Max(total, done));
-            state.Message = state.Message.Length > 0 ? state.Message
-                : $"copying pages from the restore source: {done} of about {Math.Max(total, done)}{(problem is null ? "" : $"; stalled: {problem}")}";
+            state.Message = state.Message.Length > 0 ? state.Message : remote.Describe(remote.Problem);
         }
 
         return state;

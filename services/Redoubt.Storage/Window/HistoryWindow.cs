@@ -36,8 +36,8 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
     /// <summary>Versions and WAL from here on are kept; 0: all are.</summary>
     public ulong Start => Volatile.Read(ref _start);
 
-    /// <summary>True if it holds about as much WAL as PostgreSQL does until its next checkpoint, or more.</summary>
-    public bool OutlastsCheckpoints => Length >= TimeSpan.FromHours(1) && Budget.MaxBytes >= 1 << 30;
+    /// <summary>True if it usually has the WAL of the primary's files anyway, so that holding that WAL takes no more space.</summary>
+    public bool IsLarge => Length >= TimeSpan.FromHours(1) && Budget.MaxBytes >= 1 << 30;
 
     /// <summary>True while the disk is low: nothing is kept for the window then, even if maintenance fails to move its start.</summary>
     public bool IsSuspended => disk.Room.State >= DiskState.Low;

@@ -38,6 +38,9 @@ internal sealed class BatchExchange(
 
     /// <summary>The position once <see cref="Filling"/> is committed.</summary>
     private (Lsn Lsn, ChangeCursor? Split) _reached = (destination.Position.Lsn, destination.Position.Split);
+
+    /// <summary>What <see cref="Filling"/> adds to the <see cref="TableState.NetRows"/> of each entry.</summary>
+    private Dictionary<string, long> _rows = [];
     private TaskCompletionSource? _flushing;
     private bool _isInTransaction;
     private bool _isFinishing;
@@ -48,16 +51,8 @@ internal sealed class BatchExchange(
 
     public EventBatch Filling { get; private set; } = new();
 
-    /// <summary>Lets <see cref="RunAsync"/> return when the open transaction is committed.</summary>
-    public void Finish()
-    {
-        lock (_gate)
-        {
-            _isFinishing = true;
-        }
-
-        _wake.Release();
-    }
+    /// <summary>Inside a transaction: counts the rows that <see cref="Filling"/> has just got or lost for an adopted table.</summary>
+    public void Count(string id, int rows) => _rows[id] = _rows.GetValueOrDefault(id) + rows;
 
     /// <summary>Holds back all transactions that have not begun.</summary>
     /// <returns>The commit records of the others begin before it.</returns>
@@ -224,19 +219,20 @@ internal sealed class BatchExchange(
             status.Decoded(Lsn.Invalid, _oldestMicros);
         }
 
-        _handed = new Handover(Filling, _reached.Lsn, _reached.Split);
+        _handed = new Handover(Filling, _reached.Lsn, _reached.Split, _rows);
+        _rows = [];
         (Filling, _spare, _oldestMicros) = (_spare!, null, _newestMicros);
         _flushing?.SetResult();
         _flushing = null;
     }
 
-    private sealed record Handover(EventBatch Batch, Lsn Lsn, ChangeCursor? Split)
+    private sealed record Handover(EventBatch Batch, Lsn Lsn, ChangeCursor? Split, Dictionary<string, long> Rows)
     {
         /// <summary>How far the batch depends on the WAL. A part of a transaction depends on its commit record.</summary>
         public Lsn Decoded => Split is null ? Lsn : Lsn + 1;
 
         public StreamState Apply(StreamState state, WalFingerprint fingerprint) =>
             state.Position! with { Lsn = Lsn, Split = Split, Fingerprint = fingerprint } is var position && position == state.Position
-                ? state : state with { Position = position };
+                ? state : state.Count(Rows) with { Position = position };
     }
 }

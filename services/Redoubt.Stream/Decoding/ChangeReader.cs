@@ -49,14 +49,9 @@ internal sealed class ChangeReader(
             {
                 case PgOutputKind.Insert or PgOutputKind.Update or PgOutputKind.Delete or PgOutputKind.Truncate:
                     var record = new Lsn((ulong)message.WalStart);
-                    if (kind != PgOutputKind.Truncate && routes.HasUnknownLabel(data.Span, record))
+                    if (kind != PgOutputKind.Truncate)
                     {
-                        await routes.CheckLabelsAsync(data, record, cancellation);
-                    }
-
-                    if (kind != PgOutputKind.Truncate && routes.IsOfDeparted(data.Span))
-                    {
-                        await routes.MarkRootAsync(data.Span, cancellation);
+                        await PrepareAsync(kind, data, record, cancellation);
                     }
 
                     var truncated = kind != PgOutputKind.Truncate ? null
@@ -85,7 +80,7 @@ internal sealed class ChangeReader(
                     batches.Leave(new Lsn(CommitMessage.Parse(data.Span).EndLsn));
                     break;
                 case PgOutputKind.Relation:
-                    await routes.DescribeAsync(RelationMessage.Parse(data.Span), cancellation);
+                    routes.Learn(RelationMessage.Parse(data.Span));
                     break;
                 case PgOutputKind.Type:
                     routes.Learn(TypeMessage.Parse(data.Span));
@@ -129,6 +124,26 @@ internal sealed class ChangeReader(
         routes.Begin(_commit);
     }
 
+    /// <summary>Commits what the state must know before the change of a row goes out.</summary>
+    private async ValueTask PrepareAsync(PgOutputKind kind, ReadOnlyMemory<byte> change, Lsn record, CancellationToken cancellation)
+    {
+        uint relation = PgOutput.RelationOf(change.Span);
+        if (routes.IsUndecided(relation))
+        {
+            await routes.RouteAsync(relation, cancellation);
+        }
+
+        if (routes.HasUnknownLabel(change.Span, record))
+        {
+            await routes.CheckLabelsAsync(change, record, cancellation);
+        }
+
+        if (kind != PgOutputKind.Insert && routes.LacksOldRows(relation))
+        {
+            await routes.MarkOldRowsAsync(relation, cancellation);
+        }
+    }
+
     /// <returns>False when the batch must be committed first.</returns>
     private bool TryWrite(ReadOnlySpan<byte> message, Lsn record, List<TableEncoder>? truncated)
     {
@@ -151,6 +166,7 @@ internal sealed class ChangeReader(
             return false;
         }
 
+        string? counted = null;
         if (truncated is not null)
         {
             foreach (var table in truncated)
@@ -160,6 +176,7 @@ internal sealed class ChangeReader(
         }
         else if (routes.EncoderOf(PgOutput.RelationOf(message)) is { } table)
         {
+            counted = routes.AdoptedIdOf(table.Table.Id);
             transcoder.RequireDistinctKeys(table);
             try
             {
@@ -171,11 +188,16 @@ internal sealed class ChangeReader(
             }
         }
 
-        // If the destination refuses it, its table is held exactly there.
+        // If the destination refuses it, the stream stops exactly there.
         if (events > 0 && batch.Bytes.WrittenCount - bytes > _riskyBytes)
         {
             batch.Rewind(events);
             return false;
+        }
+
+        if (counted is not null && PgOutput.KindOf(message) is not PgOutputKind.Update and var kind)
+        {
+            batches.Count(counted, kind == PgOutputKind.Insert ? 1 : -1);
         }
 
         _cursor = next;

@@ -40,6 +40,7 @@ internal sealed class DecodingRun(
         await reader.RequireHistoryAsync(destination.Position, cancellation);
         slot.Found();
         await using var catalog = await server.OpenAsync(cancellation);
+        await TableFilter.RequireAsync(catalog, cancellation);
         await RequireSlotAsync(catalog, cancellation);
         while (await catalog.LsnAsync("pg_last_wal_replay_lsn()", cancellation) < end)
         {
@@ -47,7 +48,8 @@ internal sealed class DecodingRun(
         }
 
         await using var types = await server.OpenAsync(cancellation);
-        await using var replication = new LogicalReplicationConnection(server.ReplicationAddress())
+        await using var replication = new LogicalReplicationConnection(
+            server.ReplicationAddress(TableFilter.SettingsFor(_stream, destination.State)))
         {
             // PostgreSQL does not answer while it decodes a large transaction that publishes nothing.
             WalReceiverTimeout = Timeout.InfiniteTimeSpan,
@@ -66,7 +68,7 @@ internal sealed class DecodingRun(
         await using var watch = new TableWatch(options, reader, setup, destination, layouts, status, logger);
         status.Enter(StreamStates.Streaming, "The stream publishes changes.");
         await watch.LookAsync(catalog, cancellation);
-        var routes = new TableRoutes(_stream, destination, layouts, types);
+        var routes = new TableRoutes(_stream, destination, layouts, new TableAdoption(_stream, destination, types, logger), types);
         var changes = new ChangeReader(options, destination, batches, routes, new Transcoder(types));
         Lsn? pin = null;
         await TaskGroup.RunAsync(
@@ -91,16 +93,10 @@ internal sealed class DecodingRun(
         }
     }
 
-    /// <summary>A topic that has changes gets all of them up to its new snapshot, and none beyond, so that none is skipped.</summary>
-    /// <returns>The pin for that; null if the snapshot may choose it.</returns>
-    private async Task<Lsn?> FinishAsync(BatchExchange batches, Admission admission, CancellationToken cancellation)
+    /// <summary>A topic gets all changes up to its snapshot, and none beyond, so that none is skipped.</summary>
+    /// <returns>The pin for that.</returns>
+    private async Task<Lsn> FinishAsync(BatchExchange batches, Admission admission, CancellationToken cancellation)
     {
-        if (!admission.Tables.Any(table => destination.State.Tables.GetValueOrDefault(table.Topic) is { IsRetired: false }))
-        {
-            batches.Finish();
-            return null;
-        }
-
         await destination.RequireUnfencedAsync(cancellation);
         var held = batches.Hold();
         var pin = await reader.PinAsync(admission.From > held ? admission.From : held, cancellation);

@@ -15,111 +15,111 @@ namespace Redoubt.Streaming.Decoding;
 /// <param name="stream">The definition.</param>
 /// <param name="destination">Tells the tables.</param>
 /// <param name="layouts">Marks tables for a new snapshot.</param>
+/// <param name="adoption">Finds or makes the entry of a change's table.</param>
 /// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>
-internal sealed class TableRoutes(StreamDefinition stream, Destination destination, LayoutWatch layouts, NpgsqlConnection decoder)
+internal sealed class TableRoutes(
+    StreamDefinition stream, Destination destination, LayoutWatch layouts, TableAdoption adoption, NpgsqlConnection decoder)
 {
     private readonly TableCatalog _catalog = new();
 
-    /// <summary>By the last Relation message.</summary>
-    private readonly Dictionary<uint, (RelationMessage Relation, TableEncoder Encoder, LabelCheck? Labels)> _routes = [];
+    /// <summary>The last Relation message of each table.</summary>
+    private readonly Dictionary<uint, RelationMessage> _relations = [];
 
-    /// <summary>Those that have got their <see cref="TableState.Until"/>, from the change on that showed it.</summary>
-    private readonly HashSet<uint> _muted = [];
-
-    /// <summary>Partitions that have left their root since, and whose next change may be from before or after that.</summary>
-    private readonly HashSet<uint> _departed = [];
+    /// <summary>For those messages and <see cref="_live"/>. Null: the changes go nowhere. Missing: not decided yet.</summary>
+    private readonly Dictionary<uint, Route?> _routes = [];
     private ImmutableDictionary<string, TableState>? _tables;
+    private IReadOnlyList<string>? _scope;
     private Dictionary<uint, TableState> _live = [];
     private Lsn _commit;
 
     public void Begin(Lsn commit)
     {
         _commit = commit;
-        if (destination.State is var state && state.Tables != _tables)
-        {
-            (_tables, _live) = (state.Tables, state.Live.ToDictionary(table => table.Oid));
-        }
+        Refresh();
     }
 
     public void Learn(TypeMessage type) => _catalog.Learn(type);
 
-    public async Task DescribeAsync(RelationMessage relation, CancellationToken cancellation)
+    public void Learn(RelationMessage relation)
     {
-        if (!_live.TryGetValue(relation.Id, out var table))
+        _relations[relation.Id] = relation;
+        _routes.Remove(relation.Id);
+    }
+
+    /// <summary>Whether a change needs <see cref="RouteAsync"/>.</summary>
+    public bool IsUndecided(uint relation) => !_routes.ContainsKey(relation) && !IsInSnapshot(relation);
+
+    public async Task RouteAsync(uint oid, CancellationToken cancellation)
+    {
+        var relation = _relations[oid];
+        var table = await adoption.EntryAsync(
+            relation, _live.GetValueOrDefault(oid), _commit, () => _catalog.DescribeAsync(decoder, relation, cancellation), cancellation);
+        Refresh();
+        if (table is null)
         {
+            _routes[oid] = null;
             return;
         }
 
         string[]? key = table.Layout?.Columns.Where(column => column.IsKey).Select(column => column.Name).ToArray();
         var shape = await _catalog.DescribeAsync(decoder, relation, cancellation, key);
-
-        // The WAL does not tell when a partition was detached, so the catalog decides. A detach causes a new Relation message.
-        bool? isAttached = table.Root is { } root ? await Catalog.IsAttachedAsync(decoder, table.Oid, root, cancellation) : true;
-        _ = isAttached != true && stream.SkipTruncates ? _departed.Add(relation.Id) : _departed.Remove(relation.Id);
-        if (Counts(table)
-            && (new SqlTableName(relation.Schema, relation.Name) != table.Table || (isAttached == false && !stream.SkipTruncates)))
-        {
-            _muted.Add(relation.Id);
-            await destination.CommitAsync(
-                null, state => state.Change([table], entry => entry with { IsLeaving = true, Until = _commit }), cancellation);
-        }
-        else if (Counts(table))
-        {
-            await CompareAsync(relation, shape, table, cancellation);
-        }
-
-        _routes[relation.Id] = (relation, TopicEncoders.Of(stream, destination.State, table, shape), LabelCheck.Of(shape, Latest(table)));
+        await CompareAsync(relation, shape, table, cancellation);
+        var encoder = TopicEncoders.Of(stream, destination.State, table, shape);
+        _routes[oid] = new Route(table, encoder, LabelCheck.Of(shape, Latest(table)), !relation.HasIdentity);
     }
 
     /// <returns>Null for a table that is not the stream's, or whose snapshot has the transaction.</returns>
-    public TableEncoder? EncoderOf(uint relation) =>
-        _live.TryGetValue(relation, out var table) && Counts(table) ? _routes[relation].Encoder : null;
+    public TableEncoder? EncoderOf(uint relation) => _routes.GetValueOrDefault(relation)?.Encoder;
 
-    /// <summary>Whether a change of a row needs <see cref="MarkRootAsync"/>.</summary>
-    public bool IsOfDeparted(ReadOnlySpan<byte> change) =>
-        _departed.Count > 0 && PgOutput.RelationOf(change) is var relation && _departed.Contains(relation)
-        && EncoderOf(relation) is not null;
+    /// <returns>The <see cref="TableState.Id"/> of a table whose rows are counted; null for any other.</returns>
+    public string? AdoptedIdOf(uint relation) => _routes[relation] is { Table.IsAdopted: true } route ? route.Id : null;
 
-    /// <summary>
-    /// Consumers that get no truncate event keep a former partition's rows, and so get its last changes too. One from after the detach
-    /// can have the key of a row that the root has elsewhere, which a snapshot brings back.
-    /// </summary>
-    public Task MarkRootAsync(ReadOnlySpan<byte> change, CancellationToken cancellation)
+    /// <summary>Whether an update or a delete needs <see cref="MarkOldRowsAsync"/>.</summary>
+    public bool LacksOldRows(uint relation) => _routes.GetValueOrDefault(relation) is { LacksOldRows: true };
+
+    public async Task MarkOldRowsAsync(uint relation, CancellationToken cancellation)
     {
-        var partition = _live[PgOutput.RelationOf(change)];
-        _departed.Remove(partition.Oid);
-        return layouts.MarkAsync(_tables![partition.Topic], "a partition may have changed after it had left", cancellation);
+        var route = _routes[relation]!;
+        _routes[relation] = route with { LacksOldRows = false };
+        await destination.CommitAsync(
+            null, state => state.Change([route.Table], table => table with { IsLeaving = true, LacksOldRows = true }), cancellation);
     }
 
     /// <summary>Whether a change of a row needs <see cref="CheckLabelsAsync"/>.</summary>
     public bool HasUnknownLabel(ReadOnlySpan<byte> change, Lsn record) =>
-        PgOutput.RelationOf(change) is var relation && _routes.GetValueOrDefault(relation).Labels is { } labels
-        && EncoderOf(relation) is not null && labels.HasUnknown(change, record);
+        _routes.GetValueOrDefault(PgOutput.RelationOf(change))?.Labels?.HasUnknown(change, record) == true;
 
     public async Task CheckLabelsAsync(ReadOnlyMemory<byte> change, Lsn record, CancellationToken cancellation)
     {
-        var table = _live[PgOutput.RelationOf(change.Span)];
+        uint oid = PgOutput.RelationOf(change.Span);
         await layouts.FollowAsync(decoder, cancellation);
 
         // That also puts the new label into the events' schema.
-        await DescribeAsync(_routes[table.Oid].Relation, cancellation);
-        if (HasUnknownLabel(change.Span, record))
+        await RouteAsync(oid, cancellation);
+        if (HasUnknownLabel(change.Span, record) && _routes[oid] is { } route)
         {
-            _routes[table.Oid] = _routes[table.Oid] with { Labels = null };
-            await layouts.MarkAsync(table, "a change has a label that may have been renamed since", cancellation);
+            _routes[oid] = route with { Labels = null };
+            await layouts.MarkAsync(route.Table, "a change has a label that may have been renamed since", cancellation);
         }
     }
 
     /// <returns>An encoder for each topic that a TRUNCATE empties. One that loses only some partitions' rows needs a snapshot.</returns>
     public async Task<List<TableEncoder>> TruncatedAsync(uint[] relations, CancellationToken cancellation)
     {
-        var emptied = new List<TableEncoder>();
-        foreach (var topic in relations.Where(oid => EncoderOf(oid) is not null).Select(oid => _live[oid]).GroupBy(table => table.Topic))
+        List<Route> routes = [];
+        foreach (uint oid in relations)
         {
-            var first = topic.First();
+            await (IsUndecided(oid) ? RouteAsync(oid, cancellation) : Task.CompletedTask);
+            routes.AddRange(_routes.GetValueOrDefault(oid) is { } route ? [route] : []);
+        }
+
+        var emptied = new List<TableEncoder>();
+        foreach (var topic in routes.GroupBy(route => route.Table.Topic))
+        {
+            var first = topic.First().Table;
             if (first.Root is null || topic.Count() == _live.Values.Count(table => table.Root == first.Root))
             {
-                emptied.Add(_routes[first.Oid].Encoder);
+                emptied.Add(topic.First().Encoder);
             }
             else if (!stream.SkipTruncates)
             {
@@ -134,7 +134,28 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
         relation.Columns.Select(column => (column.Name, LayoutColumn.TypeOf(column.Type, column.Modifier)))
             .SequenceEqual(layout.Columns.Take(relation.Columns.Count).Select(column => (column.Name, column.Type)));
 
-    private bool Counts(TableState table) => _commit >= table.Since && !(_commit > table.Until) && !_muted.Contains(table.Oid);
+    private bool IsInSnapshot(uint relation) => _live.TryGetValue(relation, out var table) && !table.IsAdopted && _commit < table.Since;
+
+    /// <summary>Forgets the decisions that the state no longer supports.</summary>
+    private void Refresh()
+    {
+        var state = destination.State;
+        if (state.Tables == _tables && state.Position!.Scope == _scope)
+        {
+            return;
+        }
+
+        _tables = state.Tables;
+        _scope = state.Position!.Scope;
+        _live = state.Live.ToDictionary(table => table.Oid);
+        foreach (var (oid, route) in _routes)
+        {
+            if (route is null || _live.GetValueOrDefault(oid) is not { } table || (table.Id, table.Since) != (route.Id, route.Table.Since))
+            {
+                _routes.Remove(oid);
+            }
+        }
+    }
 
     private TableState? Latest(TableState table) => destination.State.Tables.GetValueOrDefault(table.Id);
 
@@ -154,9 +175,16 @@ internal sealed class TableRoutes(StreamDefinition stream, Destination destinati
         {
             await layouts.MarkAsync(table, "some of its changes have another key", cancellation);
         }
-        else if (isFull && Latest(table) is { KeyMayHaveLapsed: true } or { Layout.IsIdentityIndex: true })
+        else if (isFull && (Latest(table) is { KeyMayHaveLapsed: true } or { Layout.IsIdentityIndex: true }
+            || (table.IsAdopted && relation.PrimaryKey != table.Layout?.PrimaryKey)))
         {
             await layouts.MarkAsync(table, "some of its changes may have had no key", cancellation);
         }
+    }
+
+    /// <summary>With <c>LacksOldRows</c>, the table has no replica identity and is not marked for that yet.</summary>
+    private sealed record Route(TableState Table, TableEncoder Encoder, LabelCheck? Labels, bool LacksOldRows)
+    {
+        public string Id { get; } = Table.Id;
     }
 }

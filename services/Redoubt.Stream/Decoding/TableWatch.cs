@@ -35,12 +35,16 @@ internal sealed class TableWatch(
 
     /// <summary>By topic: the position from which it gets its new snapshot. The catalog is not watched on the way to a pin.</summary>
     private Dictionary<string, Lsn> _stale = [];
+
+    /// <summary>By partition and ancestors: the position from which its entry has them.</summary>
+    private Dictionary<string, Lsn> _moves = [];
     private List<CatalogTable> _catalog = [];
     private TableSelection? _selection;
 
     /// <summary>The state that <see cref="_selection"/> was made for. Its tables can change without new WAL.</summary>
     private StreamState? _selectedFor;
     private Lsn _replayed;
+    private bool _isRestricting;
     private TimeSpan _readTime;
 
     /// <summary>
@@ -78,10 +82,20 @@ internal sealed class TableWatch(
         }
 
         var selection = await ReadAsync(decoder, cancellation);
-        await RetireAsync(selection.RemovedIn(destination.State), isRemoved: true, cancellation);
+        await RetireAsync(selection.RemovedIn(destination.State), cancellation);
         var refused = await RefusedAsync(selection.NewIn(destination.State, selection.StaleIn(destination.State)), cancellation);
         selection = refused.Count == 0 ? selection : new TableSelection(_stream, _catalog, destination.State, refused);
-        await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
+
+        // A table may have been adopted since the catalog was read.
+        var ended = selection.EndedIn(destination.State).FindAll(table => !table.IsAdopted || table.Since < _replayed);
+        await RetireEndedAsync(ended, cancellation);
+        if (destination.Position.Scope?.SequenceEqual(_stream.Tables) != true && selection.NewIn(destination.State).Count == 0)
+        {
+            await destination.CommitAsync(
+                null, state => state with { Position = state.Position! with { Scope = _stream.Tables } }, cancellation);
+        }
+
+        await NoteMovesAsync(selection, cancellation);
         _stale = await EndsAsync(selection.StaleIn(destination.State), _stale, cancellation);
         status.Selected(selection);
         if (_job is null)
@@ -101,11 +115,17 @@ internal sealed class TableWatch(
             long began = Stopwatch.GetTimestamp();
             await Catalog.RequireDatabaseAsync(decoder, _stream, cancellation);
             _catalog = await Catalog.TablesAsync(decoder, _stream, cancellation);
-            if (await Catalog.PublicationAsync(decoder, _stream, cancellation) != destination.Position.Publication)
+            if (!destination.Position.IsOf(await Catalog.PublicationAsync(decoder, _stream, cancellation)))
             {
                 throw Catalog.PublicationChanged(_stream);
             }
 
+            if (destination.Position.Format < StreamPosition.CurrentFormat)
+            {
+                await destination.CommitAsync(null, Upgrade, cancellation);
+            }
+
+            _isRestricting = await Catalog.RestrictsAsync(decoder, _stream, cancellation);
             await layouts.FollowAsync(decoder, cancellation);
 
             // The first reading fetches the catalog from storage.
@@ -121,6 +141,17 @@ internal sealed class TableWatch(
         }
 
         return _selection;
+    }
+
+    /// <summary>A state of format 2 or less has no scope, and knows the ancestors of a partition only by their names.</summary>
+    private StreamState Upgrade(StreamState state)
+    {
+        var oids = _catalog.DistinctBy(table => table.Name).ToDictionary(table => table.Name, table => table.Oid);
+        var partitions = state.Live.Where(table => table.Ancestors.Count > 0 && table.Ancestors.All(oids.ContainsKey));
+        return state.Change(partitions, table => table with { AncestorOids = [.. table.Ancestors.Select(name => oids[name])] }) with
+        {
+            Position = state.Position! with { Format = StreamPosition.CurrentFormat, Scope = state.Tables.IsEmpty ? null : _stream.Tables },
+        };
     }
 
     private async Task<Dictionary<string, StreamException>> RefusedAsync(List<WantedTable> added, CancellationToken cancellation)
@@ -153,35 +184,51 @@ internal sealed class TableWatch(
         return keys.ToDictionary(key => key, key => known.GetValueOrDefault(key, end), StringComparer.Ordinal);
     }
 
+    /// <summary>A renamed root is followed by its partitions' entries. These keep former names until the list is in effect.</summary>
+    private async Task NoteMovesAsync(TableSelection selection, CancellationToken cancellation)
+    {
+        var moved = selection.MovedIn(destination.State).ToDictionary(move => $"{move.Entry.Id} {string.Join(' ', move.Ancestors)}");
+        _moves = await EndsAsync(moved.Keys, _moves, cancellation);
+        var due = moved.Where(move => destination.Position.Lsn >= _moves[move.Key]).Select(move => move.Value).ToList();
+        if (due.Count > 0 && destination.Position.Scope?.SequenceEqual(_stream.Tables) == true)
+        {
+            // The decoder may have changed an entry since.
+            await destination.CommitAsync(
+                null,
+                state => state.With(due.Where(move => ReferenceEquals(state.Tables.GetValueOrDefault(move.Entry.Id), move.Entry))
+                    .Select(move => move.Entry.Under(move.Ancestors))),
+                cancellation);
+        }
+    }
+
     private async Task RetireEndedAsync(List<TableState> ended, CancellationToken cancellation)
     {
         _ends = await EndsAsync(ended.ConvertAll(table => table.Id), _ends, cancellation);
-        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Id]), isRemoved: false, cancellation);
+        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Id]), cancellation);
     }
 
-    private async Task RetireAsync(List<TableState> tables, bool isRemoved, CancellationToken cancellation)
+    private async Task RetireAsync(List<TableState> tables, CancellationToken cancellation)
     {
         if (tables.Count > 0)
         {
+            // The decoder may have given an entry to another table since.
             await destination.CommitAsync(
-                null, state => isRemoved ? state.Retire(tables, _stream) : state.Interrupt(tables, _stream), cancellation);
+                null,
+                state => state.Retire(tables.FindAll(table => state.Tables.GetValueOrDefault(table.Id)?.Since == table.Since), _stream),
+                cancellation);
             tables.ForEach(table => logger.TableRetired(UserText.Quote(table.Table.ToString()), table.Topic));
         }
     }
 
     private async Task StartJobAsync(List<CatalogTable> surplus, List<WantedTable> added, CancellationToken cancellation)
     {
-        if (surplus.Count == 0 && added.Count == 0)
+        if (surplus.Count == 0 && added.Count == 0 && !_isRestricting)
         {
             status.WaitFor(null);
             return;
         }
 
-        // The state says first that it is the stream that leaves a gap in a table's changes.
-        var oids = surplus.Select(table => table.Oid).ToHashSet();
-        var leaving = destination.State.Live.Where(table => oids.Contains(table.Oid) && !table.IsLeaving).ToList();
-        await (leaving.Count == 0 ? destination.RequireUnfencedAsync(cancellation)
-            : destination.CommitAsync(null, state => state.Leave(leaving), cancellation));
+        await destination.RequireUnfencedAsync(cancellation);
         _jobEnd = new CancellationTokenSource();
         _job = RunJobAsync(surplus, added, _jobEnd.Token);
     }
@@ -190,7 +237,7 @@ internal sealed class TableWatch(
     {
         try
         {
-            if (surplus.Count > 0)
+            if (surplus.Count > 0 || added.Count == 0)
             {
                 await setup.UnpublishAsync(surplus, cancellation);
             }

@@ -60,8 +60,9 @@ internal static class CopyText
     private static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> line, Span<Field> fields, ByteBuffer scratch)
     {
         scratch.Clear();
-        foreach (ref var field in fields)
+        for (int i = 0; i < fields.Length; i++)
         {
+            var field = fields[i];
             if (field.IsNull)
             {
                 continue;
@@ -78,7 +79,7 @@ internal static class CopyText
             }
 
             scratch.Write(rest);
-            field = new Field(start, scratch.Length - start);
+            fields[i] = new Field(start, scratch.Length - start);
         }
 
         return scratch.Written;

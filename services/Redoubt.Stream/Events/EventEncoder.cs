@@ -49,6 +49,13 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
 
         if (kind == PgOutputKind.Delete)
         {
+            if (old == OldTuple.Identity && !table.HasKey)
+            {
+                // Without a replica identity, the WAL has nothing of the row.
+                _envelope.Write(table, 'd', null, null, null, lsn, index, batch);
+                return;
+            }
+
             WriteDelete(table, oldKey, lsn, index, batch);
             return;
         }

@@ -95,20 +95,20 @@ internal static class PgOutput
             throw reader.Malformed($"a tuple does not have the table's {fields.Length} columns");
         }
 
-        foreach (ref var field in fields)
+        for (int i = 0; i < fields.Length; i++)
         {
             switch (reader.ReadByte())
             {
                 case (byte)'t':
                     int length = reader.ReadInt32();
-                    field = new Field(reader.Offset, length);
+                    fields[i] = new Field(reader.Offset, length);
                     _ = reader.Take(length);
                     break;
                 case (byte)'n':
-                    field = Field.Null;
+                    fields[i] = Field.Null;
                     break;
                 case (byte)'u':
-                    field = Field.Unchanged;
+                    fields[i] = Field.Unchanged;
                     break;
                 default:
                     throw reader.Malformed("a value is not text");

@@ -277,6 +277,21 @@ internal sealed class Transcoder(NpgsqlConnection connection)
                 WriteText(reader.TakeName());
                 Copy(ref reader, sizeof(uint) + sizeof(int));
             }
+
+            // pgshim adds the primary key, the holders, the number of ancestors, and the OID, the schema and the name of each.
+            if (reader.Offset < message.Length)
+            {
+                Copy(ref reader, sizeof(uint));
+                int holders = BinaryPrimitives.ReadUInt16BigEndian(Copy(ref reader, sizeof(ushort)));
+                Copy(ref reader, (holders * sizeof(uint)) + sizeof(ushort));
+            }
+
+            while (reader.Offset < message.Length)
+            {
+                Copy(ref reader, sizeof(uint));
+                WriteText(reader.TakeName());
+                WriteText(reader.TakeName());
+            }
         }
 
         _output.Write(message[reader.Offset..]);

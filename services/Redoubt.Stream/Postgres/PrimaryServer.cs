@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Npgsql;
 using Redoubt.Control.Streams;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Streaming.Postgres;
 
@@ -70,15 +71,7 @@ internal sealed class PrimaryServer(StreamOptions options)
                 server.Password = (await File.ReadAllTextAsync(file, cancellation)).TrimEnd('\r', '\n');
             }
 
-            if (options.ServerTlsDir is { } folder)
-            {
-                // The certificate may be the user's, for names that only clients use.
-                string authorities = Path.Combine(folder, "ca.crt");
-                bool isKnown = new FileInfo(authorities) is { Exists: true, Length: > 0 };
-                (server.SslMode, server.RootCertificate) = isKnown ? (SslMode.VerifyCA, authorities) : (SslMode.Require, null);
-            }
-
-            var connection = await Sessions.OpenAsync(server, cancellation);
+            var connection = await Sessions.OpenAsync(server.RequireProof(options.ServerTlsDir), cancellation);
             if (connection.PostgresParameters.GetValueOrDefault("in_hot_standby") == "on")
             {
                 // It shows no slots, which must not be taken for their loss.

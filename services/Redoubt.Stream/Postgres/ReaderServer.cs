@@ -21,10 +21,13 @@ internal sealed class ReaderServer(Socket order, ReaderAnswer answer, string dat
     }
 
     /// <summary>For the replication connection, whose messages need a <see cref="Transcoder"/>.</summary>
-    public string ReplicationAddress()
+    public string ReplicationAddress(params (string Name, string Value)[] settings)
     {
-        var server = Address();
+        var server = Address(settings);
         server.ClientEncoding = Transcoder.Raw;
+
+        // The startup packet must fit, and a long list of tables makes it larger than the default buffer.
+        server.WriteBufferSize = 16 << 10;
         return server.ConnectionString;
     }
 

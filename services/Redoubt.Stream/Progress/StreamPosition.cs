@@ -7,9 +7,9 @@ namespace Redoubt.Streaming.Progress;
 internal sealed record StreamPosition
 {
     /// <summary>The highest <see cref="Format"/> that this release reads.</summary>
-    public const int CurrentFormat = 2;
+    public const int CurrentFormat = 3;
 
-    /// <summary>Of all keys of the state: the lowest whose readers know all that it uses (decision 0167).</summary>
+    /// <summary>Of all keys of the state. Up to format 2, the stream got only the changes that its publication listed.</summary>
     public int Format { get; init; } = 1;
 
     /// <summary><see cref="StreamDefinition.Id"/>.</summary>
@@ -18,7 +18,7 @@ internal sealed record StreamPosition
     /// <summary>The volume whose WAL <see cref="Lsn"/> is in.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>OID and <c>xmin</c> of the publication's row: any change of its name or options gives another.</summary>
+    /// <summary>OID and <c>xmin</c> of the publication's row when the stream began.</summary>
     public required string Publication { get; init; }
 
     /// <summary>Every transaction whose commit record begins before it is in the destination.</summary>
@@ -33,15 +33,22 @@ internal sealed record StreamPosition
     /// </summary>
     public WalFingerprint? Fingerprint { get; init; }
 
-    /// <summary>The <see cref="StreamDefinition.DecimalHandling"/> of the events so far. It needs format 2.</summary>
+    /// <summary>The <see cref="StreamDefinition.DecimalHandling"/> of the events so far.</summary>
     public string? DecimalHandling { get; init; }
+
+    /// <summary>
+    /// The <see cref="StreamDefinition.Tables"/> that are in effect; null: none yet. A table that the user adds begins with its snapshot.
+    /// One that comes to be meant by these begins with its first change.
+    /// </summary>
+    public IReadOnlyList<string>? Scope { get; init; }
 
     /// <summary>Of a new stream: this position with the options that can never change.</summary>
     public StreamPosition WithOptionsOf(StreamDefinition stream) =>
-        this with { DecimalHandling = stream.DecimalHandling, Format = stream.DecimalHandling is null ? 1 : 2 };
+        this with { DecimalHandling = stream.DecimalHandling, Format = CurrentFormat };
 
-    /// <summary>Of a state that gets entries with a <see cref="TableState.Root"/>. Release 0.2.0 has one entry for a topic.</summary>
-    public StreamPosition WithPartitions() => this with { Format = Math.Max(Format, 2) };
+    /// <param name="publication">As <see cref="Publication"/>; null: there is none.</param>
+    public bool IsOf(string? publication) =>
+        Format < CurrentFormat ? publication == Publication : publication?.Split('.')[0] == Publication.Split('.')[0];
 
     /// <exception cref="StreamException">The stream began with other options, as under an operator that did not know them.</exception>
     public void RequireOptionsOf(StreamDefinition stream)

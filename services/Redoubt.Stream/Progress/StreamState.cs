@@ -75,24 +75,18 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
             .Change(owners, table => table with { IsRetired = true, Ranges = [] });
     }
 
-    /// <summary>Retires tables that the user has not removed from the stream.</summary>
-    public StreamState Interrupt(IReadOnlyList<TableState> tables, StreamDefinition stream)
+    /// <summary>Adds tables, which leave any other topic. The owner of a topic replaces all of that topic's entries.</summary>
+    public StreamState Plan(IReadOnlyList<TableState> tables, StreamDefinition stream)
     {
-        var left = tables.Where(_ => stream.SkipTruncates).ToLookup(table => table.Topic, table => table.Oid);
-        return Retire(tables, stream).Change(tables, table => table with { HasGap = true }).Change(
-            left.Select(topic => Tables[topic.Key]), owner => owner with { Former = [.. left[owner.Topic].Union(owner.Former ?? [])] });
+        var ids = tables.ToDictionary(table => table.Oid, table => table.Id);
+        return Retire([.. Live.Where(table => ids.GetValueOrDefault(table.Oid, table.Id) != table.Id)], stream)
+            .WithoutPartitionsOf(tables.Where(table => table.Root is null)).With(tables);
     }
 
-    /// <summary>Adds tables whose snapshot begins. The owner of a topic replaces all of that topic's entries.</summary>
-    public StreamState Plan(IReadOnlyList<TableState> tables)
-    {
-        var owners = tables.Where(table => table.Root is null).ToList();
-        return WithoutPartitionsOf(owners).With(tables).Change(owners, owner => owner with
-        {
-            Former = Tables.GetValueOrDefault(owner.Id)?.Former?
-                .Except(tables.Where(table => table.Topic == owner.Topic).Select(table => table.Oid)).ToList(),
-        });
-    }
+    /// <param name="rows">By <see cref="TableState.Id"/>: what to add to <see cref="TableState.NetRows"/>.</param>
+    public StreamState Count(IReadOnlyDictionary<string, long> rows) => With(
+        rows.Keys.Select(id => Tables.GetValueOrDefault(id)).OfType<TableState>()
+            .Select(table => table with { NetRows = table.NetRows + rows[table.Id] }));
 
     /// <summary>The keys to write so that <paramref name="before"/> becomes this; an empty value removes its key.</summary>
     public Dictionary<string, byte[]> ChangesSince(StreamState before)

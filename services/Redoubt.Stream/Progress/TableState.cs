@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Events;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Progress;
@@ -26,14 +27,31 @@ internal sealed record TableState
     /// <summary>The partitioned tables that it is a partition of.</summary>
     public IReadOnlyList<SqlTableName> Ancestors { get; init => field = value ?? []; } = [];
 
-    /// <summary>OID of its row in <c>pg_publication_rel</c>. With another one, it was not published for a while.</summary>
+    /// <summary>The OIDs of <see cref="Ancestors"/>; null: unknown.</summary>
+    public IReadOnlyList<uint>? AncestorOids { get; init; }
+
+    /// <summary>OID of its row in <c>pg_publication_rel</c>. With another one, it may have been unlogged for a while.</summary>
     public required uint Membership { get; init; }
 
     /// <summary>Its key's columns and representations. With other ones, the topic's earlier keys would never be deleted.</summary>
     public IReadOnlyList<string> Key { get; init => field = value ?? []; } = [];
 
-    /// <summary>The LSN of its snapshot. Its changes count in transactions whose commit record begins there or later.</summary>
+    /// <summary>
+    /// The LSN of its snapshot. Its changes count in transactions whose commit record begins there or later. For an adopted table, it is
+    /// the commit of its first change.
+    /// </summary>
     public required Lsn Since { get; init; }
+
+    /// <summary>Of an adopted table: its inserts less its deletes so far. Null for any other.</summary>
+    public long? NetRows { get; init; }
+
+    /// <summary>Its changes go out, but no snapshot has established yet which rows it had before them.</summary>
+    [JsonIgnore]
+    public bool IsAdopted => NetRows is not null;
+
+    /// <summary>It has had an update or a delete without a replica identity, whose event does not tell the row.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LacksOldRows { get; init; }
 
     /// <summary>Its size at <see cref="Since"/>.</summary>
     public long Blocks { get; init; }
@@ -41,20 +59,17 @@ internal sealed record TableState
     /// <summary>What the snapshot has yet to send.</summary>
     public IReadOnlyList<BlockRange> Ranges { get; init => field = value ?? []; } = [];
 
-    /// <summary>Its topic needs a new snapshot, as the stream unpublishes it or after a migration. Its changes still go out.</summary>
+    /// <summary>Its topic needs a new snapshot, as after a migration. Its changes still go out.</summary>
     public bool IsLeaving { get; init; }
 
     /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>
     public bool IsRetired { get; init; }
 
-    /// <summary>It was retired although the stream's definition still meant it, so its later changes have no events.</summary>
+    /// <summary>Set up to format 2: some of its changes have no events.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasGap { get; init; }
 
-    /// <summary>OIDs of the tables that have left its topic without a truncate event. If one returns, it has a gap. Null: none.</summary>
-    public IReadOnlyList<uint>? Former { get; init; }
-
-    /// <summary>Why it was retired, and gets no snapshot until one is requested; null: it gets one when the catalog allows.</summary>
+    /// <summary>The event from which on a requested snapshot replaces its changes. It gets no other snapshot. Null: none.</summary>
     public TableHold? Hold { get; init; }
 
     /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
@@ -67,7 +82,7 @@ internal sealed record TableState
     /// <summary>The enum labels that its layout has got since its snapshot, by key, and where the WAL ended then. Null: none.</summary>
     public IReadOnlyDictionary<string, Lsn>? NewLabels { get; init; }
 
-    /// <summary>The commit in which it had another name or had left its root; null: none. No later change of it is sent.</summary>
+    /// <summary>Set up to format 2: the commit from which on some of its changes have no events; null: none.</summary>
     public Lsn? Until { get; init; }
 
     /// <summary>The requests that its snapshot has served; null: none.</summary>
@@ -90,6 +105,10 @@ internal sealed record TableState
 
     [JsonIgnore]
     public long BlocksLeft => Ranges.Sum(range => range.EndBlock - range.FirstBlock);
+
+    /// <summary>This entry with the ancestors that its table has now.</summary>
+    public TableState Under(IReadOnlyList<NamedRelation> ancestors) =>
+        this with { Ancestors = [.. ancestors.Select(one => one.Name)], AncestorOids = [.. ancestors.Select(one => one.Oid)] };
 
     public static string IdOf(string topic, uint? root, uint oid) => root is null ? topic : FormattableString.Invariant($"{topic}/{oid}");
 }

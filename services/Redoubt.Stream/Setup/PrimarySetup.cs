@@ -9,7 +9,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Setup;
 
-/// <summary>All that a stream creates and drops on the primary: its publication and its slot. Every step can be done again.</summary>
+/// <summary>
+/// All that a stream creates and drops on the primary: its publication and its slot. Every step can be done again. The publication
+/// publishes nothing. It lists the tables so that PostgreSQL refuses to make them unlogged, which the WAL would not tell.
+/// </summary>
 internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary, StreamStatus status, ILogger logger)
 {
     /// <summary>The publication's comment. It is written after the first position is committed, and before the first event.</summary>
@@ -57,7 +60,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         await using var session = await primary.OpenAsync(cancellation);
         var (publication, lsn) = await CreateAsync(session, cancellation);
         var position = new StreamPosition { Stream = _stream.Id, Volume = volume, Publication = publication, Lsn = lsn };
-        return (position.WithOptionsOf(_stream), selection.NewIn(StreamState.Empty));
+        var tables = selection.NewIn(StreamState.Empty);
+        return (position.WithOptionsOf(_stream) with { Scope = tables.Count == 0 ? _stream.Tables : null }, tables);
     }
 
     /// <summary>For a stream without tables whose decoder cannot go on: admits those that the primary's catalog has.</summary>
@@ -73,7 +77,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         return await AdmitAsync(selection.NewIn(state), cancellation);
     }
 
-    /// <summary>Adds tables to the publication, and waits until no transaction is left that may have changed them unpublished.</summary>
+    /// <summary>Adds tables to the publication, and waits for the transactions that may have changed them before that.</summary>
     /// <param name="tables">Whole topics, or new partitions.</param>
     /// <param name="cancellation">Ends the waits.</param>
     /// <param name="skipsLocked">A topic with a locked table is left for later, and does not keep the others waiting.</param>
@@ -85,6 +89,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         {
             await using (var connection = await primary.OpenAsync(cancellation))
             {
+                await LiftRestrictionsAsync(connection, cancellation);
                 foreach (var table in left.Select(wanted => wanted.Table))
                 {
                     await UnlessLockedAsync(
@@ -127,7 +132,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     public async Task UnpublishAsync(IReadOnlyList<CatalogTable> tables, CancellationToken cancellation)
     {
         await using var connection = await primary.OpenAsync(cancellation);
-        foreach (var table in tables.OrderByDescending(table => table.IsUnsafe))
+        await LiftRestrictionsAsync(connection, cancellation);
+        foreach (var table in tables)
         {
             await UnlessLockedAsync(table, "unpublish", () => DropTableAsync(table));
         }
@@ -208,10 +214,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     {
         if (await connection.ValueAsync($"SELECT 1 FROM pg_publication WHERE pubname = '{_name}'", cancellation) is null)
         {
-            // pgoutput looks for the publication as of each change, so the slot must be the younger one.
-            await DropSlotAsync(connection, cancellation);
-            string generated = connection.PostgreSqlVersion.Major >= 18 ? " WITH (publish_generated_columns = stored)" : "";
-            await connection.QueryAsync($"CREATE PUBLICATION {_name}{generated}", cancellation);
+            await connection.QueryAsync($"CREATE PUBLICATION {_name} WITH (publish = '')", cancellation);
         }
 
         string publication = await RequirePublicationAsync(connection, cancellation);
@@ -223,6 +226,14 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         }
 
         return (publication, Lsn.Parse(await SlotAsync(connection, _name, "confirmed_flush_lsn", cancellation)));
+    }
+
+    private async Task LiftRestrictionsAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        if (await Catalog.RestrictsAsync(connection, _stream, cancellation))
+        {
+            await connection.QueryAsync($"ALTER PUBLICATION {_name} SET (publish = '')", cancellation);
+        }
     }
 
     private async Task UnlessLockedAsync(CatalogTable table, string verb, Func<Task> change)
@@ -253,29 +264,30 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     {
         if (table.Kind == 'p')
         {
-            // In the publication, it would make PostgreSQL refuse updates of a new partition without a replica identity.
+            // It has no rows of its own.
             return table;
         }
 
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
         await connection.QueryAsync(LockTimeout, cancellation);
+        var name = table.RenamedTo ?? table.Name;
         var now = await FindAsync(connection, table.Oid, cancellation);
-        if (now is { Membership: 0, IsUnlogged: false } && now.Name == table.Name)
+        if (now is { Membership: 0, IsUnlogged: false } && now.Name == name)
         {
             await RequirePublicationAsync(connection, cancellation);
-            await connection.QueryAsync($"ALTER PUBLICATION {_name} ADD TABLE ONLY {table.Name.Quoted}", cancellation);
+            await connection.QueryAsync($"ALTER PUBLICATION {_name} ADD TABLE ONLY {name.Quoted}", cancellation);
 
-            // Only now does a lock keep its name and its replica identity.
+            // Only now does a lock keep its name.
             now = await FindAsync(connection, table.Oid, cancellation);
         }
 
-        if (now is not { Membership: not 0, IsUnsafe: false, IsFiltered: false } || now.Name != table.Name)
+        if (now is not { Membership: not 0 } || now.Name != name)
         {
             return null;
         }
 
         await transaction.CommitAsync(cancellation);
-        return now;
+        return now with { Name = table.Name, RenamedTo = table.RenamedTo };
     }
 
     private async Task<CatalogTable?> FindAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>

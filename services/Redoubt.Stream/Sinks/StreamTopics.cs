@@ -162,6 +162,15 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
                 continue;
             }
 
+            // The brokers' default may be lower, and a topic keeps the replicas that it was created with.
+            if (replicas is null && refusal is { IsOfReplicas: true } && topic != state.Topic)
+            {
+                throw new StreamException(
+                    StreamReasons.DestinationUnavailable,
+                    $"The stream waits for enough brokers to give the topic '{topic}' the {Plural.Of(_ofState.Replicas, "replica")} of "
+                    + $"its state topic ({refusal.Reason}); bring them back, or set the stream's replication factor.");
+            }
+
             for (int count = settings.Length; count >= required; count--)
             {
                 refusal = kafka.TryCreate(new NewTopic(topic, partitions, replicas, settings[..count]), false, cancellationToken);
@@ -189,7 +198,7 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
 
     /// <summary>Kafka does not tell how many brokers it has if some are down, so it is asked for each. Null is its default.</summary>
     private int?[] ReplicasToTry() => _target.ReplicationFactor is { } chosen ? [chosen]
-        : [.. Enumerable.Range(1, Math.Max(UsualReplicas, _ofState.Replicas)).Reverse(), null];
+        : [.. Enumerable.Range(1, Math.Max(UsualReplicas, _ofState.Replicas)).Where(count => count >= _ofState.Replicas).Reverse(), null];
 
     private StreamException CannotCreate(string topic, TopicRefusal refusal) => Refused(
         $"The stream cannot create the topic '{topic}' ({refusal.Reason}): " + (refusal, topic == state.Topic) switch

@@ -111,15 +111,30 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         var layouts = await Layouts.ReadAsync(connection, _stream, cancellation);
         var requests = new SnapshotRequests(_stream);
 
+        var state = destination.State;
+        var complete = await AdoptedRows.CompleteAsync(connection, _stream, state, admission, layouts, cancellation);
+
         // A table that has changed since its admission is found again by the decoder. Partitions wait for their root.
-        var present = selection.Wanted.Select(wanted => wanted.Identity).ToHashSet();
-        var members = admission.Tables.GroupBy(wanted => wanted.Topic)
-            .Where(topic => topic.All(wanted => wanted.Root is not null || present.Contains(wanted.Identity)))
-            .SelectMany(topic => topic.Where(wanted => present.Contains(wanted.Identity)).Index());
-        foreach (var (part, (table, topic, ancestors, root)) in members)
+        var present = selection.Wanted.Select(wanted => (wanted.Identity, wanted.Topic)).ToHashSet();
+        var settled = selection.Wanted.Where(wanted => wanted.Root is null && wanted.EntryIn(state) is not null)
+            .Select(wanted => wanted.Topic).ToHashSet(StringComparer.Ordinal);
+        var topics = admission.Tables.Where(wanted => present.Contains((wanted.Identity, wanted.Topic))).GroupBy(wanted => wanted.Topic)
+            .Where(topic => topic.Any(wanted => wanted.Root is null) || settled.Contains(topic.Key)).ToList();
+
+        // Rows that follow their table's changes need a truncate event before them, and so a snapshot of the whole topic.
+        var mixed = topics.Where(topic => topic.Any(wanted => wanted.LiveIn(state) is { } entry && !complete.Contains(entry.Id)))
+            .Select(topic => topic.Key).ToHashSet(StringComparer.Ordinal);
+        var postponed = topics.Where(topic => mixed.Contains(topic.Key) && topic.All(wanted => wanted.Root is not null)).ToList();
+        var renewed = topics.Except(postponed).SelectMany(topic => topic)
+            .Where(wanted => wanted.Root is null && (mixed.Contains(wanted.Topic) || !complete.Contains(wanted.Topic)))
+            .Select(wanted => wanted.Topic).ToHashSet(StringComparer.Ordinal);
+        foreach (var (part, wanted) in topics.Except(postponed).SelectMany(topic => topic.Index()))
         {
+            var (table, topic, ancestors, root) = wanted;
+            bool hasAllRows = !renewed.Contains(topic) && complete.Contains(TableState.IdOf(topic, root, table.Oid));
             string size = $"SELECT pg_relation_size({table.Oid}::oid) / current_setting('block_size')::int";
-            long blocks = long.Parse((await connection.ValueAsync(size, cancellation))!, CultureInfo.InvariantCulture);
+            long blocks = hasAllRows ? 0
+                : long.Parse((await connection.ValueAsync(size, cancellation))!, CultureInfo.InvariantCulture);
             var shape = (await shapes.DescribeAsync(connection, table.Oid, cancellation))!;
             planned.Add(new TableState
             {
@@ -127,6 +142,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 Oid = table.Oid,
                 Table = table.Name,
                 Ancestors = ancestors,
+                AncestorOids = ancestors.Count == 0 ? null : wanted.AncestorOids,
                 Membership = table.Membership,
                 Key = [.. shape.KeyForms(_stream.IncludeSchema)],
                 Since = pin,
@@ -137,13 +153,13 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 Root = root,
                 Part = part,
             });
-            if (root is null && destination.State.Tables.ContainsKey(topic))
+            if (root is null && renewed.Contains(topic) && state.Tables.ContainsKey(topic))
             {
                 encoder.WriteSnapshotTruncate(new TableEncoder(_stream, shape, topic), truncates);
             }
         }
 
-        var position = planned.Exists(table => table.Root is not null) ? destination.Position.WithPartitions() : destination.Position;
+        var position = destination.Position with { Scope = _stream.Tables };
         if (position.Fingerprint is null || position.Fingerprint.End < pin)
         {
             position = position with { Fingerprint = await reader.FingerprintAsync(pin, cancellation) };
@@ -152,13 +168,14 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             await reader.RequireHistoryAsync(destination.Position, cancellation);
         }
 
-        var before = destination.State.Tables;
         var unproved = planned.FindAll(table => !admission.Proves(table));
 
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
-            state => state.Plan(planned).Leave(unproved) with
+            _ => state.With(planned.Where(table => !renewed.Contains(table.Topic) && complete.Contains(table.Id)))
+                .Plan(planned.FindAll(table => renewed.Contains(table.Topic) || !complete.Contains(table.Id)), _stream)
+                .Leave(unproved.Concat(postponed.Select(topic => state.Tables[topic.Key]))) with
             {
                 Position = state.Live.Any() || position.Lsn >= pin ? position : position with { Lsn = pin, Split = null },
             },
@@ -166,7 +183,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         foreach (var table in planned)
         {
             logger.TablePlanned(UserText.Quote(table.Table.ToString()), table.Topic, pin, table.Blocks);
-            if (before.GetValueOrDefault(table.Id) is ({ HasGap: true } or { Until: not null }) and var earlier && earlier.Oid == table.Oid)
+            if (state.Tables.GetValueOrDefault(table.Id) is ({ HasGap: true } or { Hold: not null }) and var old && old.Oid == table.Oid)
             {
                 logger.GapReplaced(UserText.Quote(table.Table.ToString()), pin);
             }

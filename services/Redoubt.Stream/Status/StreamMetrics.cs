@@ -29,7 +29,7 @@ public sealed class StreamMetrics
         _state = factory.CreateGauge("redoubt_stream_state", "1 for the stream's current state, 0 for the others.", "state");
         _stopped = factory.CreateGauge(
             "redoubt_stream_stopped", "1 for the reason why the stream has stopped, 0 for the others.", "reason");
-        _heldTables = factory.CreateGauge("redoubt_stream_held_tables", "Tables that get no events until they are repaired.", whenKnown);
+        _heldTables = factory.CreateGauge("redoubt_stream_held_tables", "Tables whose snapshot waits for a repair.", whenKnown);
         _lagBytes = factory.CreateGauge("redoubt_stream_lag_bytes", "WAL between the stream's position and the end of the WAL.", whenKnown);
         _lagSeconds = factory.CreateGauge(
             "redoubt_stream_lag_seconds", "Age of the oldest commit that is not in the destination; 0 when there is none.", whenKnown);

@@ -55,19 +55,6 @@ internal sealed class StreamStatus
     /// <summary>Of the problem that is shown; null without one.</summary>
     public string? Reason => Volatile.Read(ref _problem)?.Reason;
 
-    /// <summary>The end of the WAL, while the stream may have a publication and no decoder can look after it; otherwise null.</summary>
-    public Lsn? UnwatchedEnd
-    {
-        get
-        {
-            lock (_gate)
-            {
-                bool hasBegun = _state.Position is not null || _storage?.SlotHeldBytes is not null;
-                return hasBegun && (_phase != StreamStates.Streaming || _wait is not null) ? _storage?.End : null;
-            }
-        }
-    }
-
     /// <summary>The stream does something else now.</summary>
     public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
 

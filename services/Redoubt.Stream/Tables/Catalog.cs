@@ -48,7 +48,7 @@ internal static class Catalog
                    EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND {(publishesStored
                        ? "attgenerated = 'v' AND c.relreplident = 'f'"
                        : $"attgenerated <> '' AND attnum = ANY ({KeyColumns})")}),
-                   coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
+                   coalesce(r.oid::int8, 0),
                    {Transcoder.Name(stream.PublishViaPartitionRoot ? KeyNames : "NULL")},
                    encode({Transcoder.Name(Transcoder.EncodingOf(connection) == "UTF8" ? "NULL" : AllNames)}, 'hex'),
                    {HasNamingKey},
@@ -78,31 +78,24 @@ internal static class Catalog
                 HasIdentity = row[7] == "t",
                 HasGeneratedIdentity = row[8] == "t",
                 Membership = Oid(row[9]),
-                IsFiltered = row[10] == "t",
-                Key = row[11],
-                HasInvalidName = row[12] is { } names && !await transcoder.IsExactAsync(Convert.FromHexString(names), cancellation),
-                HasNamingKey = row[13] == "t",
-                HasNullableKey = row[14] == "t",
+                Key = row[10],
+                HasInvalidName = row[11] is { } names && !await transcoder.IsExactAsync(Convert.FromHexString(names), cancellation),
+                HasNamingKey = row[12] == "t",
+                HasNullableKey = row[13] == "t",
             });
         }
 
         return tables;
     }
 
-    /// <summary>Whether a table is a partition of <paramref name="root"/>; null if it was dropped.</summary>
-    public static async Task<bool?> IsAttachedAsync(NpgsqlConnection connection, uint table, uint root, CancellationToken cancellation) =>
-        await connection.ValueAsync(
-            $"SELECT EXISTS (SELECT FROM pg_partition_ancestors(oid) WHERE relid = {root}::oid) FROM pg_class WHERE oid = {table}::oid",
-            cancellation) is { } answer ? answer == "t" : null;
-
-    /// <summary>OID and <c>xmin</c> of the publication's row; null if there is none that publishes every kind of change.</summary>
+    /// <summary>OID and <c>xmin</c> of the publication's row; null if there is none.</summary>
     public static Task<string?> PublicationAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) =>
-        connection.ValueAsync(
-            $"""
-            SELECT concat(oid, '.', xmin) FROM pg_publication
-             WHERE pubname = '{stream.Slot}' AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
-            """,
-            cancellation);
+        connection.ValueAsync($"SELECT concat(oid, '.', xmin) FROM pg_publication WHERE pubname = '{stream.Slot}'", cancellation);
+
+    /// <summary>Whether the publication makes PostgreSQL refuse the updates or deletes of a table without a replica identity.</summary>
+    public static async Task<bool> RestrictsAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) =>
+        await connection.ValueAsync($"SELECT pubupdate OR pubdelete FROM pg_publication WHERE pubname = '{stream.Slot}'", cancellation)
+            == "t";
 
     /// <summary>A replica's sessions outlast a rename of their database, and another database may have taken the name.</summary>
     /// <exception cref="StreamException">The session's database is not both the slot's and the one that the stream names.</exception>

@@ -34,12 +34,9 @@ internal sealed record CatalogTable(uint Oid, SqlTableName Name)
     /// <summary>The names of its key columns, sorted; null without a key. Only a stream with topics of partition roots reads it.</summary>
     public string? Key { get; init; }
 
-    /// <summary>OID of its row in <c>pg_publication_rel</c> for the stream's publication; 0: it is not published.</summary>
+    /// <summary>OID of its row in <c>pg_publication_rel</c> for the stream's publication; 0: it is not listed there.</summary>
     public uint Membership { get; init; }
 
-    /// <summary>It is published with a row filter or a column list, which the stream never sets.</summary>
-    public bool IsFiltered { get; init; }
-
-    /// <summary>Publishing it would make PostgreSQL refuse its updates and deletes, or leave its events without a key.</summary>
-    public bool IsUnsafe => Kind == 'r' && (!HasIdentity || HasGeneratedIdentity);
+    /// <summary>What it is called now, if the stream still knows it by its former <see cref="Name"/>; otherwise null.</summary>
+    public SqlTableName? RenamedTo { get; init; }
 }

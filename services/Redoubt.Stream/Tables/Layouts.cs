@@ -24,11 +24,20 @@ internal static class Layouts
         connection.ValueAsync(Stamp, cancellation);
 
     /// <summary>By OID: the tables in the stream's publication, and the partitioned ones, which can have a topic too.</summary>
-    public static async Task<Dictionary<uint, TableLayout>> ReadAsync(
-        NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation)
+    public static Task<Dictionary<uint, TableLayout>> ReadAsync(
+        NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) => ReadAsync(
+        connection,
+        $"SELECT prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '{stream.Slot}'"
+        + " UNION SELECT partrelid FROM pg_partitioned_table",
+        cancellation);
+
+    /// <returns>Null if the table does not exist.</returns>
+    public static async Task<TableLayout?> ReadAsync(NpgsqlConnection connection, uint table, CancellationToken cancellation) =>
+        (await ReadAsync(connection, $"{table}::oid", cancellation)).GetValueOrDefault(table);
+
+    private static async Task<Dictionary<uint, TableLayout>> ReadAsync(
+        NpgsqlConnection connection, string tables, CancellationToken cancellation)
     {
-        string tables = $"SELECT prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '{stream.Slot}'"
-            + " UNION SELECT partrelid FROM pg_partitioned_table";
         var columns = await connection.QueryAsync(ColumnsSql(tables), cancellation);
         var types = (await connection.QueryAsync(TypesSql(tables), cancellation)).ToLookup(row => row[0]);
         return columns.GroupBy(row => row[0]).ToDictionary(table => Catalog.Oid(table.Key), table => new TableLayout

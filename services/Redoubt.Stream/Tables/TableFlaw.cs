@@ -2,13 +2,17 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Tables;
 
-/// <summary>Why a relation cannot be published.</summary>
+/// <summary>Why a relation gets no snapshot.</summary>
 /// <param name="Table">Its name.</param>
 /// <param name="Cause">Continues a sentence whose subject is the table.</param>
 /// <param name="Remedy">An imperative; null: there is none but to leave it out.</param>
 /// <param name="Reason">One of <see cref="StreamReasons"/>.</param>
 internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remedy = null, string Reason = StreamReasons.TableUnsupported)
 {
+    /// <summary>A flaw only where consumers need the identity, so <see cref="Of"/> does not return it.</summary>
+    public static TableFlaw NoIdentity(SqlTableName table) =>
+        new(table, "has no replica identity", "give it a primary key or REPLICA IDENTITY FULL", StreamReasons.NoReplicaIdentity);
+
     /// <param name="table">The relation.</param>
     /// <param name="owner">The table whose topic it goes to: itself, or its root.</param>
     /// <returns>Null if it can be published.</returns>
@@ -18,8 +22,6 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
         { Kind: 'v' or 'm' } => new(table.Name, "is a view, which has no changes of its own"),
         { Kind: 'f' } => new(table.Name, "is a foreign table, whose changes are not in the WAL"),
         { IsUnlogged: true } => new(table.Name, "is unlogged, so its changes are not in the WAL"),
-        { HasIdentity: false } => new(
-            table.Name, "has no replica identity", "give it a primary key or REPLICA IDENTITY FULL", StreamReasons.NoReplicaIdentity),
         { HasGeneratedIdentity: true } => new(
             table.Name, "has a generated column in its replica identity that PostgreSQL cannot publish", "change the identity"),
         { HasNamingKey: true } => new(
@@ -27,7 +29,6 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
             "give it a key of other types"),
         { HasNullableKey: true } => new(
             table.Name, "has a key column whose NOT NULL is NOT VALID, so rows may share a key", "validate that constraint"),
-        { IsFiltered: true } => new(table.Name, "has a row filter or a column list in the stream's publication", "remove that"),
         { HasInvalidName: true } =>
             new(table.Name, "has a name, a schema or a column with no equivalent of its own in UTF-8", "rename that"),
 

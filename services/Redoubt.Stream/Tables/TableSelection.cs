@@ -11,9 +11,12 @@ internal sealed class TableSelection
 {
     private readonly StreamDefinition _stream;
     private readonly IReadOnlyList<CatalogTable> _catalog;
-    private readonly HashSet<SqlTableName> _names;
+    private readonly TableNames _names;
     private readonly SnapshotRequests _requests;
     private readonly List<WantedTable> _wanted;
+
+    /// <summary>The tables of the topics that are held.</summary>
+    private readonly List<WantedTable> _waiting;
     private readonly List<StreamTableReport> _others = [];
     private readonly List<HeldTable> _held = [];
 
@@ -29,8 +32,11 @@ internal sealed class TableSelection
         IReadOnlyDictionary<string, StreamException>? refused = null)
     {
         state ??= StreamState.Empty;
-        (_stream, _catalog, _names, _requests) = (stream, catalog, [.. stream.Tables.Select(SqlTableName.Parse)], new(stream));
-        foreach (var name in _names.Except(catalog.Select(table => table.Name)))
+        _stream = stream;
+        _names = new TableNames(stream.Tables);
+        _requests = new SnapshotRequests(stream);
+        _catalog = catalog = _names.Follow(catalog, state);
+        foreach (var name in _names.Listed.Except(catalog.Select(table => table.Name)))
         {
             _held.Add(new HeldTable(
                 name,
@@ -41,54 +47,38 @@ internal sealed class TableSelection
 
         var byOid = catalog.DistinctBy(table => table.Oid).ToDictionary(table => table.Oid);
         var published = state.Tables.Values.Select(table => table.Table).ToHashSet();
-        var live = state.Live.Select(table => (table.Oid, table.Root)).ToHashSet();
+        var live = state.Live.Where(table => !table.IsAdopted).Select(table => (table.Oid, table.Root)).ToHashSet();
+        var named = catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid, published)).OfType<WantedTable>().ToList();
         List<List<WantedTable>> topics =
         [
-            .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid, published)).OfType<WantedTable>()
-                .GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
+            .. named.GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
                 .Select(members => WithoutFlawedNewcomers(members, live))
                 .Where(members => Accept(members, published.Contains(members[0].Table.Name))),
         ];
         var chosen = TopicChoice.For(stream, state, topics.ConvertAll(members => members[0].Table.Name));
-        foreach (var members in topics)
-        {
-            var owner = members[0];
-            string topic = chosen[owner.Table.Name];
-            if (refused?.GetValueOrDefault(topic) is { } refusal)
-            {
-                _held.Add(new(owner.Table.Name, refusal.Reason, refusal.Message));
-            }
-            else if (state.Tables.GetValueOrDefault(topic) is { Hold: { } hold } entry && hold.AppliesTo(stream)
-                && !_requests.IsDue(entry, entry.Ancestors))
-            {
-                _held.Add(new(owner.Table.Name, hold.Reason, $"{hold.Message} If it stays held, request a new snapshot of the table."));
-            }
-            else if (stream.SkipTruncates && HasUnacceptedGap(members, topic, state))
-            {
-                _held.Add(new(
-                    owner.Table.Name,
-                    HeldTable.ChangesMissed,
-                    $"The table {Show(owner.Table.Name)} was not published for a while, and without a truncate event its consumers keep "
-                    + "the rows that were deleted then; empty their copy and request a new snapshot of it, or stop skipping truncates."));
-            }
-        }
-
+        topics = topics.ConvertAll(members => members.ConvertAll(member => member with { Topic = chosen[members[0].Table.Name] }));
+        _held.AddRange(topics.Select(members => HoldOf(members, state, refused)).OfType<HeldTable>());
         var held = _held.Select(table => table.Name).ToHashSet();
-        topics.RemoveAll(members => held.Contains(members[0].Table.Name));
-        _wanted = [.. topics.SelectMany(members => members.Select(member => member with { Topic = chosen[members[0].Table.Name] }))];
+        _wanted = [.. topics.Where(members => !held.Contains(members[0].Table.Name)).SelectMany(members => members)];
+        _waiting = named.FindAll(table => held.Contains(table.Table.Name) || (table.Root is { } root && held.Contains(byOid[root].Name)));
     }
 
     /// <summary>The table that owns a topic comes before its partitions.</summary>
     public IReadOnlyList<WantedTable> Wanted => _wanted;
 
-    /// <summary>They are not <see cref="Wanted"/>, so they end as dropped tables do.</summary>
+    /// <summary>They are not <see cref="Wanted"/>, so they get no snapshot.</summary>
     public IReadOnlyList<HeldTable> Held => _held;
 
     /// <summary>Why a new stream does not begin, while its user is there to decide; null: it does.</summary>
-    public StreamException? Refusal =>
-        _held.Concat(_flaws.Select(flaw => HeldFor(flaw.Table, flaw))).FirstOrDefault() is { } first
-            ? new(first.Reason, first.Message)
-            : null;
+    public StreamException? Refusal
+    {
+        get
+        {
+            var keyless = _wanted.Where(wanted => LacksIdentity(wanted.Table)).Select(wanted => TableFlaw.NoIdentity(wanted.Table.Name));
+            var first = _held.Concat(_flaws.Concat(keyless).Select(flaw => HeldFor(flaw.Table, flaw))).FirstOrDefault();
+            return first is null ? null : new(first.Reason, first.Message);
+        }
+    }
 
     /// <summary>On the tables that are held, or else on those that are excluded for a flaw; null: there are none.</summary>
     public string? Notice => (_held, _flaws) switch
@@ -124,21 +114,34 @@ internal sealed class TableSelection
             .Select(wanted => wanted.Topic),
     ];
 
-    /// <summary>Tables that were dropped, renamed, detached, unpublished or held. Their changes up to then must still go out.</summary>
+    /// <summary>Tables that were dropped, renamed, detached or taken out of the publication. Their changes must still go out.</summary>
     public List<TableState> EndedIn(StreamState state)
     {
-        var continued = _wanted.Select(wanted => wanted.EntryIn(state)?.Id).ToHashSet(StringComparer.Ordinal);
-        return [.. state.Live.Where(table => !continued.Contains(table.Id) && !AwaitsItsName(table))];
+        var continued = _wanted.Select(wanted => (wanted.LiveIn(state) is { IsAdopted: true } entry ? entry : wanted.EntryIn(state))?.Id)
+            .ToHashSet(StringComparer.Ordinal);
+        var waiting = _waiting.Select(table => (table.Table.Oid, table.Table.Name, table.Root)).ToHashSet();
+        return [.. state.Live.Where(table => !continued.Contains(table.Id) && !waiting.Contains((table.Oid, table.Table, table.Root)))];
     }
+
+    /// <summary>Partitions that go on in their topic under another listed table or name, with their ancestors.</summary>
+    public List<(TableState Entry, List<NamedRelation> Ancestors)> MovedIn(StreamState state) =>
+    [
+        .. from wanted in _wanted
+           where wanted.Ancestors.Count > 0
+           let entry = wanted.LiveIn(state)
+           let ancestors = wanted.AncestorOids.Zip(wanted.Ancestors, (oid, name) => new NamedRelation(oid, name)).ToList()
+           where entry is not null && _names.HasNewBearer(entry, ancestors)
+           select (entry, ancestors),
+    ];
 
     /// <summary>Tables that the user has taken out of the definition. Nothing more is sent of them.</summary>
     public List<TableState> RemovedIn(StreamState state) => EndedIn(state).FindAll(table => !IsNamed(table.Table, table.Ancestors));
 
-    /// <summary>Tables to take out of the publication: the unsafe ones, and those that nobody needs.</summary>
+    /// <summary>Tables to take out of the publication, since nobody needs them.</summary>
     public List<CatalogTable> SurplusIn(StreamState state)
     {
         var needed = state.Live.Select(table => table.Oid).Concat(_wanted.Select(wanted => wanted.Table.Oid)).ToHashSet();
-        return [.. _catalog.Where(table => table.Membership != 0 && (table.IsUnsafe || !needed.Contains(table.Oid)))];
+        return [.. _catalog.Where(table => table.Membership != 0 && !needed.Contains(table.Oid))];
     }
 
     /// <param name="state">The destination's.</param>
@@ -149,6 +152,7 @@ internal sealed class TableSelection
         var topics = _wanted.GroupBy(wanted => wanted.Topic).Select(topic =>
         {
             var report = new StreamTableReport { Name = $"{topic.First().Table.Name}", Topic = topic.Key, State = StreamStates.Streaming };
+            report = topic.First().Table.RenamedTo is { } name ? report with { Message = $"It is now called {Show(name)}." } : report;
             var entries = topic.Select(wanted => wanted.EntryIn(state)).OfType<TableState>().ToList();
             var (blocks, left) = (entries.Sum(entry => entry.Blocks), entries.Sum(entry => entry.BlocksLeft));
             string? why = stale.Contains(topic.Key) ? "It gets a new snapshot." : null;
@@ -172,28 +176,43 @@ internal sealed class TableSelection
 
     private static string Show(SqlTableName name) => UserText.Quote(name.ToString());
 
-    private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) =>
-        _names.Count == 0 || _names.Contains(name) || ancestors.Any(_names.Contains);
+    private static bool LacksIdentity(CatalogTable table) => table is { Kind: 'r', HasIdentity: false };
 
-    /// <summary>A named table that was renamed misses nothing until its rows change, so it can return without a snapshot.</summary>
-    private bool AwaitsItsName(TableState entry) =>
-        entry is { IsLeaving: false, Root: null, Membership: not 0 }
-        && _held.Exists(held => held.Name == entry.Table && held.Reason == StreamReasons.TableMissing)
-        && _catalog.Any(table => (table.Oid, table.Membership) == (entry.Oid, entry.Membership))
-        && !_wanted.Exists(wanted => wanted.Table.Oid == entry.Oid);
+    private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) => _names.Means(name) || ancestors.Any(_names.Means);
 
-    /// <summary>
-    /// Whether a topic lacks changes of its table, and no snapshot is requested. Another table of the same name counts as a TRUNCATE.
-    /// </summary>
-    private bool HasUnacceptedGap(List<WantedTable> members, string topic, StreamState state)
+    /// <summary>What the destination or the events so far have against a topic's next snapshot; null: nothing.</summary>
+    private HeldTable? HoldOf(List<WantedTable> members, StreamState state, IReadOnlyDictionary<string, StreamException>? refused)
     {
-        return state.Tables.GetValueOrDefault(topic) is { } owner && !_requests.IsDue(owner, members[0].Ancestors)
-            && members.Exists(member => owner.Former?.Contains(member.Table.Oid) == true || HasGap(member));
+        var owner = members[0];
+        if (refused?.GetValueOrDefault(owner.Topic) is { } refusal)
+        {
+            return new(owner.Table.Name, refusal.Reason, refusal.Message);
+        }
 
-        bool HasGap(WantedTable member) =>
-            state.Tables.GetValueOrDefault(TableState.IdOf(topic, member.Root, member.Table.Oid)) is { } entry
-            && entry.Oid == member.Table.Oid
-            && (entry.HasGap || entry.Until is not null || (!entry.IsRetired && entry.Membership != member.Table.Membership));
+        if (state.Tables.GetValueOrDefault(owner.Topic) is not { } entry || entry.Oid != owner.Table.Oid
+            || _requests.IsDue(entry, owner.Ancestors))
+        {
+            return null;
+        }
+
+        if (entry.Hold is { } hold && hold.AppliesTo(_stream))
+        {
+            return new(owner.Table.Name, hold.Reason, $"{hold.Message} If it stays held, request a new snapshot of the table.");
+        }
+
+        if (_stream.SkipTruncates && (entry.HasGap || entry.Until is not null))
+        {
+            return new(
+                owner.Table.Name,
+                HeldTable.ChangesMissed,
+                $"The table {Show(owner.Table.Name)} was not published for a while, and without a truncate event its consumers keep "
+                + "the rows that were deleted then; empty their copy and request a new snapshot of it, or stop skipping truncates.");
+        }
+
+        // A snapshot after each update would never end, and one without the former key would be needed twice.
+        var keyless = members.Find(member =>
+            LacksIdentity(member.Table) && member.LiveIn(state) is { LacksOldRows: true } or { Key.Count: > 0 });
+        return keyless is null ? null : HeldFor(owner.Table.Name, TableFlaw.NoIdentity(keyless.Table.Name));
     }
 
     /// <returns>Without a topic yet; null if the definition does not mean it.</returns>
@@ -210,7 +229,9 @@ internal sealed class TableSelection
 
         // A partitioned table has no rows of its own, so its snapshot empties the topic of an earlier table with its name.
         bool isOfTopic = table.Kind != 'p' || (_stream.PublishViaPartitionRoot ? root is null : published.Contains(table.Name));
-        return isOfTopic && IsNamed(table.Name, names) ? new WantedTable(table, "", names, root?.Oid) : null;
+        return isOfTopic && IsNamed(table.Name, names)
+            ? new WantedTable(table, "", names, root?.Oid) { AncestorOids = ancestors.ConvertAll(ancestor => ancestor.Oid) }
+            : null;
     }
 
     /// <summary>A new partition with a flaw is held alone, so that its root's topic goes on and needs no new snapshot.</summary>
@@ -232,7 +253,7 @@ internal sealed class TableSelection
         var owner = members[0].Table;
         var flaw = members.Select(member => TableFlaw.Of(member.Table, owner)).FirstOrDefault(found => found is not null);
         bool isNeverLogged = flaw is { Remedy: null } && owner.Kind != 'p';
-        if (_names.Count == 0 && ((isNeverLogged && !(isPublished && owner.Kind == 'r')) || owner.IsOfExtension))
+        if (_names.MeansAll && ((isNeverLogged && !(isPublished && owner.Kind == 'r')) || owner.IsOfExtension))
         {
             if (owner.Kind is not ('v' or 'm'))
             {
@@ -243,7 +264,7 @@ internal sealed class TableSelection
             return false;
         }
 
-        if (flaw is not null && _names.Count == 0 && !isPublished)
+        if (flaw is not null && _names.MeansAll && !isPublished)
         {
             string subject = flaw.Table == owner.Name ? "It" : $"Its partition {Show(flaw.Table)}";
             _others.Add(Excluded(owner.Name, $"{subject} {flaw.Cause}{(flaw.Remedy is null ? "" : $"; to publish it, {flaw.Remedy}")}."));
@@ -263,5 +284,5 @@ internal sealed class TableSelection
         table,
         flaw.Reason,
         $"The table {Show(flaw.Table)} {flaw.Cause}; {(flaw.Remedy is null ? "" : $"{flaw.Remedy}, or ")}"
-        + (_names.Count == 0 ? "name the stream's tables without it." : "remove it from the stream's tables."));
+        + (_names.MeansAll ? "name the stream's tables without it." : "remove it from the stream's tables."));
 }

@@ -13,7 +13,7 @@ internal static class TopicEncoders
         if (table.Root is not null)
         {
             var root = state.Tables[table.Topic];
-            var ranks = root.Layout!.Columns.ToDictionary(column => column.Name, column => column.Number, StringComparer.Ordinal);
+            var ranks = (root.Layout?.Columns ?? []).ToDictionary(column => column.Name, column => column.Number, StringComparer.Ordinal);
             shape = shape with
             {
                 Schema = root.Table.Schema,

@@ -10,6 +10,8 @@ namespace Redoubt.Streaming.Tables;
 /// <param name="Root"><see cref="TableState.Root"/>.</param>
 internal sealed record WantedTable(CatalogTable Table, string Topic, IReadOnlyList<SqlTableName> Ancestors, uint? Root = null)
 {
+    public IReadOnlyList<uint> AncestorOids { get; init; } = [];
+
     /// <summary>What must stay the same for its changes to go on into its topic.</summary>
     public (uint, SqlTableName, uint, uint?) Identity => (Table.Oid, Table.Name, Table.Membership, Root);
 
@@ -17,8 +19,12 @@ internal sealed record WantedTable(CatalogTable Table, string Topic, IReadOnlyLi
     public static string[] TopicsOwnedBy(IEnumerable<WantedTable> tables) =>
         [.. tables.Where(table => table.Root is null).Select(table => table.Topic).Order(StringComparer.Ordinal)];
 
-    /// <summary>Its entry, if the topic gets this table's changes; otherwise null.</summary>
+    /// <summary>Its entry, if the topic has its snapshot and gets its changes; otherwise null.</summary>
     public TableState? EntryIn(StreamState state) =>
+        LiveIn(state) is { IsAdopted: false } entry && entry.Membership == Table.Membership ? entry : null;
+
+    /// <summary>Its entry, if the topic gets its changes; otherwise null.</summary>
+    public TableState? LiveIn(StreamState state) =>
         state.Tables.GetValueOrDefault(TableState.IdOf(Topic, Root, Table.Oid)) is { IsRetired: false } entry
-        && (entry.Oid, entry.Table, entry.Membership, entry.Root) == Identity ? entry : null;
+        && (entry.Oid, entry.Table, entry.Root) == (Table.Oid, Table.Name, Root) ? entry : null;
 }

@@ -95,6 +95,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     {
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = options.HasDefaults ? null : LeaseMs,
+        Trusts = true, // as the stock servers beside it
         Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards, HasDefaultHistory = options.HasDefaults,
         History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
         Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null, IsDeclared: false) : null,
@@ -293,10 +294,10 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         var lines = new List<string>();
         using var verifier = new ClusterVerifier(await ReadyAsync(_supervisor, _paths, cancellation), _spec, Identity, lines.Add);
         await verifier.RunAsync(cancellation);
-        if (verifier.Mismatches + verifier.AmcheckErrors > 0)
+        if (verifier.Report.Faults > 0)
         {
             lines.ForEach(say);
-            throw new CliException($"The cluster has {verifier.Mismatches} mismatches and {verifier.AmcheckErrors} amcheck errors; report this as a bug.");
+            throw new CliException($"The cluster has {verifier.Report.Faults} mismatches and other faults; report this as a bug.");
         }
     }
 

@@ -119,6 +119,7 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
         start.Environment["REDOUBT_E2E_SERIAL_FILE"] = serialPhaseFile;
         start.Environment[CostJournal.Variable] = Journal;
         start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
+        start.Environment["REDOUBT_AUTH"] = "trust"; // a test of passwords asks for them
 
         // The launcher's delay suits short commands. A suite meets new methods all the time, and would never get optimized code.
         start.Environment.Remove("DOTNET_TC_CallCountingDelayMs");

@@ -4,12 +4,43 @@ namespace Redoubt.Verify.Masks;
 /// <c>spg_mask</c>, <c>brin_mask</c> (access/nbtree/nbtxlog.c and its like).</summary>
 internal static class IndexMasks
 {
+    private const int GinMeta = 8;
+    private const int BrinRangeMap = 0xF092;
+    private const int BrinRegular = 0xF093;
+
+    /// <summary>False for a metapage and a bitmap page.</summary>
+    public static bool IsHashDataPage(ReadOnlySpan<byte> page) => (BufferMask.U16(page, page.Length - 4) & 0x0C) == 0;
+
+    /// <summary>False for a metapage, and for a data page from before PostgreSQL 9.4, which leaves <c>pd_lower</c> at the header.</summary>
+    public static bool IsStandardGinPage(ReadOnlySpan<byte> page) =>
+        (BufferMask.U16(page, page.Length - 2) & GinMeta) == 0 && BufferMask.Lower(page) > BufferMask.HeaderSize;
+
+    public static bool IsBrinRegular(ReadOnlySpan<byte> page) => BufferMask.U16(page, page.Length - 2) == BrinRegular;
+
+    public static bool IsBrinRangeMap(ReadOnlySpan<byte> page) =>
+        BufferMask.Special(page, 8) == page.Length - 8 && BufferMask.U16(page, page.Length - 2) == BrinRangeMap;
+
+    /// <summary>
+    /// Compares the NSN and <c>F_FOLLOW_RIGHT</c>, by which a scan finds the right half of a split page; 8,192 if they are equal.
+    /// <see cref="Gist"/> hides them, because the image in a record is taken before they are set.
+    /// </summary>
+    public static int FirstGistSplitDifference(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    {
+        const int nsnLength = 8, followRight = 0x08;
+        int opaque = first.Length - 16;
+        if (!first.Slice(opaque, nsnLength).SequenceEqual(second.Slice(opaque, nsnLength)))
+        {
+            return opaque;
+        }
+
+        return ((first[opaque + 12] ^ second[opaque + 12]) & followRight) != 0 ? opaque + 12 : first.Length;
+    }
+
     public static void Btree(Span<byte> page)
     {
         const int leaf = 0x01, splitEnd = 0x20, hasGarbage = 0x40;
         BufferMask.LsnAndChecksum(page);
         BufferMask.HintBits(page);
-        BufferMask.UnusedSpace(page);
         int opaque = Opaque(page, 16);
         int flags = BufferMask.U16(page, opaque + 12);
         if ((flags & leaf) != 0)
@@ -26,7 +57,6 @@ internal static class IndexMasks
         const int pageType = 0x0F, overflow = 1, bucket = 2, hasDeadTuples = 0x80;
         BufferMask.LsnAndChecksum(page);
         BufferMask.HintBits(page);
-        BufferMask.UnusedSpace(page);
         int opaque = Opaque(page, 16);
         switch (BufferMask.U16(page, opaque + 12) & pageType)
         {
@@ -47,13 +77,11 @@ internal static class IndexMasks
         BufferMask.LsnAndChecksum(page);
         int opaque = Opaque(page, 8);
         BufferMask.HintBits(page);
-        if ((BufferMask.U16(page, opaque + 6) & deleted) != 0)
+
+        // A page that has left the pending list, which nothing reads. A deleted page of a posting tree has further flags.
+        if (BufferMask.U16(page, opaque + 6) == deleted)
         {
             BufferMask.Content(page);
-        }
-        else if (BufferMask.Lower(page) > BufferMask.HeaderSize)
-        {
-            BufferMask.UnusedSpace(page);
         }
     }
 
@@ -64,7 +92,6 @@ internal static class IndexMasks
         const int leaf = 0x01, tuplesDeleted = 0x04, followRight = 0x08, hasGarbage = 0x10;
         BufferMask.LsnAndChecksum(page);
         BufferMask.HintBits(page);
-        BufferMask.UnusedSpace(page);
         int opaque = Opaque(page, 16);
         page.Slice(opaque, 8).Clear();
         int flags = BufferMask.U16(page, opaque + 12) | followRight;
@@ -80,24 +107,14 @@ internal static class IndexMasks
     {
         BufferMask.LsnAndChecksum(page);
         BufferMask.HintBits(page);
-        if (BufferMask.Lower(page) >= BufferMask.HeaderSize)
-        {
-            BufferMask.UnusedSpace(page);
-        }
     }
 
     public static void Brin(Span<byte> page)
     {
-        const int meta = 0xF091, regular = 0xF093, evacuate = 1;
+        const int evacuate = 1;
         BufferMask.LsnAndChecksum(page);
         BufferMask.HintBits(page);
         int opaque = Opaque(page, 8);
-        int type = BufferMask.U16(page, opaque + 6);
-        if (type == regular || (type == meta && BufferMask.Lower(page) > BufferMask.HeaderSize))
-        {
-            BufferMask.UnusedSpace(page);
-        }
-
         BufferMask.PutU16(page, opaque + 4, BufferMask.U16(page, opaque + 4) & ~evacuate);
     }
 

@@ -32,8 +32,10 @@ public static class PageOwner
                 return RmgrId.Sequence;
             case 8:
                 return RmgrId.Gin;
-            default:
+            case 0:
                 return RmgrId.Heap;
+            default:
+                return RmgrId.Generic;
         }
     }
 }

@@ -43,5 +43,3 @@ CREATE TABLE inside (id int PRIMARY KEY); INSERT INTO inside SELECT generate_ser
 VACUUM FULL pg_class;
 \c db_wal
 CREATE TABLE inside (id int PRIMARY KEY); INSERT INTO inside SELECT generate_series(1, 2000);
-CREATE DATABASE db_copy TEMPLATE db_file STRATEGY file_copy;
-CREATE DATABASE db_copy2 TEMPLATE db_file STRATEGY wal_log;

@@ -40,7 +40,8 @@ public static class BuiltInWorkload
         progress?.Invoke("concurrent sessions");
         await ConcurrentWorkload.RunAsync(server, Database, scale, cancel).ConfigureAwait(false);
         bool is19 = server.Version >= PgVersion.Pg19;
-        await FilesAsync(server, folder, is19 ? ["since19", "ddl", "xact"] : ["ddl", "xact"], scale, progress, cancel).ConfigureAwait(false);
+        string[] inOrder = ["ddl", "copies", "xact"];
+        await FilesAsync(server, folder, is19 ? ["since19", .. inOrder] : inOrder, scale, progress, cancel).ConfigureAwait(false);
 
         progress?.Invoke("restarts");
         var other = With(settings, "max_connections", "90");

@@ -18,7 +18,7 @@ internal static class BrinRedo
 
     private const ushort MetaType = 0xF091;
     private const ushort RevmapType = 0xF092;
-    private const ushort RegularType = 0xF093;
+    public const ushort RegularType = 0xF093;
 
     /// <summary><c>sizeof(BrinSpecialSpace)</c>: four uint16s, flags and type last.</summary>
     private const int SpecialSize = 8;

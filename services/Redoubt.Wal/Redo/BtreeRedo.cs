@@ -17,8 +17,8 @@ internal static partial class BtreeRedo
     private const byte InsertPost = 0x50;
     private const byte Dedup = 0x60;
     private const byte Delete = 0x70;
-    private const byte UnlinkPage = 0x80;
-    private const byte UnlinkPageMeta = 0x90;
+    public const byte UnlinkPage = 0x80;
+    public const byte UnlinkPageMeta = 0x90;
     private const byte NewRoot = 0xA0;
     private const byte MarkPageHalfDead = 0xB0;
     private const byte Vacuum = 0xC0;

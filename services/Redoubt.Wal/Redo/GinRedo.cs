@@ -11,10 +11,10 @@ internal static class GinRedo
     private const byte CreatePostingTree = 0x10;
     private const byte Insert = 0x20;
     private const byte Split = 0x30;
-    private const byte DeletePage = 0x50;
+    public const byte DeletePage = 0x50;
     private const byte UpdateMetaPage = 0x60;
     private const byte InsertListPage = 0x70;
-    private const byte DeleteListPage = 0x80;
+    public const byte DeleteListPage = 0x80;
     private const byte VacuumDataLeafPage = 0x90;
 
     /// <summary><c>GIN_INSERT_ISDATA</c>.</summary>

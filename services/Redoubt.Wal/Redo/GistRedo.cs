@@ -10,7 +10,7 @@ internal static class GistRedo
     private const byte PageUpdate = 0x00;
     private const byte Delete = 0x10;
     private const byte PageSplit = 0x30;
-    private const byte PageDelete = 0x60;
+    public const byte PageDelete = 0x60;
 
     /// <summary><c>GIST_ROOT_BLKNO</c>.</summary>
     private const uint RootBlock = 0;
@@ -18,15 +18,15 @@ internal static class GistRedo
     private const uint InvalidBlock = 0xFFFFFFFF;
 
     private const int Leaf = 1 << 0;
-    private const int Deleted = 1 << 1;
+    public const int Deleted = 1 << 1;
     private const int TuplesDeleted = 1 << 2;
     private const int FollowRight = 1 << 3;
     private const int HasGarbage = 1 << 4;
 
     /// <summary><c>sizeof(GISTPageOpaqueData)</c>: NSN (as an LSN), right link, flags, page id.</summary>
-    private const int OpaqueSize = 16;
+    public const int OpaqueSize = 16;
 
-    private const ushort PageId = 0xFF81;
+    public const ushort PageId = 0xFF81;
 
     /// <summary>Applies one page's part of a GiST record and stamps the page with the record's LSN.</summary>
     /// <exception cref="RedoException">The page or the record is not what redo requires.</exception>

@@ -11,7 +11,7 @@ internal static class SpGistPage
     public const int Nulls = 1 << 3;
 
     private const int OpaqueSize = 8;
-    private const ushort PageId = 0xFF82;
+    public const ushort PageId = 0xFF82;
     private const int RedirectionsAt = 2;
     private const int PlaceholdersAt = 4;
 

@@ -13,7 +13,7 @@ internal static partial class SpGistRedo
     private const byte PickSplit = 0x50;
     private const byte VacuumLeaf = 0x60;
     private const byte VacuumRoot = 0x70;
-    private const byte VacuumRedirect = 0x80;
+    public const byte VacuumRedirect = 0x80;
 
     private const uint InvalidBlock = 0xFFFFFFFF;
 

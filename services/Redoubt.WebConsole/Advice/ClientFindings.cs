@@ -27,11 +27,21 @@ internal static class ClientFindings
 
     private static Finding? Locks(LatestSample sample)
     {
-        string waiting = sample.Active == 1 ? $"The only active session on {sample.Instance} waits for a lock"
-            : $"{sample.Waiting} of {sample.Active} active sessions on {sample.Instance} wait{(sample.Waiting == 1 ? "s" : "")} for a lock";
+        string waiting = sample switch
+        {
+            { Waiting: 0 } => $"Sessions on {sample.Instance} wait for a lock again and again",
+            { Active: 1 } => $"The only active session on {sample.Instance} waits for a lock",
+            { Waiting: 1 } => $"1 of {sample.Active} active sessions on {sample.Instance} waits for a lock",
+            _ => $"{sample.Waiting} of {sample.Active} active sessions on {sample.Instance} wait for a lock",
+        };
         if (sample.Blocker is { } blocker && (long)(blocker.To - blocker.From).TotalSeconds is >= BlockedSeconds and var seconds)
         {
-            return new(Severity.Warning, $"{waiting}: {Who(blocker)} has blocked others for at least {seconds} s.", Remedy(blocker));
+            return new(Severity.Warning, $"{waiting}: {Who(blocker)} has blocked others for at least {seconds} s.", Remedy(blocker))
+            {
+                Sql = blocker is { Pid: not 0, State: not "" }
+                    ? string.Create(CultureInfo.InvariantCulture, $"SELECT pg_terminate_backend({blocker.Pid});")
+                    : null,
+            };
         }
 
         return sample.ContendedSeconds < ContendedSeconds ? null : new(
@@ -55,9 +65,7 @@ internal static class ClientFindings
             _ when IsPrepared(blocker) => "Find it in pg_prepared_xacts, and end it with COMMIT PREPARED or ROLLBACK PREPARED.",
             { State: "" } => "It is a process of PostgreSQL. On a replica, it replays a lock that a transaction holds on the primary.",
             { Pid: 0 } => $"The last statement was “{query}”.",
-            _ => string.Create(
-                CultureInfo.InvariantCulture,
-                $"Its last statement was “{query}”. To end the session, run on that compute: SELECT pg_terminate_backend({blocker.Pid})."),
+            _ => $"Its last statement was “{query}”. To end the session, run on that compute:",
         };
     }
 

@@ -4,11 +4,13 @@ namespace Redoubt.WebConsole.Advice;
 
 /// <summary>
 /// The commands that the page shows, by name, as unquoted words. The page fills in each <c>{placeholder}</c> and quotes the words. A
-/// placeholder without a value is left out, and with it the option before it.
+/// placeholder without a value is left out, and with it the option before it. A <c>{--flag}</c> is there if it has a value.
 /// </summary>
 internal static class CommandTemplates
 {
     private const string LoadOptions = "--since {since} --until {until} --by {by} --branch {branch} --instance {instance}";
+    private const string HistoryOptions = "--table {table} --min-rows {rows} --since {since} --until {until}";
+    private const string UndoOptions = "{xid} {--apply} {--changed-columns} {--skip-conflicts}";
 
     public static Dictionary<string, string[]> Of(CommandStyle style)
     {
@@ -38,7 +40,7 @@ internal static class CommandTemplates
         Add("addReplica", "replica add", "kubectl scale databasecluster NAME --replicas 1");
         Add("switchover", "switchover --to {subject}", "switchover NAME --to {subject}");
         Add("load", $"load {LoadOptions}", $"load NAME {LoadOptions}");
-        Add("createBranch", "branch create dev --at {at}", "branch create dev --at {at} --cluster NAME");
+        Add("createBranch", "branch create {subject} --at {at}", "branch create {subject} --at {at} --cluster NAME");
         Add("branchPsql", "psql --branch {subject}", "psql NAME --branch {subject}");
         Add("diffBranch", "diff --branch {subject}", "diff NAME --branch {subject}");
         Add("resetBranch", "branch reset {subject}", "branch reset {subject}");
@@ -52,12 +54,9 @@ internal static class CommandTemplates
             "restore NAME --branch {branch} --to-time {time} --as rescued", isPlaced: false);
         Add("snapshot", "snapshot create", "snapshot NAME");
         Add("restoreSnapshot", "snapshot restore {subject} --as trial --detach", "restore NAME --snapshot {subject} --as trial");
-        Add("history", "history --table {table} --min-rows {rows}", "history NAME --table {table} --min-rows {rows}");
+        Add("history", $"history {HistoryOptions}", $"history NAME {HistoryOptions}");
         Add("diff", "diff --from {from} --to {to} --database {database}", "diff NAME --from {from} --to {to} --database {database}");
-        Add("showUndo", "undo {xid}", "undo NAME {xid}");
-        Add("showUndoRest", "undo {xid} --skip-conflicts", "undo NAME {xid} --skip-conflicts");
-        Add("undo", "undo {xid} --apply", "undo NAME {xid} --apply");
-        Add("undoRest", "undo {xid} --apply --skip-conflicts", "undo NAME {xid} --apply --skip-conflicts");
+        Add("undo", $"undo {UndoOptions}", $"undo NAME {UndoOptions}");
         Add("recover", "recover table {table} --before {xid} --as {copy}", "recover NAME table {table} --before {xid} --as {copy}");
         return all;
     }

@@ -6,4 +6,8 @@ namespace Redoubt.WebConsole.Advice;
 /// <param name="Advice">What to do; null: nothing.</param>
 /// <param name="Command">The name of one of the <see cref="CommandTemplates"/> that does it.</param>
 /// <param name="Subject">What that has for <c>{subject}</c>.</param>
-internal sealed record Finding(Severity Severity, string Sentence, string? Advice = null, string? Command = null, string? Subject = null);
+internal sealed record Finding(Severity Severity, string Sentence, string? Advice = null, string? Command = null, string? Subject = null)
+{
+    /// <summary>A statement that does it.</summary>
+    public string? Sql { get; init; }
+}

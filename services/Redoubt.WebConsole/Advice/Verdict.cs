@@ -44,9 +44,10 @@ internal sealed class Verdict
             return [new(Severity.Notice, $"{_name} is stopped.", "Its data is kept. Start it:", "start")];
         }
 
-        bool serves = _phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Degraded or ClusterPhases.Following
-            or ClusterPhases.Importing;
-        List<Finding> found = [.. serves ? Members() : [NotServing()], .. Disks()];
+        bool hasLostQuorum = HasLostQuorum();
+        bool serves = !hasLostQuorum && _phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Degraded
+            or ClusterPhases.Following or ClusterPhases.Importing;
+        List<Finding> found = [.. serves ? Members() : [hasLostQuorum ? CannotCommit() : NotServing()], .. Disks()];
         if (_phase == ClusterPhases.Degraded && found.Count == 0)
         {
             found.Add(new(Severity.Warning, Sentence($"{_name} serves, but is degraded", _cluster.Message), "See its status:", "status"));
@@ -112,14 +113,38 @@ internal sealed class Verdict
         {
             yield return "you may not list its change streams";
         }
+
+        if (_cluster.Archive is { FromLsn: null, Problem: null })
+        {
+            yield return "its archive has not reported what can be restored";
+        }
+
+        if (_cluster.History is { Window: not null, IsReported: false })
+        {
+            yield return "too few copies of storage report the history window";
+        }
     }
+
+    /// <summary>The copies decide, whatever the phase: a primary that waits for them is also starting or recovering.</summary>
+    private bool HasLostQuorum()
+    {
+        bool isDown = _phase is ClusterPhases.Unavailable or ClusterPhases.Failed;
+        int expected = isDown ? 0 : _incomplete.Count(IsExpected);
+        return _incomplete.Count > expected && Complete + expected < _cluster.WriteQuorum;
+    }
+
+    /// <summary>An incomplete copy that is on its way, or whose pod the phase accounts for.</summary>
+    private bool IsExpected(MemberView copy) => IsCatchingUp(copy) || copy.State == ProcessStates.Starting
+        || (copy.State is SegmentStates.Missing or ProcessStates.Stopping
+            && _phase is ClusterPhases.Creating or ClusterPhases.Waiting or ClusterPhases.Restoring or ClusterPhases.Deleting);
+
+    private Finding CannotCommit() => Repair(
+        Severity.Critical,
+        $"{_name} cannot commit: {Complete} of {_cluster.Copies} copies of storage {(Complete == 1 ? "is" : "are")} complete, "
+        + $"and a commit needs {_cluster.WriteQuorum}.");
 
     private Finding NotServing() => _phase switch
     {
-        ClusterPhases.Unavailable or ClusterPhases.Failed when _storage.Count > 0 && Complete < _cluster.WriteQuorum => Repair(
-            Severity.Critical,
-            $"{_name} cannot commit: {Complete} of {_cluster.Copies} copies of storage {(Complete == 1 ? "is" : "are")} complete, "
-            + $"and a commit needs {_cluster.WriteQuorum}."),
         ClusterPhases.Unavailable or ClusterPhases.Failed => Repair(
             Severity.Critical,
             Sentence($"{_name} {(_phase == ClusterPhases.Failed ? "has failed" : "is unavailable")}", _cluster.Message),

@@ -15,7 +15,7 @@ public sealed record ArchiveView
     /// <summary>Time of the newest commit that can be restored.</summary>
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>Earliest LSN that can be restored; null: nothing can be yet.</summary>
+    /// <summary>Earliest LSN that can be restored; null: the window is not known.</summary>
     public string? FromLsn { get; init; }
 
     /// <summary>Latest LSN that can be restored.</summary>
@@ -28,5 +28,5 @@ public sealed record ArchiveView
     public long? EstimatedRestoreSeconds { get; init; }
 
     /// <summary>Why archiving is stalled, or what endangers a restore.</summary>
-    public string? Problem { get; init; }
+    public string? Problem { get; init => field = Reported.WithoutObjectKeys(value); }
 }

@@ -10,7 +10,7 @@ public sealed record ClusterView
     public required string Phase { get; init; }
 
     /// <summary>The status's message.</summary>
-    public string? Message { get; init; }
+    public string? Message { get; init => field = Reported.WithoutObjectKeys(value); }
 
     /// <summary>Major version of PostgreSQL.</summary>
     public int? Postgres { get; init; }
@@ -19,7 +19,7 @@ public sealed record ClusterView
     public long? Epoch { get; init; }
 
     /// <summary>Volume durable LSN.</summary>
-    public string? DurableLsn { get; init; }
+    public string? DurableLsn { get; init => field = Reported.Lsn(value); }
 
     /// <summary>Copies of the WAL.</summary>
     public required int Copies { get; init; }
@@ -29,6 +29,9 @@ public sealed record ClusterView
 
     /// <summary>The primary, the replicas, the gateways and every storage process, also those that do not run.</summary>
     public required IReadOnlyList<MemberView> Members { get; init; }
+
+    /// <summary>Null: the cluster has no address now.</summary>
+    public ConnectionView? Connection { get; init; }
 
     /// <summary>The gateways' pools.</summary>
     public IReadOnlyList<PoolReport> Pools { get; init; } = [];

@@ -27,7 +27,7 @@ public sealed record MemberView
     public int Restarts { get; init; }
 
     /// <summary>Storage: up to where it has the WAL. A replica: up to where it has replayed it.</summary>
-    public string? Lsn { get; init; }
+    public string? Lsn { get; init => field = Reported.Lsn(value); }
 
     /// <summary>Durable WAL that a replica has not replayed.</summary>
     public long? LagBytes { get; init; }

@@ -78,7 +78,7 @@ function showStatus(answer) {
   const version = cluster?.postgres && `PostgreSQL ${cluster.postgres}`;
   const state = error || !cluster ? badge("Unknown") : badge(cluster.phase.split(":")[0]);
   render(find("#identity"), h("strong", {}, about?.name), state, version && h("span.muted", {}, version));
-  render(find("#pulse"), h(`span.dot.${error ? "critical" : "good"}`), error ? "Not live" : "Live", " · read-only");
+  render(find("#pulse"), h(`span.dot.${error ? "critical" : "good"}`), error ? "Old status" : "Live status", " · read-only");
   document.body.classList.toggle("stale", error !== undefined);
   const isGone = error === DISCONNECTED || error === LOCKED;
   render(

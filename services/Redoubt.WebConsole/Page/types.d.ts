@@ -20,6 +20,7 @@ interface Finding {
   advice?: string;
   command?: string;
   subject?: string;
+  sql?: string;
 }
 
 interface Cluster {
@@ -31,10 +32,21 @@ interface Cluster {
   copies: number;
   writeQuorum: number;
   members: Member[];
+  connection?: Connection;
   streams: Stream[];
   streamsProblem?: string;
   archive?: Archive;
-  history?: { window?: string; from?: string; bytes?: number; message?: string };
+  history?: { window?: string; from?: string; bytes?: number; message?: string; isReported: boolean };
+}
+
+interface Connection {
+  host: string;
+  port: number;
+  user: string;
+  database: string;
+  readAddress?: string;
+  secret?: string;
+  passFile?: string;
 }
 
 interface Member {
@@ -154,6 +166,10 @@ interface Blocker {
 interface Transactions {
   transactions: Transaction[];
   older?: string;
+  /** They are those of the tables that have the text in their names. */
+  matchesPart: boolean;
+  /** Where the history begins, or why older transactions are not known. */
+  note?: string;
 }
 
 interface Transaction {
@@ -167,7 +183,7 @@ interface Transaction {
   truncated: string[];
   rewritten: string[];
   droppedDatabases: string[];
-  undoes?: number;
+  undoesAll?: number[];
   partial?: boolean;
 }
 
@@ -179,8 +195,11 @@ interface Undo {
   rowCount: number;
   conflicts: UndoRow[];
   conflictCount: number;
+  /** By table. */
+  columns: Record<string, string[]>;
   sql?: string;
-  isWhole: boolean;
+  /** Otherwise the counts are lower bounds. */
+  isCounted: boolean;
 }
 
 /** What `diff` prints for the states around a commit. */

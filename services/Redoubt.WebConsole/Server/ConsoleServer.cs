@@ -26,8 +26,8 @@ public sealed class ConsoleServer : IAsyncDisposable
     public static async Task RunAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
         await using var server = await StartAsync(source, port, cancellation);
-        await Console.Out.WriteLineAsync(server.Url);
-        await Console.Error.WriteLineAsync($"Open this address to see {source.Style.Cluster}. The console is read-only; Ctrl+C ends it.");
+        Console.Out.WriteLine(server.Url);
+        Console.Error.WriteLine($"Open this address to see {source.Style.Cluster}. The console is read-only; Ctrl+C ends it.");
         await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

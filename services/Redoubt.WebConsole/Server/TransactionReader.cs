@@ -22,22 +22,33 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         {
             Table = query.Text("table"),
             MinRows = query.Number("rows", 0, long.MaxValue),
+            Since = query.Time("since"),
             Until = query.Time("until"),
             Limit = PageSize + 1,
             Output = HistoryOutput.Json,
         };
-        var (output, outcome) = await RunAsync(request, cancellation);
-        if (outcome is not { ExitStatus: 0 })
+        var (all, outcome) = await ListAsync(request, cancellation);
+
+        // A text that finds nothing as a table's name may be a part of one.
+        bool matchesPart = false;
+        if (request.Table is not null && all is not [_, ..]
+            && await ListAsync(request with { MatchesPart = true }, cancellation) is { All: [_, ..] } byPart)
         {
-            throw new ConsoleException(outcome is null ? "These transactions name too many tables; use the command." : LastNote(outcome));
+            (all, outcome) = byPart;
+            matchesPart = true;
         }
 
-        using var document = JsonDocument.Parse(output);
-        List<JsonElement> all = [.. document.RootElement.EnumerateArray()];
+        if (all is null)
+        {
+            throw new ConsoleException(LastNote(outcome));
+        }
 
         // The first of the next page is the bound of that page, which includes it.
         string? older = all.Count > PageSize ? all[^1].GetProperty("time").GetString() : null;
-        return Reply.Json(new { Transactions = all.Take(PageSize), Older = older });
+
+        // On the last page, the command's note says where the history begins, or why older transactions are not known.
+        string? note = older is null && !string.IsNullOrWhiteSpace(outcome.Notes) ? LastNote(outcome) : null;
+        return Reply.Json(new { Transactions = all.Take(PageSize), Older = older, MatchesPart = matchesPart, Note = note });
     }
 
     public async Task<Reply> UndoAsync(QueryValues query, CancellationToken cancellation)
@@ -45,6 +56,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         var request = new HistoryRequest(HistoryVerb.Undo)
         {
             Xid = (ulong)(query.Number("xid", 1, long.MaxValue) ?? throw query.Wrong("xid", "a transaction ID")),
+            ChangedColumns = query.Number("columns", 0, 1) == 1,
             SkipConflicts = query.Number("skip", 0, 1) == 1,
             Output = HistoryOutput.Json,
         };
@@ -90,9 +102,21 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 
     public void Dispose() => _turn.Dispose();
 
-    private static string LastNote(HistoryOutcome outcome) =>
+    private static string LastNote(HistoryOutcome outcome) => Reported.WithoutObjectKeys(
         outcome.Notes.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault()
-        ?? $"The command has ended with status {outcome.ExitStatus}; run it in a terminal.";
+        ?? $"The command has ended with status {outcome.ExitStatus}; run it in a terminal.");
+
+    /// <returns>No list if the command has failed.</returns>
+    private async Task<(List<JsonElement>? All, HistoryOutcome Outcome)> ListAsync(HistoryRequest request, CancellationToken cancellation)
+    {
+        var (output, outcome) = await RunAsync(request, cancellation);
+        if (outcome is null)
+        {
+            throw new ConsoleException("These transactions name too many tables; use the command.");
+        }
+
+        return (outcome.ExitStatus == 0 ? [.. JsonElement.Parse(output).EnumerateArray()] : null, outcome);
+    }
 
     /// <returns>No outcome if the command was stopped because of its output's size.</returns>
     private async Task<(byte[] Output, HistoryOutcome? Outcome)> RunAsync(HistoryRequest request, CancellationToken cancellation)

@@ -16,7 +16,10 @@ internal sealed class UndoExcerpt
     /// <summary>The first rows that an undo would change.</summary>
     public List<JsonElement> Rows { get; } = [];
 
-    /// <summary>A lower bound unless <see cref="IsWhole"/>.</summary>
+    /// <summary>Each table's columns in their order. A browser moves a row's member such as <c>2024</c> to the front.</summary>
+    public Dictionary<string, string[]> Columns { get; } = [];
+
+    /// <summary>A lower bound unless <see cref="IsCounted"/>.</summary>
     public long RowCount { get; private set; }
 
     /// <summary>The first rows that have changed since.</summary>
@@ -31,6 +34,9 @@ internal sealed class UndoExcerpt
     /// <summary>Whether the document was read to its end.</summary>
     public bool IsWhole { get; private set; }
 
+    /// <summary>Whether the counts are of all rows. If not, a count of no conflicts proves nothing.</summary>
+    public bool IsCounted { get; private set; }
+
     /// <param name="json">The document, or its beginning.</param>
     public static UndoExcerpt Of(ReadOnlySpan<byte> json)
     {
@@ -43,6 +49,13 @@ internal sealed class UndoExcerpt
             {
                 excerpt.Take(name, ref reader);
             }
+        }
+
+        excerpt.IsCounted |= excerpt.IsWhole;
+        foreach (var row in excerpt.Rows.Concat(excerpt.Conflicts))
+        {
+            var values = row.GetProperty("wanted") is { ValueKind: JsonValueKind.Object } wanted ? wanted : row.GetProperty("present");
+            excerpt.Columns.TryAdd(row.GetProperty("table").GetString()!, [.. values.EnumerateObject().Select(column => column.Name)]);
         }
 
         return excerpt;
@@ -80,11 +93,19 @@ internal sealed class UndoExcerpt
             case "notes":
                 ReadFirst(ref reader, Notes);
                 break;
+            case "rowCount":
+                RowCount = reader.GetInt64();
+                break;
+            case "conflictCount":
+                // It follows rowCount.
+                ConflictCount = reader.GetInt64();
+                IsCounted = true;
+                break;
             case "rows":
-                RowCount = ReadFirst(ref reader, Rows);
+                RowCount = Math.Max(RowCount, ReadFirst(ref reader, Rows));
                 break;
             case "conflicts":
-                ConflictCount = ReadFirst(ref reader, Conflicts);
+                ConflictCount = Math.Max(ConflictCount, ReadFirst(ref reader, Conflicts));
                 break;
             case "sql" when reader.ValueSpan.Length <= LongestSql:
                 Sql = reader.GetString();

@@ -13,7 +13,7 @@
 #include "dlsym.h"
 #include "postgres_abi.h"
 
-#define MAX_CALLBACKS 8
+#define MAX_CALLBACKS 16
 
 int pg_major;
 

@@ -17,7 +17,7 @@ __asm__(".symver dladdr1, dladdr1@GLIBC_2.17");
 
 struct page { uintptr_t start, size; int protection; };
 
-/* The first object is the program. The loader has made the whole pages of PT_GNU_RELRO read-only. */
+/* Called for the program and each library. The loader has made the whole pages of PT_GNU_RELRO read-only. */
 static int find_protection(struct dl_phdr_info *program, size_t size, void *argument)
 {
     (void)size;
@@ -32,7 +32,7 @@ static int find_protection(struct dl_phdr_info *program, size_t size, void *argu
             page->protection |= (segment->p_flags & PF_W ? PROT_WRITE : 0) | (segment->p_flags & PF_X ? PROT_EXEC : 0);
     }
     if (is_relro) page->protection = PROT_READ;
-    return 1;
+    return 0;
 }
 
 int patch_program(void *word, uintptr_t value)

@@ -17,6 +17,7 @@ struct abi_locator { uint32_t spcOid, dbOid, relNumber; };
 struct abi_tag { struct abi_locator rlocator; int forknum; uint32_t blkno; };
 #define ABI_MAIN_FORKNUM 0
 #define ABI_VISIBILITYMAP_FORKNUM 2
+#define ABI_INIT_FORKNUM 3
 #define ABI_INVALID_PROC_NUMBER (-1)
 
 /* storage/buf_internals.h: BufferDescPadded. Since 19 the state has 64 bits, of which these are the lower. */
@@ -31,6 +32,8 @@ struct abi_slot_file { uint32_t magic, checksum, version, length; char name[64];
 #define ABI_SLOT_MAGIC 0x1051CA1
 #define ABI_SLOT_VERSION 5
 #define ABI_RS_PERSISTENT 0
+#define ABI_RS_TEMPORARY 2
+#define ABI_RS_INVAL_WAL_REMOVED 1
 
 /* access/rmgrlist.h, catalog/pg_control.h, access/xlog.h. */
 #define ABI_RM_XLOG_ID 0
@@ -104,13 +107,21 @@ struct abi_backend_status { int st_changecount, st_procpid; };
 #define ABI_STANDBY_SNAPSHOT_PENDING 2
 #define ABI_BLK_NEEDS_REDO 0
 #define ABI_RBM_NORMAL 0
+#define ABI_RBM_ZERO_AND_LOCK 1
 #define ABI_RBM_ZERO_ON_ERROR 3
+#define ABI_BAS_BULKREAD 1
 #define ABI_BUFFER_LOCK_UNLOCK 0
 
 /* storage/bufpage.h, storage/itemid.h, access/htup_details.h. */
 struct abi_item { unsigned lp_off : 15, lp_flags : 2, lp_len : 15; };
-struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[2], pd_lower, pd_upper, between[4]; struct abi_item pd_linp[]; };
+struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[2], pd_lower, pd_upper, pd_special, between[3]; struct abi_item pd_linp[]; };
 struct abi_tuple { uint32_t before[3]; uint16_t bi_hi, bi_lo, ip_posid; };
+
+/* access/htup_details.h, access/nbtree.h, commands/sequence.h. SEQ_MAGIC is in commands/sequence.c. */
+#define ABI_T_HOFF_AT 22
+#define ABI_BTREE_MAGIC 0x053162
+#define ABI_LOG_CNT_AT 8
+#define ABI_SEQ_MAGIC 0x1717
 
 /* access/visibilitymapdefs.h. */
 #define ABI_VISIBILITYMAP_ALL_VISIBLE 0x01
@@ -245,6 +256,30 @@ struct abi_plan_source { int magic; struct abi_raw_statement *raw_parse_tree; };
 #define ABI_CACHEDPLANSOURCE_MAGIC 195726186
 struct abi_prepared { char stmt_name[64]; struct abi_plan_source *plansource; _Bool from_sql; int64_t prepare_time; };
 
+/* utils/plancache.h: CachedPlanSource from query_list on. nodes/plannodes.h: PlanInvalItem. catalog/namespace.h: SearchPathMatcher. */
+struct abi_analysis
+{
+    struct abi_list *query_list, *relationOids, *invalItems;
+    struct abi_search_path *search_path;
+    void *query_context;
+    uint32_t rewriteRoleId;
+    _Bool rewriteRowSecurity, dependsOnRLS;
+};
+struct abi_inval_item { int type, cacheId; uint32_t hashValue; };
+struct abi_search_path { struct abi_list *schemas; _Bool addCatalog, addTemp; };
+
+/* access/skey.h: ScanKeyData is at most this large. access/stratnum.h, utils/fmgroids.h, catalog/pg_namespace.h. */
+struct abi_scan_key { uint64_t opaque[16]; };
+#define ABI_BTEqualStrategyNumber 3
+#define ABI_BTGreaterEqualStrategyNumber 4
+#define ABI_F_OIDEQ 184
+#define ABI_F_OIDGE 1639
+#define ABI_PG_CATALOG_NAMESPACE 11
+
+/* utils/elog.h: ErrorContextCallback. parser/parse_node.h: ParseCallbackState. */
+struct abi_error_callback { void *previous, (*callback)(void *argument), *arg; };
+struct abi_parse_callback { struct abi_parse_state *pstate; int location; struct abi_error_callback errcallback; };
+
 /* executor/spi.h: the beginning of SPITupleTable. lib/stringinfo.h. */
 struct abi_rows { void *tupdesc, **vals; uint64_t numvals; };
 #define ABI_SPI_OK_SELECT 5
@@ -336,6 +371,11 @@ struct abi_parse_state { void *before; const char *p_sourcetext; };
 struct abi_drop_database { uint64_t before[3]; void *options; };
 #define ABI_DatabaseRelationId 1262
 #define ABI_SECURITY_LOCAL_USERID_CHANGE 1
+
+/* nodes/parsenodes.h: CreatedbStmt, and the beginning of DefElem. catalog/pg_tablespace.h. */
+struct abi_create_database { int type; const char *dbname; struct abi_list *options; };
+struct abi_option { uint64_t before[2]; const char *defname; void *arg; };
+#define ABI_DEFAULTTABLESPACE_OID 1663
 
 /* access/sysattr.h. */
 #define ABI_MinCommandIdAttributeNumber (-3)

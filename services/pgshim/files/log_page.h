@@ -20,6 +20,7 @@ struct log_page
     uint32_t no_room;                                 /* agent: storage is nearly full, so relations may not grow */
     uint32_t not_kept;                                /* PostgreSQL: fetched pages that could not be cached */
     uint32_t earlier_comes;                           /* agent: it is still fetching WAL from before the first page */
+    uint64_t lost_before;                             /* agent: start of a WAL file; slots that need earlier WAL are lost */
     uint64_t commit_end __attribute__((aligned(64))); /* PostgreSQL: end of the newest commit, set before its client is answered */
     uint64_t unused[223];
     uint64_t vdl;                                     /* agent: end of the newest durable record, set before durable */

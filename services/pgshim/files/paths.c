@@ -1,6 +1,8 @@
 /* See paths.h. */
 #include "paths.h"
 
+#include <stdlib.h>
+
 #include "../base/environment.h"
 
 static int tracks_spill_files;
@@ -31,6 +33,16 @@ const char *relative_path(const char *p)
     if (!getcwd(cwd, sizeof cwd)) return NULL;
     n = strlen(cwd);
     return strncmp(p, cwd, n) || p[n] != '/' ? NULL : p + n + 1;
+}
+
+/* PostgreSQL's own paths are relative and plain, so they cost no system call. */
+const char *resolve_path(const char *path, char *buffer)
+{
+    int saved = errno;
+    if (!is_active || (path[0] != '/' && !strstr(path, "//") && !strstr(path, "./"))) return path;
+    const char *rel = realpath(path, buffer) ? relative_path(buffer) : NULL;
+    errno = saved;
+    return rel && (tracked_path(rel) || log_file_start(rel)) ? buffer : path;
 }
 
 const char *path_of(int fd, char *path, size_t room)

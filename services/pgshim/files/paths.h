@@ -1,4 +1,4 @@
-/* Classifies files by their names. Except in the first two functions, a path is relative to the data directory. */
+/* Classifies files by their names. Except in the first three functions, a path is relative to the data directory. */
 #ifndef PGSHIM_PATHS_H
 #define PGSHIM_PATHS_H
 #include "../base/system.h"
@@ -7,6 +7,9 @@
 
 #define MAX_PATH_LEN 128 /* parallel hash joins in a tablespace have the longest */
 #define LOG_FILE_SIZE 16777216
+
+/* The real path, in a buffer of PATH_MAX bytes, if links or dots hide that it is a file of pages or WAL; otherwise the path itself. */
+const char *resolve_path(const char *path, char *buffer);
 
 /* Both return a path relative to the data directory, or NULL for a file outside it. */
 const char *relative_path(const char *path);

@@ -10,6 +10,7 @@
 #include "../base/dlsym.h"
 #include "../files/deferred.h"
 #include "../files/descriptors.h"
+#include "../wal/kept_files.h"
 
 struct listing
 {
@@ -88,6 +89,7 @@ EXPORT DIR *opendir(const char *path)
 {
     struct deferred_range folder = deferred_folder(AT_FDCWD, path);
     REAL(opendir);
+    invalidate_lost_slots(path);
     return begin(real(path), folder);
 }
 

@@ -1,6 +1,7 @@
 /* libc's calls that open, duplicate and close descriptors. They keep the table of descriptors.h current. */
 #include "../base/system.h"
 
+#include <limits.h>
 #include <stdarg.h>
 
 #include "../base/environment.h"
@@ -8,6 +9,7 @@
 #include "../files/descriptors.h"
 #include "../sessions/clients.h"
 #include "../wal/log_reads.h"
+#include "../wal/new_files.h"
 #include "outbound.h"
 
 #define MODE_OF(flags) mode_t mode = 0; \
@@ -18,7 +20,10 @@
 
 static int open_file(const char *path, int flags, mode_t mode)
 {
+    char resolved[PATH_MAX];
+    path = resolve_path(path, resolved);
     if ((flags & O_TRUNC) && outbound_refuses_overwrite(path)) return -1;
+    if (flags & O_EXCL) new_files_note(path);
     int fd = settle_and_open(AT_FDCWD, path, flags, mode);
     if (fd < 0 && errno == ENOENT && is_active) fd = open_earlier_log(path, flags, mode);
     return track_file(fd, path);

@@ -5,6 +5,7 @@
 #include "../files/locks.h"
 #include "../files/log_page.h"
 #include "../files/paths.h"
+#include "../sessions/session.h"
 #include "../wal/kept_files.h"
 
 /*
@@ -39,8 +40,12 @@ EXPORT int rename(const char *from, const char *to)
     word = lock_log_file(from);
     result = (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
     if (word) unlock_file(word);
-    if (result == 0 && is_active && to[0] == 'p') keep_renamed(from, to);
-    return result;
+    if (result != 0 || !is_active || to[0] != 'p') return result;
+    if (is_unkept_slot(to))
+        raise_error(ABI_ERROR, "0A000", "a replica loses its replication slots when it restarts; create the slot on the primary,"
+                    " or as a temporary one", NULL);
+    keep_renamed(from, to);
+    return 0;
 }
 
 EXPORT int unlink(const char *path)

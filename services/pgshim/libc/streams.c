@@ -1,6 +1,8 @@
 /* stdio bypasses the replaced read. So pages and WAL, as in pg_read_binary_file, get a custom stream whose cookie is the descriptor. */
 #include "streams.h"
 
+#include <limits.h>
+
 #include "../base/dlsym.h"
 #include "../base/environment.h"
 #include "../base/process.h"
@@ -32,6 +34,8 @@ static FILE *stream_of(int fd)
 static FILE *shim_fopen(const char *name, const char *path, const char *mode)
 {
     FILE *(*real)(const char *, const char *);
+    char resolved[PATH_MAX];
+    path = resolve_path(path, resolved);
     int reads = is_active && mode[0] == 'r' && !strchr(mode, '+');
     const char *rel = is_active ? relative_path(path) : NULL;
     if (rel && mode[0] == 'w' && !strcmp(rel, "promote")) { errno = EPERM; return NULL; }

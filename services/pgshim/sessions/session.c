@@ -16,7 +16,7 @@
  *   x REASON                  why the session cannot move
  *
  * That is format 1, which gateways of 0.2.0 read. A session with an ID (session_ids.c) has format 2. There RESULT describes the columns
- * (session_statements.c), REASON may be followed by a name, and there are more lines:
+ * and the analysis (session_statements.c), REASON may be followed by a name, and there are more lines:
  *
  *   D NAME VALUE [BUILT-IN]   for an s line: what RESET gives, if that comes from the login
  *   F NAME VALUE [BUILT-IN]   the same, from the server's configuration
@@ -35,11 +35,8 @@ static char *state_value, *restore_value, *branch_value;
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
-    if (is_pooled)
-    {
-        note_compiled_text(parse_state);
-        end_analysis(parse_state);
-    }
+    end_analysis(parse_state);
+    if (is_pooled) note_compiled_text(parse_state);
     else note_analysis(parse_state);
     if (((struct abi_query *) query)->commandType == ABI_CMD_UTILITY && !strcmp(pg.GetCommandTagName(pg.CreateCommandTag(query)), "LOAD"))
         has_run_load = 1;
@@ -223,17 +220,19 @@ static void define_parameters(void)
 {
     const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE, internal = hidden | ABI_GUC_DISALLOW_IN_FILE;
     find_essential_api();
+    refuse_file_backups();
     pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
     static char *cluster_value;
     pg.DefineCustomStringVariable("redoubt.cluster", "Selects a cluster at a shared gateway.", NULL, &cluster_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_cluster, NULL, NULL);
-    if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_statements()
-          && start_activity())) return;
+    if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_analyses()
+          && start_activity(&session_id))) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(record_commit_end, NULL);
     start_session_ids();
+    start_statements();
     start_databases();
     start_unlogged();
     start_memory();

@@ -125,7 +125,7 @@ extern struct session_api
 
 static inline struct abi_value *value_of(struct abi_setting *setting) { return &MEMBER(struct abi_value, setting, VALUE); }
 
-/* session_api.c. The first finds what raise_error and DefineCustomStringVariable need, or ends the server. */
+/* session_api.c. The first finds what raise_error, refuse_file_backups and DefineCustomStringVariable need, or ends the server. */
 void find_essential_api(void);
 int find_session_api(void);
 /* The format has at most one %s. */
@@ -156,9 +156,6 @@ extern _Bool is_pooled;
 /* session_pool_code.c. Keeps the code that is being compiled from other sessions, if its text may depend on the time. */
 void note_compiled_text(void *parse_state);
 
-/* session_pool_statements.c */
-void end_analysis(void *parse_state);
-
 /* session_pool_modules.c. A function of 0 stands for PL/pgSQL. */
 void note_module(uint32_t function, const char *path);
 
@@ -169,7 +166,7 @@ int start_commits(void);
 void record_commit_end(int event, void *argument);
 
 /* session_activity.c */
-int start_activity(void);
+int start_activity(const int *own_id);
 /* Around the rows of pg_stat_get_activity, for one process ID or 0 for all. The first returns whether the gateways have sessions. */
 int begin_activity(int id, void *description);
 void amend_activity(uintptr_t *values, _Bool *nulls);
@@ -181,6 +178,9 @@ int *sessions_in(uint32_t database, _Bool *is_complete);
 
 /* session_databases.c */
 void start_databases(void);
+
+/* session_backups.c */
+void refuse_file_backups(void);
 
 /* session_checks.c */
 int check_session_layouts(void);
@@ -215,10 +215,52 @@ int signal_at_gateway(int id, int signal);
 /* Tells the gateways without waiting: the session may have given up the backend that has got the signal. */
 void confirm_termination(int id);
 
-/* session_statements.c */
+/* session_literals.c */
+int start_literals(void);
+/* At the end of each analysis. */
+int had_sensitive_literal(void *parse_state);
+/* Whether transform_null_equals may matter. */
+int may_compare_null(const char *text);
+int may_depend_on_time(const char *text);
+
+/* session_basis.c. Both need a transaction. */
+#define OUTDATED_BASIS "-" /* never holds */
+int start_bases(void);
+char *take_basis(struct abi_plan_source *);
+int basis_holds(char *basis);
+
+/* session_analysis.c. Of a prepared statement; it lives in the memory of that. */
+struct analysis
+{
+    struct abi_plan_source *source;
+    _Bool is_sensitive;
+    _Bool is_deferred; /* the source is invalid only on this backend, so its next analysis stands in for the last */
+    int64_t began;     /* the start of its transaction, if a literal may depend on that; else 0 */
+    char *settings;    /* the values of the LITERAL_SETTINGS, one string after the other */
+    char *basis;       /* NULL until it is described */
+    void (*on_change)(struct abi_plan_source *);
+};
+#define PARSE_SETTINGS 14
 #define LITERAL_SETTINGS 10 /* the first of parse_settings: PostgreSQL does not analyze a statement again when they change */
 extern struct abi_setting *parse_settings[];
-int start_statements(void);
+int start_analyses(void);
+/* As the SET clauses of a function: AtEOXact_GUC with the result takes them back, and so does an error. */
+int adopt_settings(const char *values);
+void end_analysis(void *parse_state);
+/* Right after a Parse or a PREPARE, its statement. */
+struct abi_plan_source *last_statement(void);
+/* The first call must come right after the preparation. */
+struct analysis *analysis_of(struct abi_plan_source *);
+/* For DISCARD PLANS. */
+void outdate_analysis(struct analysis *);
+void outdate_analyses(void);
+/* Adds the time, the settings and the basis, each with this end. It needs a transaction if the statement is sensitive. */
+void describe_analysis(struct abi_text *out, struct analysis *, char end);
+/* The settings follow the time. The basis of a statement that is not sensitive is empty. */
+struct analysis *restore_analysis(struct abi_plan_source *, char *time, const char *basis);
+
+/* session_statements.c */
+void start_statements(void);
 void describe_columns(struct abi_text *out, struct abi_plan_source *);
 void *read_columns(char *text);
 void note_analysis(void *parse_state);

@@ -5,6 +5,7 @@
  * and then one byte: whether every gateway has answered.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -13,6 +14,7 @@
 #include "session.h"
 
 #define MAX_COLUMNS 64
+#define CACHED_CLIENTS 1024
 
 /* The numbers are those of SessionActivity.cs. */
 enum { IDLE, IN_TRANSACTION, QUEUED, READING };
@@ -20,7 +22,7 @@ enum { DATABASE, ROLE, APPLICATION, ADDRESS, QUERY, STRINGS };
 
 struct record
 {
-    int32_t id, port;
+    int32_t id, port, backend;
     uint32_t database, role; /* 0: only the name is known */
     int64_t logged_in, transaction_began, query_began, changed;
     uint8_t activity, is_elsewhere, has_tls;
@@ -48,6 +50,8 @@ static _Bool has_snapshot;
 
 static struct { void *description; uintptr_t *values; _Bool *nulls; } row;
 static int wanted_id;
+static const int *own_id;
+static abi_function original_address, original_port;
 
 /* ---- the list ---- */
 
@@ -228,11 +232,53 @@ void add_missing_activity(void *rows)
     row.values = NULL, row.nulls = NULL;
 }
 
+/* ---- inet_client_addr and inet_client_port ---- */
+
+struct client { int id, port; char address[48]; };
+
+/*
+ * NULL if the connection's own peer counts. A direct client can take a session's ID too, so the gateway must name this very backend. During
+ * a login it does not know that yet, and a gateway of release 0.4.0 never names one.
+ */
+static const struct client *find_client(void)
+{
+    static struct client clients[CACHED_CLIENTS];
+    struct client *client = &clients[*own_id % CACHED_CLIENTS];
+    if (!*own_id || !*pg.MyProcPort || pa.RecoveryInProgress()) return NULL;
+    if (client->id != *own_id)
+    {
+        struct list list = read_list(*own_id);
+        _Bool is_own = list.count && list.sessions->is.backend == *pg.MyProcPid;
+        if (!is_own && !*pg.debug_query_string) return NULL;
+        if (!list.count && !list.is_complete) raise_error(ABI_ERROR, "57P03", "the gateway has not told the client's address", NULL);
+        *client = (struct client) { .id = *own_id, .port = is_own ? list.sessions->is.port : 0 };
+        if (is_own) snprintf(client->address, sizeof client->address, "%s", list.sessions->strings[ADDRESS]);
+    }
+    return *client->address ? client : NULL;
+}
+
+static uintptr_t replaced_address(struct abi_call *call)
+{
+    const struct client *client = find_client();
+    return client ? pa.DirectFunctionCall1Coll(pa.inet_in, 0, (uintptr_t) client->address) : original_address(call);
+}
+
+static uintptr_t replaced_port(struct abi_call *call)
+{
+    const struct client *client = find_client();
+    return client ? (uintptr_t) client->port : original_port(call);
+}
+
 #define FIND(name) check_symbol(SESSION_MOVES, &pa.name, #name)
 
-int start_activity(void)
+int start_activity(const int *id)
 {
-    return FIND(pgstat_get_local_beentry_by_index) && FIND(GetMemoryChunkContext) && FIND(MemoryContextRegisterResetCallback)
-        && FIND(appendBinaryStringInfo) && FIND(cstring_to_text_with_len) && FIND(GetDatabaseEncoding) && FIND(pg_encoding_verifymbstr)
-        && FIND(get_database_oid) && FIND(DirectFunctionCall1Coll) && FIND(inet_in) && FIND(RecoveryInProgress);
+    own_id = id;
+    if (!(FIND(pgstat_get_local_beentry_by_index) && FIND(GetMemoryChunkContext) && FIND(MemoryContextRegisterResetCallback)
+          && FIND(appendBinaryStringInfo) && FIND(cstring_to_text_with_len) && FIND(GetDatabaseEncoding) && FIND(pg_encoding_verifymbstr)
+          && FIND(get_database_oid) && FIND(DirectFunctionCall1Coll) && FIND(inet_in) && FIND(RecoveryInProgress)
+          && has_builtin("inet_client_addr") && has_builtin("inet_client_port"))) return 0;
+    original_address = replace_builtin("inet_client_addr", replaced_address);
+    original_port = replace_builtin("inet_client_port", replaced_port);
+    return 1;
 }

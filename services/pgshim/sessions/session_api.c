@@ -15,7 +15,11 @@ static int replaced_count;
 #define FIND(name) check_symbol(SESSION_MOVES, &pg.name, #name)
 #define NEED(name) check_symbol(ESSENTIAL, &pg.name, #name)
 
-void find_essential_api(void) { NEED(DefineCustomStringVariable), NEED(errstart), NEED(errcode), NEED(errmsg), NEED(errfinish); }
+void find_essential_api(void)
+{
+    NEED(DefineCustomStringVariable), NEED(errstart), NEED(errcode), NEED(errmsg), NEED(errfinish);
+    NEED(fmgr_builtins), NEED(fmgr_nbuiltins), NEED(text_to_cstring);
+}
 
 int find_session_api(void)
 {
@@ -23,7 +27,7 @@ int find_session_api(void)
         && FIND(standard_ExecutorRun) && FIND(ProcessUtility_hook) && FIND(standard_ProcessUtility) && FIND(needs_fmgr_hook)
         && FIND(CurrentMemoryContext) && FIND(MessageContext) && FIND(ActivePortal) && FIND(MyProcPort) && FIND(TTSOpsMinimalTuple)
         && FIND(debug_query_string) && FIND(MyDatabaseId) && FIND(MyProcPid) && FIND(MyProcNumber) && FIND(MaxBackends)
-        && FIND(fmgr_nbuiltins) && FIND(SPI_tuptable) && FIND(fmgr_builtins) && FIND(PqCommMethods)
+        && FIND(SPI_tuptable) && FIND(PqCommMethods)
         && FIND(DefineCustomBoolVariable) && FIND(DefineCustomIntVariable)
         && FIND(GetConfigOptionResetString) && FIND(find_option) && FIND(get_guc_variables) && FIND(ShowGUCOption)
         && FIND(ConfigOptionIsVisible) && FIND(config_enum_lookup_by_value) && FIND(set_config_option_ext) && FIND(pg_parameter_aclcheck)
@@ -39,7 +43,7 @@ int find_session_api(void)
         && FIND(heap_modify_tuple_by_cols) && FIND(InitMaterializedSRF) && FIND(MakeSingleTupleTableSlot)
         && FIND(ExecDropSingleTupleTableSlot) && FIND(slot_getsomeattrs_int) && FIND(tuplestore_gettupleslot) && FIND(tuplestore_putvalues)
         && FIND(tuplestore_end) && FIND(SearchSysCache1) && FIND(ReleaseSysCache) && FIND(SysCacheGetAttrNotNull) && FIND(get_language_name)
-        && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
+        && FIND(get_rel_name) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
         && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(pg_detoast_datum_copy) && FIND(object_access_hook)
         && FIND(ProcessInterrupts) && FIND(get_database_name)

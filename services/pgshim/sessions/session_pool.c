@@ -72,6 +72,7 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
     if (IS("PREPARE")) note_last_statement();
     else if (IS("DISCARD ALL", "DISCARD SEQUENCES")) forget_sequences();
+    else if (IS("DISCARD PLANS")) bind_all_statements(), outdate_statements();
     if (IS("DISCARD ALL", "DEALLOCATE ALL")) deallocate_unbound();
 }
 

@@ -21,7 +21,6 @@ extern struct pool_api
     _Bool (*IsTransactionOrTransactionBlock)(void), (*IsAbortedTransactionBlockState)(void), (*RecoveryInProgress)(void);
     uint64_t (*GetFlushRecPtr)(uint32_t *timeline);
     int64_t (*GetCurrentTransactionStartTimestamp)(void);
-    uint32_t (*GetCurrentSubTransactionId)(void);
     void (*SetParallelStartTimestamps)(int64_t transaction, int64_t statement);
     void (*RegisterSubXactCallback)(void (*callback)(int event, uint32_t own, uint32_t parent, void *argument), void *argument);
 
@@ -33,7 +32,6 @@ extern struct pool_api
 
     /* Settings and roles */
     void (*ReportChangedGUCOptions)(void), (*guc_free)(void *), (*AtEOXact_GUC)(_Bool is_commit, int level);
-    int (*NewGUCNestLevel)(void);
     void (*GetUserIdAndSecContext)(uint32_t *role, int *context), (*SetUserIdAndSecContext)(uint32_t role, int context);
     int (*pg_class_aclcheck)(uint32_t relation, uint32_t role, uint64_t mode);
     _Bool (*ConditionalLockRelationOid)(uint32_t relation, int mode);
@@ -41,7 +39,6 @@ extern struct pool_api
     /* Statements */
     void (*SaveCachedPlan)(struct abi_plan_source *), (*DropCachedPlan)(struct abi_plan_source *), (*ResetPlanCache)(void);
     void (*DropPreparedStatement)(const char *name, _Bool must_exist);
-    void (*setup_parse_fixed_parameters)(void *parse_state, const uint32_t *types, int count);
     void *(*copyObjectImpl)(const void *node);
     uintptr_t (*DirectFunctionCall1Coll)(abi_function, uint32_t collation, uintptr_t argument);
     void (*CacheRegisterSyscacheCallback)(int cache, void (*callback)(uintptr_t argument, int cache, uint32_t hash), uintptr_t argument);
@@ -115,8 +112,9 @@ int begin_statement_notes(void);
 void note_last_statement(void);
 /* Returns whether some are too large to report. */
 int report_statements(struct abi_text *out);
-int may_depend_on_time(const char *text);
 void drop_plans(void);
+/* After DISCARD PLANS, with all statements bound. */
+void outdate_statements(void);
 void fill_unnamed(struct span definition);
 
 /* session_pool_library.c */

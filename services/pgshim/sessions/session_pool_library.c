@@ -42,7 +42,7 @@ static void bind_statement(struct item *item, const char *name, int64_t prepared
         note = make_note(item->bytes);
         if (!item->note) *(note->place = &item->note) = note;
     }
-    note->is_deferred = !MEMBER(_Bool, note->source, IS_VALID), note->bound_at = ++bindings;
+    note->analysis->is_deferred = !MEMBER(_Bool, note->source, IS_VALID), note->bound_at = ++bindings;
     struct abi_prepared *prepared = px.hash_search(notes.table, name, ABI_HASH_ENTER, &found);
     if (found) refuse_malformed();
     prepared->plansource = note->source, prepared->prepare_time = prepared_at;

@@ -11,14 +11,13 @@ struct note
     struct abi_callback callback;
     struct note *older, *newer, **place; /* where the library points to it, or NULL */
     struct abi_plan_source *source;
+    struct analysis *analysis;
     enum { FRESH, NAMED, UNNAMED, UNBOUND } use;
     int size;          /* 0 for one that is too large to report */
-    _Bool is_deferred; /* whether its next analysis stands in for the original one */
+    _Bool was_valid;   /* before drop_plans */
     char *columns;     /* not NULL while they are missing from the source */
     uint64_t bound_at;
-    int64_t began;
     char name[ABI_NAMEDATALEN];
-    struct span settings;
 };
 
 extern struct notes

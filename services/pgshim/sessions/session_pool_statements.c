@@ -3,79 +3,26 @@
  * (session_pool_library.c).
  *
  * A definition is these strings: the text; "p", or "q LOCATION LENGTH" for a PREPARE in that text; the parameters' types; the columns;
- * the start of its transaction, if a literal may depend on that; and the values of the LITERAL_SETTINGS.
+ * and its last analysis (session_analysis.c).
  *
- * A source from the library is analyzed at its first use, so a handover locks no table. That analysis sees the original time and settings.
+ * A source from the library is analyzed at its first use, so a handover locks no table.
  */
-#define _GNU_SOURCE
-#include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 #include "session_pool_notes.h"
 
 struct notes notes;
 
-static struct abi_node *ring; /* saved_plan_list; a new source goes to its end */
 static long unreported_count;
 static _Bool has_fresh, is_unnamed_gone;
 static struct abi_text removals, scratch;
 
-/* The analysis that runs under a note's time and settings. */
-static struct { void *parse_state; struct note *note; int level; uint32_t subtransaction; int64_t began; } analysis;
+/* ---- analyses ---- */
 
-/* ---- analysis as of the preparation ---- */
-
-/* Whether a literal may be 'now', 'today', 'tomorrow' or 'yesterday'. A wrong yes only keeps sessions from sharing the plan. */
-int may_depend_on_time(const char *text)
+/* It is reported as a new statement, and other sessions no longer get its source. */
+static void redefine(struct abi_plan_source *source)
 {
-    static const char *const words[] = { "now", "today", "tomorrow", "yesterday" };
-    for (const char *at = strpbrk(text, "'$"); at && (at = strpbrk(at + 1, "nNtTyY\\"));)
-    {
-        if (*at == '\\') return 1;
-        for (size_t i = 0; i < sizeof words / sizeof *words && !isalpha((unsigned char) at[-1]); i++)
-        {
-            size_t length = strlen(words[i]);
-            if (!strncasecmp(at, words[i], length) && at[length] != '(' && !isalpha((unsigned char) at[length])) return 1;
-        }
-    }
-    return 0;
-}
-
-/* As the SET clauses of a function: AtEOXact_GUC takes them back, and so does an error. */
-static int adopt_settings(const char *values)
-{
-    int level = px.NewGUCNestLevel();
-    for (int i = 0; i < LITERAL_SETTINGS; i++, values += strlen(values) + 1)
-        if (strcmp(pg.ShowGUCOption(parse_settings[i], 0), values))
-            pg.set_config_option_ext(parse_settings[i]->name, values, ABI_PGC_USERSET, ABI_PGC_S_SESSION, pg.GetOuterUserId(),
-                                     ABI_GUC_ACTION_SAVE, 1, ABI_ERROR, 0);
-    return level;
-}
-
-static void set_time(int64_t began) { px.SetParallelStartTimestamps(began, pg.GetCurrentStatementStartTimestamp()); }
-
-static struct span present_settings(void)
-{
-    clear_text(&scratch);
-    for (int i = 0; i < LITERAL_SETTINGS; i++) add_string(&scratch, pg.ShowGUCOption(parse_settings[i], 0));
-    return span_of(&scratch);
-}
-
-static void keep_settings(struct note *note, struct span settings)
-{
-    char *copy = px.MemoryContextAllocZero(MEMBER(void *, note->source, CONTEXT), (size_t) settings.len);
-    if (note->settings.data) pg.pfree(note->settings.data);
-    note->settings = (struct span) { memcpy(copy, settings.data, (size_t) settings.len), settings.len };
-}
-
-/* PostgreSQL analyzes it again by itself. If that may give its literals another meaning, it is reported as a new statement. */
-static void redefine(struct note *note)
-{
-    struct span settings = present_settings();
-    if (!note->began && has_text(&scratch, note->settings.data, note->settings.len)) return;
-    keep_settings(note, settings);
-    if (note->began) note->began = px.GetCurrentTransactionStartTimestamp();
+    struct note *note = note_of(source);
     if (note->place) *note->place = NULL, note->place = NULL;
     if (note->use == NAMED && note->size) report_removal(note->name);
     is_unnamed_gone |= note->use == UNNAMED;
@@ -83,51 +30,25 @@ static void redefine(struct note *note)
     note->use = FRESH, has_fresh = 1;
 }
 
-static void begin_analysis(void *parse_state, void *argument)
-{
-    struct note *note = argument;
-    int count = MEMBER(int, note->source, NUM_PARAMS);
-    if (count) px.setup_parse_fixed_parameters(parse_state, MEMBER(uint32_t *, note->source, PARAM_TYPES), count);
-    if (!note->is_deferred) redefine(note);
-    if (!note->is_deferred || analysis.parse_state) return;
-    analysis.level = adopt_settings(note->settings.data);
-    analysis.parse_state = parse_state, analysis.note = note;
-    analysis.began = px.GetCurrentTransactionStartTimestamp(), analysis.subtransaction = px.GetCurrentSubTransactionId();
-    if (note->began) set_time(note->began);
-}
-
-static void leave_analysis(void)
-{
-    if (analysis.parse_state && analysis.began != px.GetCurrentTransactionStartTimestamp()) set_time(analysis.began);
-    analysis.parse_state = analysis.note = NULL;
-}
-
-void end_analysis(void *parse_state)
-{
-    if (parse_state != analysis.parse_state) return;
-    if (analysis.note) analysis.note->is_deferred = 0;
-    leave_analysis();
-    px.AtEOXact_GUC(1, analysis.level);
-}
-
-static void after_transaction(int event, void *argument)
-{
-    (void)argument;
-    if (event == ABI_XACT_EVENT_ABORT) leave_analysis();
-}
-
-/* One that began within the analysis, as in a domain's constraint, has a higher number. */
-static void after_subtransaction(int event, uint32_t own, uint32_t parent, void *argument)
-{
-    (void)parent, (void)argument;
-    if (event == ABI_SUBXACT_EVENT_ABORT_SUB && own <= analysis.subtransaction) leave_analysis();
-}
-
-/* The session has not asked for this, so what its statements mean stays as it is. */
+/*
+ * The session has not asked for this, so what its statements mean stays as it is. An analysis without a basis could not be repeated. It is
+ * the session's own, so it stays valid, and loses only its plan.
+ */
 void drop_plans(void)
 {
-    for (struct note *note = notes.newest; note; note = note->older) note->is_deferred |= MEMBER(_Bool, note->source, IS_VALID);
+    for (struct note *note = notes.newest; note; note = note->older) note->was_valid = MEMBER(_Bool, note->source, IS_VALID);
     px.ResetPlanCache();
+    for (struct note *note = notes.newest; note; note = note->older)
+    {
+        if (note->analysis->is_sensitive && !note->analysis->basis) MEMBER(_Bool, note->source, IS_VALID) = note->was_valid;
+        else note->analysis->is_deferred |= note->was_valid;
+    }
+}
+
+void outdate_statements(void)
+{
+    for (struct note *note = notes.newest; note; note = note->older)
+        if (note->use == NAMED || note->use == UNNAMED) outdate_analysis(note->analysis);
 }
 
 /* ---- notes ---- */
@@ -148,7 +69,6 @@ static void forget(void *argument)
     if (note->older) note->older->newer = note->newer;
     if (note->place) *note->place = NULL;
     notes.count--;
-    if (note == analysis.note) analysis.note = NULL;
     if (note->use == NAMED && note->size) report_removal(note->name);
     is_unnamed_gone |= note->use == UNNAMED;
     unbind_note(note);
@@ -161,15 +81,14 @@ struct note *note_of(struct abi_plan_source *source)
     return callback ? callback->arg : NULL;
 }
 
-static struct note *attach(struct abi_plan_source *source, struct span settings, int64_t began)
+static struct note *attach(struct analysis *analysis)
 {
-    void *context = MEMBER(void *, source, CONTEXT);
+    void *context = MEMBER(void *, analysis->source, CONTEXT);
     struct note *note = px.MemoryContextAllocZero(context, sizeof *note);
-    *note = (struct note) { .callback = { forget, note }, .older = notes.newest, .source = source, .began = began };
-    keep_settings(note, settings);
+    *note = (struct note) { .callback = { forget, note }, .older = notes.newest, .source = analysis->source, .analysis = analysis };
     if (notes.newest) notes.newest->newer = note;
     px.MemoryContextRegisterResetCallback(context, &note->callback);
-    MEMBER(void *, source, PARSER_SETUP) = begin_analysis, MEMBER(void *, source, PARSER_SETUP_ARG) = note;
+    analysis->on_change = redefine;
     notes.count++;
     return notes.newest = note;
 }
@@ -177,16 +96,13 @@ static struct note *attach(struct abi_plan_source *source, struct span settings,
 static struct note *note_now(struct abi_plan_source *source)
 {
     has_fresh = 1;
-    return attach(source, present_settings(),
-                  may_depend_on_time(MEMBER(char *, source, QUERY_STRING)) ? px.GetCurrentTransactionStartTimestamp() : 0);
+    return attach(analysis_of(source));
 }
-
-static struct abi_plan_source *last_source(void) { return (void *) ((char *) ring->prev - ABI_NODE_AT(pg_major)); }
 
 /* Right after a Parse or a PREPARE. */
 void note_last_statement(void)
 {
-    if (ring->prev != ring && MEMBER(_Bool, last_source(), FIXED_RESULT) && !note_of(last_source())) note_now(last_source());
+    if (last_statement() && !note_of(last_statement())) note_now(last_statement());
 }
 
 static struct abi_plan_source *make_empty_source(void)
@@ -202,13 +118,10 @@ int begin_statement_notes(void)
     const char name[] = "redoubt probe";
     struct abi_plan_source *source = make_empty_source();
     pg.StorePreparedStatement(name, source, 0);
-    ring = MEMBER(struct abi_node, source, NODE).next;
     notes.table = find_table(*px.TopMemoryContext, "Prepared Queries");
     int known = notes.table && px.hash_search(notes.table, name, ABI_HASH_FIND, NULL) == pg.FetchPreparedStatement(name, 1);
     px.DropPreparedStatement(name, 1);
     clear_text(&removals);
-    pg.RegisterXactCallback(after_transaction, NULL);
-    px.RegisterSubXactCallback(after_subtransaction, NULL);
     return known;
 }
 
@@ -218,7 +131,6 @@ static void add_definition(struct abi_text *out, struct note *note, _Bool from_s
 {
     struct abi_plan_source *source = note->source;
     const struct abi_raw_statement *raw = source->raw_parse_tree;
-    const char *value = note->settings.data;
     add_string(out, MEMBER(char *, source, QUERY_STRING));
     if (from_sql) pg.appendStringInfo(out, "q %d %d", raw->stmt_location > 0 ? raw->stmt_location : 0, raw->stmt_len);
     add_string(out, from_sql ? "" : "p");
@@ -226,9 +138,8 @@ static void add_definition(struct abi_text *out, struct note *note, _Bool from_s
     add_string(out, "");
     describe_columns(out, source);
     add_string(out, "");
-    if (note->began) pg.appendStringInfo(out, "%lld", (long long) note->began);
-    add_string(out, "");
-    for (int i = 0; i < LITERAL_SETTINGS; i++, value += strlen(value) + 1) add_string(out, value);
+    if (note->analysis->is_sensitive) need_transaction();
+    describe_analysis(out, note->analysis, 0);
 }
 
 static int fits(struct note *note, long room) { return (long) strlen(MEMBER(char *, note->source, QUERY_STRING)) < room; }
@@ -318,12 +229,10 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
 {
     char *text = take_string(&definition), *place = take_string(&definition), *parameters = take_string(&definition);
     char *columns = take_string(&definition), *time = take_string(&definition);
-    struct span settings = definition;
-    int64_t began = 0;
+    char *settings = definition.data;
     int count = 0, lacks_columns = *columns && px.IsAbortedTransactionBlockState();
     for (int i = 0; i < LITERAL_SETTINGS; i++) take_string(&definition);
-    next_number(&time, &began);
-    struct abi_raw_statement *raw = parse(text, place, settings.data);
+    struct abi_raw_statement *raw = parse(text, place, settings);
     void *caller = *pg.CurrentMemoryContext, *context = *pg.CurrentMemoryContext = MEMBER(void *, source, CONTEXT);
     uint32_t *types = pg.palloc(strlen(parameters) * sizeof *types);
     for (int64_t type; next_number(&parameters, &type);) types[count++] = (uint32_t) type;
@@ -338,8 +247,8 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
         else MEMBER(void *, source, QUERY_LIST) = pg.pg_analyze_and_rewrite_fixedparams(px.copyObjectImpl(raw), text, types, count, NULL);
     }
     *pg.CurrentMemoryContext = caller;
-    struct note *note = attach(source, settings, began);
-    note->use = UNBOUND, note->is_deferred = 1;
+    struct note *note = attach(restore_analysis(source, time, definition.len ? take_string(&definition) : ""));
+    note->use = UNBOUND;
     if (lacks_columns) note->columns = px.MemoryContextStrdup(context, columns), notes.may_lack_columns = 1;
     return note;
 }
@@ -365,8 +274,9 @@ void complete_columns(void)
 /* PostgreSQL's pointer to the unnamed statement is private, so the gateway has just parsed an empty one. */
 void fill_unnamed(struct span definition)
 {
-    struct abi_plan_source *source = last_source();
-    if (source->raw_parse_tree || note_of(source) || px.hash_get_num_entries(notes.table) != notes.named_count) refuse_malformed();
+    struct abi_plan_source *source = last_statement();
+    if (!source || source->raw_parse_tree || note_of(source) || px.hash_get_num_entries(notes.table) != notes.named_count)
+        refuse_malformed();
     notes.unnamed = fill(source, definition);
     notes.unnamed->use = UNNAMED, notes.unnamed->size = definition.len;
 }

@@ -10,14 +10,6 @@
 
 #define MAX_PERIODS 16384
 
-/* What decides the meaning of a statement's text when it is parsed. The gateway has the same list (ParseSettings.cs). */
-static const char *const parse_setting_names[] = {
-    "standard_conforming_strings", "backslash_quote", "array_nulls", "transform_null_equals", "xmloption", "DateStyle", "IntervalStyle",
-    "TimeZone", "timezone_abbreviations", "lc_monetary", "search_path", "session_authorization", "role", "client_encoding",
-};
-#define PARSE_SETTINGS ((int) (sizeof parse_setting_names / sizeof *parse_setting_names))
-struct abi_setting *parse_settings[PARSE_SETTINGS];
-
 /* Statements that began from first to last were prepared under these settings: strings, one after the other. */
 struct period { int64_t first, last; char *settings; _Bool in_use; };
 static struct period *periods;
@@ -29,12 +21,35 @@ struct named { struct abi_plan_source *source; struct named *next; };
 static struct named *named;
 static size_t named_count;
 
-int start_statements(void)
+static struct abi_comm_methods *plain, methods;
+static utility_hook next_utility;
+
+/* ---- new statements; a pooled backend has its own hooks ---- */
+
+static int is_moving_session(void) { return session_id && !is_pooled; }
+
+static int put_message(char type, const char *body, size_t length)
 {
-    for (int i = 0; i < PARSE_SETTINGS; i++)
-        if (!(parse_settings[i] = pg.find_option(parse_setting_names[i], 0, 1, 0)))
-            return check_that(SESSION_MOVES, 0, "list of parameters");
-    return 1;
+    if (type == '1' && is_moving_session() && last_statement()) analysis_of(last_statement());
+    return plain->putmessage(type, body, length);
+}
+
+static void run_utility(void *statement, const char *text, _Bool read_only, int context, void *values, void *environment,
+                        void *destination, void *completion)
+{
+    const char *tag = is_moving_session() ? pg.GetCommandTagName(pg.CreateCommandTag(statement)) : "";
+    next_utility(statement, text, read_only, context, values, environment, destination, completion);
+    if (!strcmp(tag, "PREPARE") && last_statement()) analysis_of(last_statement());
+    if (!strcmp(tag, "DISCARD PLANS")) outdate_analyses();
+}
+
+void start_statements(void)
+{
+    methods = *(plain = *pg.PqCommMethods);
+    methods.putmessage = put_message;
+    *pg.PqCommMethods = &methods;
+    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
+    *pg.ProcessUtility_hook = run_utility;
 }
 
 /* ---- the settings under which statements are prepared ---- */
@@ -134,10 +149,16 @@ void describe_columns(struct abi_text *out, struct abi_plan_source *source)
     }
 }
 
+/*
+ * A sensitive statement has "@" and the lines of its analysis before its columns. The gateway prepares it again, and compares this field.
+ * If that has given another analysis, it restores the statement instead.
+ */
 static void add_columns(struct abi_text *out, struct abi_plan_source *source)
 {
     struct abi_text text;
+    struct analysis *analysis = analysis_of(source);
     pg.initStringInfo(&text);
+    if (analysis->is_sensitive) pg.appendStringInfoChar(&text, '@'), describe_analysis(&text, analysis, '\n');
     describe_columns(&text, source);
     add_field(out, text.data);
     pg.pfree(text.data);
@@ -233,6 +254,16 @@ void *read_columns(char *text)
     return description;
 }
 
+/* Returns the columns behind it. */
+static char *read_analysis(struct abi_plan_source *source, char *time)
+{
+    char *rest = time, *basis = NULL;
+    for (int i = 0; i < 1 + LITERAL_SETTINGS + 1; i++) basis = strsep(&rest, "\n");
+    if (!rest) malformed();
+    restore_analysis(source, time, basis);
+    return rest;
+}
+
 /*
  * Makes a statement as a schema change leaves it: with its old parameters and columns, and invalid. PostgreSQL analyzes it at its next use
  * and answers as if the session had stayed (RevalidateCachedQuery). It never does that for a utility command, which is thus analyzed here.
@@ -261,11 +292,13 @@ void restore_statement(char *line, _Bool from_sql)
     if (is_lazy)
     {
         void *caller = *pg.CurrentMemoryContext;
+        if (*columns == '@') columns = read_analysis(source, columns + 1);
         *pg.CurrentMemoryContext = MEMBER(void *, source, CONTEXT);
         MEMBER(void *, source, RESULT_DESC) = read_columns(columns);
         *pg.CurrentMemoryContext = caller;
         MEMBER(_Bool, source, IS_VALID) = 0;
     }
+    analysis_of(source);
     pg.StorePreparedStatement(name, source, from_sql);
     note_preparation();
 }

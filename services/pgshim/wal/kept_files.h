@@ -12,6 +12,12 @@ void keep_renamed(const char *from, const char *to);
 void keep_unlinked(const char *path);
 void keep_synced(int fd);
 
+/* Whether a file that was just saved begins a lasting slot on a standby, which writes no WAL and so cannot keep it. */
+int is_unkept_slot(const char *saved);
+
+/* Before a folder is listed. In a checkpoint it invalidates the slots whose WAL the agent has reported lost. */
+void invalidate_lost_slots(const char *folder);
+
 #pragma GCC visibility pop
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * The local WAL begins in the middle of a file, with the bootstrap's checkpoint. The agent fetches the earlier part of that file into
- * pg_wal/.earlier, and older files if a replication slot needs them. A reader waits while that is in progress.
+ * pg_wal/.earlier, and the oldest file that a replication slot needs. A reader waits while that is in progress. The files in between are
+ * empty, and are read from storage.
  *
  * WAL that could not be fetched is zeros on disk, and no valid WAL page begins with zeros. Such a read fails, because a standby would write
  * the zeros over its own WAL.
@@ -61,6 +62,15 @@ static ssize_t read_kept_or_stored(int fd, void *buf, size_t count, off_t off, u
     return got < 0 && errno == ENODATA && log_page ? wal_read(buf, count, at, timeout_ms) : got;
 }
 
+/* Reads a file from before the bootstrap. An eviction leaves a file's first page. */
+static ssize_t read_older(int fd, void *buf, size_t count, off_t off, uint64_t at)
+{
+    ssize_t got = read_earlier(fd, buf, count, off);
+    __atomic_thread_fence(__ATOMIC_SEQ_CST);
+    int is_intact = !cache || at >= __atomic_load_n(&cache->log_gone, __ATOMIC_SEQ_CST) || off + (off_t) count <= PAGE;
+    return got > 0 && is_intact ? got : wal_read(buf, count, at, timeout_ms);
+}
+
 /* PostgreSQL checks a file's first page header before it reads any other page. The file has that header, so the start does not wait. */
 ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
 {
@@ -80,11 +90,11 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
         return wal_read(buf, count, at, timeout_ms);
     }
     if (at >= first) return read_kept_or_stored(fd, buf, count, off, at);
+    if (start + LOG_FILE_SIZE <= first) return read_older(fd, buf, count, off, at);
     do
     {
         comes = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);
-        if (start + LOG_FILE_SIZE <= first) got = read_earlier(fd, buf, count, off);
-        else if ((earlier = sys_openat(AT_FDCWD, "pg_wal/.earlier", O_RDONLY | O_CLOEXEC, 0)) >= 0)
+        if ((earlier = sys_openat(AT_FDCWD, "pg_wal/.earlier", O_RDONLY | O_CLOEXEC, 0)) >= 0)
         {
             got = read_earlier(earlier, buf, count < first - at ? count : first - at, off);
             sys_close(earlier);

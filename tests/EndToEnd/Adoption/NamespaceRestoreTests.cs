@@ -197,13 +197,13 @@ public sealed class NamespaceRestoreTests(InstalledFixture installed)
     private async Task<string?> InBranchAsync(string branch, string sql)
     {
         await _shop.IsReadyAsync("databasebranches", branch);
-        await (await _shop.ConnectPatientlyAsync(service: "gateway")).DisposeAsync();
+        await _shop.BranchServiceAnswersAsync();
         var secret = (await Target.Client.ReadNamespacedSecretAsync($"{branch}-app", _shop.Namespace)).Data
             .ToDictionary(d => d.Key, d => Encoding.UTF8.GetString(d.Value));
-        var (host, port) = (await Target.ReachAsync(_shop.Namespace, "shop-gateway"))!.Value;
+        var (host, port) = (await Target.ReachAsync(_shop.Namespace, secret["host"].Split('.')[0]))!.Value;
         await using var connection = new NpgsqlConnection(
             $"Host={host};Port={port};Username={secret["username"]};Password={secret["password"]};Database={secret["dbname"]};"
-            + $"Options={secret["options"]};SslMode=Require;Pooling=false;Timeout=120");
+            + "SslMode=Require;Pooling=false;Timeout=120");
         await connection.OpenAsync();
         await using var command = new NpgsqlCommand(sql, connection);
         return (string?)await command.ExecuteScalarAsync();

@@ -66,23 +66,22 @@ public sealed class BranchTests(InstalledFixture installed)
 
         // The Service leads to a gateway a moment after that is ready.
         await (await shop.ConnectPatientlyAsync(service: "gateway")).DisposeAsync();
+        await shop.BranchServiceAnswersAsync();
         var branch = await AddressAsync(shop, "pr-1");
         await shop.SqlAsync("INSERT INTO users VALUES (2, 'bob@example.com')");
         Assert.Equal("masked1,mine", await AskAsync(branch, $"INSERT INTO users VALUES (3, 'mine'); {Emails}"));
         Assert.Equal("ada@example.com,bob@example.com", await shop.SqlAsync(Emails));
 
         // An application that loses the branch's name does not end up in the parent.
-        var unnamed = new NpgsqlConnectionStringBuilder(branch.ConnectionString) { Options = null };
+        var unnamed = new NpgsqlConnectionStringBuilder(branch.ConnectionString) { Username = "app" };
+        Assert.Equal("08004", (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(unnamed, Emails))).SqlState);
+
+        // Nor does one with a URI of 0.4.0, which has the cluster's address and an option.
+        (unnamed.Host, unnamed.Port) = (await Target.ReachAsync(shop.Namespace, "shop-gateway"))!.Value;
         Assert.Equal(
             PostgresErrorCodes.InvalidPassword, (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(unnamed, Emails))).SqlState);
-
-        // A port-forward would not follow the Service's named port.
-        if (Target is LocalCluster && await Target.ReachAsync(shop.Namespace, "shop-branches") is var (host, _))
-        {
-            branch.Host = unnamed.Host = host;
-            Assert.Equal("masked1,mine", await AskAsync(branch, Emails));
-            Assert.Equal("08004", (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(unnamed, Emails))).SqlState);
-        }
+        unnamed.Options = "-c redoubt.branch=pr-1";
+        Assert.Equal("masked1,mine", await AskAsync(unnamed, Emails));
 
         await shop.PluginAsync("branch", "create", "child", "--from", "pr-1");
         await shop.PluginAsync("branch", "reset", "pr-1");
@@ -118,7 +117,6 @@ public sealed class BranchTests(InstalledFixture installed)
             Username = secret["username"],
             Password = secret["password"],
             Database = secret["dbname"],
-            Options = secret["options"],
             SslMode = SslMode.Require,
             Pooling = false,
             Timeout = 120,

@@ -28,7 +28,7 @@ public sealed class DashboardTests(InstalledFixture installed)
     {
         _ = Target.Local;
         Assert.SkipWhen(Tool.OnPath("prometheus") is null, "Prometheus is not installed: apt-get install prometheus");
-        Assert.SkipWhen(Tool.OnPath("npm") is null, "npm is not installed; install Node.js 20.19 or newer");
+        Assert.SkipWhen(Tool.OnPath("npm") is null, "npm is not installed; install Node.js 26");
         string scripts = Path.Combine(Repository.Root, "tests", "dashboards");
         await SharedSetup.RunAsync(() => Tool.RunOutsideAsync(Path.Combine(scripts, "install.sh"), []));
         string folder = Path.Combine(Repository.Root, ".redoubt", "test-logs", "dashboards"), run = Path.Combine(folder, "run.json");

@@ -136,7 +136,7 @@ public sealed class SessionTests(InstalledFixture installed)
         var waits = await Task.WhenAll(clients.Select(async client =>
         {
             var longest = TimeSpan.Zero;
-            for (bool isLast = false; !isLast; await Task.WhenAny(change, Task.Delay(100)))
+            for (bool isLast = false; !isLast; await Wait.AtMostAsync(change, 100))
             {
                 isLast = change.IsCompleted;
                 long began = Stopwatch.GetTimestamp();

@@ -58,7 +58,8 @@ public sealed class ImportTests(InstalledFixture installed)
         Task AddOrdersAsync() => OnSourceAsync("INSERT INTO orders SELECT FROM generate_series(1, 1000)");
 
         async Task<string> OnSourceAsync(string sql, string database = "app") => (await Target.KubectlAsync(
-            null, "-n", shop.Namespace, "exec", "old", "--", "psql", "-h", "/data", "-U", "postgres", "-d", database, "-Atc", sql)).Trim();
+            null, "-n", shop.Namespace, "exec", "old", "--", "env", "PGOPTIONS=-c local_preload_libraries=",
+            "psql", "-h", "/data", "-U", "postgres", "-d", database, "-Atc", sql)).Trim();
     }
 
     private static string Source(string image) => $$"""

@@ -44,7 +44,7 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
             {
                 const string Encrypted = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
                 Assert.Equal("t\n", await Tool.RunAsync("psql", [uri, "-wXAtc", Encrypted]));
-                string refused = await Tool.RunAsync("psql", [$"{uri}?sslmode=require&password=wrong", "-wXc", ""], mayFail: true);
+                string refused = await Tool.RunAsync("psql", [$"{uri}&password=wrong", "-wXc", ""], mayFail: true);
                 Assert.Contains("password authentication failed", refused, StringComparison.Ordinal);
             }
         }

@@ -79,6 +79,7 @@ public sealed class PoolFeatureTests(InstalledFixture installed)
         var shop = await pool.AddAsync("shop", $"postgres: {{version: 17}}, replicas: 1, gateway: {{}}, {store}, {pool.Storage()}");
         await shop.IsDescribedAsync("add that to its spec.endpoints");
         await pool.PatchAsync($$"""{"endpoints": ["{{s3.Endpoint}}"]}""");
+        await Target.KubectlAsync(null, "-n", shop.Namespace, "annotate", "dbc", "shop", "redoubt.dev/start-over=yes");
         await shop.IsWholeAsync();
         await shop.SqlAsync(Fill);
         await shop.ApplyAsync($$"""

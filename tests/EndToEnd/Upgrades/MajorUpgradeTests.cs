@@ -41,7 +41,7 @@ public sealed class MajorUpgradeTests(InstalledFixture installed)
             using (await target.KeepOperatorAsync())
             {
                 var upgrade = shop.PluginAsync("upgrade", "shop", "--postgres", "18", "--timeout", "10m");
-                for (bool isLast = false; !isLast; commits++, await Task.WhenAny(upgrade, Task.Delay(100)))
+                for (bool isLast = false; !isLast; commits++, await Wait.AtMostAsync(upgrade, 100))
                 {
                     isLast = upgrade.IsCompleted;
                     long began = Stopwatch.GetTimestamp();

@@ -5,6 +5,10 @@ internal static class KubernetesPrograms
 {
     /// <summary>The path of a program; skips the test, with the reason, where it cannot be had.</summary>
     public static Task<string> RequireAsync(string program) => program == "helm"
-        ? CondaForge.RequireAsync(program, "helm", "kubernetes-helm=3")
+        ? HelmAsync(3)
         : CondaForge.RequireAsync(program, "kubernetes", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd");
+
+    /// <summary>The same for Helm of a major version.</summary>
+    public static Task<string> HelmAsync(int major) =>
+        CondaForge.RequireAsync("helm", major == 3 ? "helm" : $"helm{major}", $"kubernetes-helm={major}");
 }

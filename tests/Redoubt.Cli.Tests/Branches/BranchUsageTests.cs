@@ -3,7 +3,6 @@ using Npgsql;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Shell;
 using Redoubt.Local;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 
@@ -71,12 +70,13 @@ public sealed class BranchUsageTests : IDisposable
     }
 
     [Fact]
-    public void A_uri_selects_its_branch_whatever_the_database_is_called()
+    public void A_uri_keeps_any_name_and_password_and_one_that_needs_options_is_refused()
     {
-        string uri = BranchUri.Of(6000, "dev", "secret", "a/b?c");
-        Assert.Equal("postgresql://postgres:secret@127.0.0.1:6000/a%2Fb%3Fc?options=-c%20redoubt.branch%3Ddev", uri);
-        var settings = new NpgsqlConnectionStringBuilder(BranchUri.ConnectionString(uri));
-        Assert.Equal(("a/b?c", "secret", "-c redoubt.branch=dev"), (settings.Database, settings.Password, settings.Options));
+        string uri = LocalDatabase.InDatabase(LocalDatabase.As(LocalDatabase.Uri("6000"), "a@b", "s:/@%20é"), "a/b?c", passFile: "unused");
+        Assert.Equal("postgresql://a%40b:s%3A%2F%40%2520%C3%A9@127.0.0.1:6000/a%2Fb%3Fc", uri);
+        var settings = LocalDatabase.Parse(uri);
+        Assert.Equal(("a/b?c", "a@b", "s:/@%20é"), (settings.Database, settings.Username, settings.Password));
+        Assert.Throws<Local.CliException>(() => LocalDatabase.Parse(uri + "?options=-c%20redoubt.branch%3Ddev"));
     }
 
     [Fact]

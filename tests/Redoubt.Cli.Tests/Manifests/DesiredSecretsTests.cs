@@ -146,14 +146,22 @@ public sealed class DesiredSecretsTests : IDisposable
     [Fact]
     public void A_copy_gets_the_superusers_password_only_where_a_rule_asks_for_it()
     {
-        var copy = new SecretFolder(new ClusterPaths(Path.Combine(_paths.Folder, "copy")));
+        var (logins, copy) = (new ClusterLogins(_paths), new ClusterPaths(Path.Combine(_paths.Folder, "copy")));
         foreach (var (rule, passed) in ((string, string?)[])[("trust", null), ("scram-sha-256", "hunter2")])
         {
             string spec = $"{{postgres: {{pgHBA: [host all all all {rule}]}}}}";
-            Folder.Complete(Up(spec, Secret("a-superuser", "data: {password: aHVudGVyMg==}")));
-            Folder.PassLoginTo(copy);
-            Assert.Equal(passed, SecretFolder.Read(copy.SuperuserPassword));
+            logins.Complete(Up(spec, Secret("a-superuser", "data: {password: aHVudGVyMg==}")) with { Trusts = true });
+            logins.PassTo(copy);
+            Assert.Equal(passed, SecretFolder.Read(new SecretFolder(copy).SuperuserPassword));
         }
+    }
+
+    [Fact]
+    public void A_gateway_beside_ciphers_that_it_would_ignore_is_refused()
+    {
+        const string Ciphers = "postgres: {parameters: {SSL_Ciphers: HIGH}}";
+        _ = Up($"{{{Ciphers}}}", "");
+        Assert.Contains("cannot apply", Assert.Throws<CliException>(() => Up($"{{{Ciphers}, sleepAfter: 5m}}", "")).Message);
     }
 
     [Fact]

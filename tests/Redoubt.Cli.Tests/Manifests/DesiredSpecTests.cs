@@ -74,6 +74,12 @@ public sealed class DesiredSpecTests : IDisposable
         AssertRefused(() => Up(null, spec), "name the key's file with --archive-key");
         var encrypted = Up(null, spec, new UpRequest("a") { ArchiveKey = Key("one", '1') });
         Assert.Equal(encrypted.ArchiveKey, Up(encrypted, spec).ArchiveKey);
+
+        var elsewhere = new UpRequest("a") { Archive = "file:///elsewhere" };
+        AssertRefused(() => DesiredSpec.Of(encrypted, elsewhere), "--archive-key");
+        AssertRefused(() => Up(null, spec, elsewhere), "--archive-key");
+        Assert.NotNull(DesiredSpec.Of(encrypted, elsewhere with { ArchiveKey = Key("two", '2') }).ArchiveKey);
+        Assert.Null(DesiredSpec.Of(DesiredSpec.Of(encrypted, elsewhere with { Archive = "none" }), elsewhere).ArchiveKey);
     }
 
     [Theory]

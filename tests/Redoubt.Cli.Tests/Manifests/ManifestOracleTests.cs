@@ -79,7 +79,7 @@ public sealed class ManifestOracleTests : IDisposable
             File.ReadAllText(paths.Parameters).Split('\n').Where(line => !line.StartsWith('#')));
         Assert.Equal(
             map.TryGetValue(PostgresConfigBuilder.DeclaredKey, out string? declared) ? declared : "{}", File.ReadAllText(paths.Declared));
-        Assert.Equal(map[PostgresConfigBuilder.HbaKey].Split('\n')[2..^3], File.ReadAllLines(paths.Hba)[..^3]);
+        Assert.Equal(map[PostgresConfigBuilder.HbaKey].Split('\n')[2..^3], File.ReadAllLines(paths.Hba)[..^1]);
     }
 
     /// <returns>Those that the API server takes, as the operator gets them.</returns>

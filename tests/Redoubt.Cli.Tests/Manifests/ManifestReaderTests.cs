@@ -21,6 +21,15 @@ public sealed class ManifestReaderTests : IDisposable
 
     internal static Manifest Read(string spec) => ManifestReader.Parse("m.yaml", $"{Head()}spec: {spec}\n");
 
+    [Theory]
+    [InlineData("{bootstrap: {import: {secretName: old}}}", "./redoubt import start")]
+    [InlineData("{restoreTo: {id: a, snapshot: b}}", "./redoubt restore --in-place")]
+    [InlineData("{export: {secretName: new}}", "./redoubt export")]
+    public void A_field_that_asks_for_other_data_is_refused(string spec, string command) => Assert.Contains(
+        command,
+        Assert.Throws<Local.CliException>(() => KubernetesOnly.Require(Read(spec), isNew: true)).Message,
+        StringComparison.Ordinal);
+
     [Fact]
     public async Task Every_example_is_taken()
     {
@@ -74,7 +83,7 @@ public sealed class ManifestReaderTests : IDisposable
     [InlineData("{compute: {cacheSize: 10}}", 4, "write it with a unit, such as 10Gi")]
     [InlineData("{database: {name: template1}}", 4, "is one of PostgreSQL's own databases")]
     [InlineData("{database: {owner: postgres}}", 4, "must be a role of the application")]
-    [InlineData("{database: {name: A-b}}", 4, "it must match ^[a-z_]")]
+    [InlineData("{database: {name: A-b}}", 4, "write lower-case letters, digits and underscores")]
     [InlineData("\n  database:\n    name: |\n      shop", 6, "it ends in a line break")]
     [InlineData("\n  roles:\n  - name: a\n  - name: a", 7, "spec.roles has name a in line 6 already")]
     [InlineData("{roles: [{name: pg_x}]}", 4, "one of PostgreSQL's own")]

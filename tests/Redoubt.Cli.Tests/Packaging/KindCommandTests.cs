@@ -80,7 +80,7 @@ public sealed partial class KindCommandTests : IDisposable
     public async Task Down_deletes_only_the_named_cluster_and_tells_kind_of_Podman()
     {
         await InstallAsync(
-            ("podman", ":"),
+            ("podman", ":"), ("docker", "echo podman version 4.3.1"),
             ("kind", "case $1 in version) echo v0.30.0 ;; get) echo redoubt-2 ;; *) echo \"$KIND_EXPERIMENTAL_PROVIDER $*\" ;; esac"));
 
         Assert.Equal("There is no kind cluster redoubt.\n", (await RunAsync("kind down")).Output);
@@ -102,7 +102,8 @@ public sealed partial class KindCommandTests : IDisposable
     {
         string root = RepositoryLayout.Root;
         var lines = Directory.GetFiles(Path.Combine(root, "kind"), "*.sh")
-            .Concat([Path.Combine(root, "images", "build.sh"), Path.Combine(root, "images", "load-kind.sh")]).SelectMany(File.ReadLines)
+            .Concat(((string[])["build.sh", "engine.sh", "load-kind.sh"]).Select(name => Path.Combine(root, "images", name)))
+            .SelectMany(File.ReadLines)
             .Concat(File.ReadLines(Path.Combine(root, "redoubt")).TakeWhile(line => !line.Contains("$OSTYPE", StringComparison.Ordinal)));
 
         Assert.DoesNotContain(lines, NotOnMacOS().IsMatch);

@@ -172,7 +172,8 @@ public sealed class StreamUsageTests : IDisposable
         (stream, secrets) = Read("--password-file", Write("b", "next"), "--max-event-bytes", "2048").ApplyTo(stream, secrets);
         Assert.Equal((true, 2048, "u", "next"), (stream.Kafka!.Tls, stream.Kafka.MaxEventBytes, secrets["username"], secrets["password"]));
 
-        (stream, secrets) = Read("--tls", "off").ApplyTo(stream, secrets);
+        Assert.Contains("clear text", Assert.Throws<CliException>(() => Read("--tls", "off").ApplyTo(stream, secrets)).Message);
+        (stream, secrets) = Read("--tls", "off", "--sasl", "SCRAM-SHA-512").ApplyTo(stream, secrets);
         Assert.Equal(["password", "username"], secrets.Keys.Order(StringComparer.Ordinal));
         (stream, secrets) = Read("--sasl", "none").ApplyTo(stream, secrets);
         Assert.Equal((false, null, 0), (stream.Kafka!.Tls, stream.Kafka.SaslMechanism, secrets.Count));

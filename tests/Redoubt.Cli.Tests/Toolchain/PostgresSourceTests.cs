@@ -60,21 +60,14 @@ public sealed class PostgresSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_preview_that_conda_forge_lacks_is_downloaded_and_conda_forge_is_asked_again_a_week_later()
+    public async Task A_preview_is_the_npm_build_with_the_last_full_version_s_clients()
     {
-        Task<string> PreviewAsync() => new PostgresSource(_folders, 19, _package, _said.Enqueue).EnsureAsync(default);
-        Script("path/micromamba", "exit 1");
-        string npm = await PreviewAsync();
+        Script("path/micromamba", Installs);
+        string npm = await new PostgresSource(_folders, 19, _package, _said.Enqueue).EnsureAsync(default);
         Assert.StartsWith(At("cache/tools/postgresql-17.99-npm"), npm, StringComparison.Ordinal);
-        Assert.DoesNotContain(_said, line => line.Contains("micromamba", StringComparison.Ordinal));
 
         Script("path/psql", "");
         Assert.Equal(Script("usr/lib/postgresql/18/bin/psql", ""), _folders.FindClient("psql", 19));
-
-        Script("path/micromamba", Installs);
-        Assert.Equal(npm, await PreviewAsync());
-        File.SetLastWriteTimeUtc(At("cache/tools/postgresql-19-conda.missing"), DateTime.UtcNow.AddDays(-8));
-        Assert.StartsWith(At("cache/tools/postgresql-19-conda"), await PreviewAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,19 +95,17 @@ public sealed class PostgresSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_conda_install_says_why_and_is_not_taken_for_a_complete_one()
+    public async Task A_failed_conda_install_says_why_and_never_leads_to_the_npm_build()
     {
-        Script("path/micromamba", $"{Installs}; printf 'error libmamba No space left\\ncritical libmamba Aborting\\n' >&2; exit 1");
-        string earlier = Server("cache/postgres-17/bin", "17.10");
-        Assert.Equal(earlier, await EnsureAsync());
         const string Reason = "(error libmamba No space left critical libmamba Aborting)";
-        Assert.Contains(_said, line => line.Contains(Reason, StringComparison.Ordinal));
+        Script("path/micromamba", $"{Installs}; printf 'error libmamba No space left\\ncritical libmamba Aborting\\n' >&2; exit 1");
+        Assert.Contains(Reason, (await Assert.ThrowsAsync<CliException>(EnsureAsync)).Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(At("cache/tools")));
         Assert.Empty(_registry.Requests);
 
-        Directory.Delete(earlier, recursive: true);
-        Assert.StartsWith(At("cache/tools/postgresql-17.99-npm"), await EnsureAsync(), StringComparison.Ordinal);
-        Assert.Contains("npm build", _said.Last(), StringComparison.Ordinal);
+        // Nor to one that is there already.
+        await new PostgresSource(_folders, 19, _package, _said.Enqueue).EnsureAsync(default);
+        Assert.Contains(Reason, (await Assert.ThrowsAsync<CliException>(EnsureAsync)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

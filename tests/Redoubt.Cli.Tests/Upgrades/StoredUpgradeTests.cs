@@ -97,7 +97,7 @@ public sealed class StoredUpgradeTests : IDisposable
     {
         var run = await CommandLine.RunAsync(_home, "status", "--name", "orders", "-o", "json");
 
-        var upgrade = JsonDocument.Parse(run.Output).RootElement.GetProperty("upgrade");
+        var upgrade = JsonElement.Parse(run.Output).GetProperty("upgrade");
         Assert.Equal("before-18", upgrade.GetProperty("rollback").GetProperty("snapshot").GetString());
     }
 }

@@ -27,6 +27,14 @@ public sealed class ConsoleVerdictTests
         "Warning: Zone a is down; shop still serves, on 4 of 6 copies of storage, with none to spare. startProcess zone-a")]
     [InlineData("Unavailable", "failed failed failed",
         "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. storageLogs s0")]
+    [InlineData("Starting", "stopped stopped stopped",
+        "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. startProcess s0")]
+    [InlineData("Recovering", "missing unreachable failed",
+        "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. storageLogs s0")]
+    [InlineData("Sleeping", "restarting restarting restarting",
+        "Critical: shop cannot commit: 3 of 6 copies of storage are complete, and a commit needs 4. storageLogs s0")]
+    [InlineData("Starting", "starting starting starting stopped", "Notice: shop is starting: the reason. logs")]
+    [InlineData("Creating", "missing missing missing", "Notice: shop is being created: the reason. logs")]
     public void The_verdict_is_one_sentence_with_what_to_do(string phase, string states, string expected)
     {
         var verdict = Verdict.Of(Cluster(phase, states), Local, Load(Idle))[0];
@@ -65,6 +73,8 @@ public sealed class ConsoleVerdictTests
         (ClusterView Cluster, Severity Severity, string Words)[] cases =
         [
             (ready with { StreamsProblem = "forbidden" }, Severity.Notice, "is known: you may not list its change streams."),
+            (ready with { Archive = new() }, Severity.Notice, "its archive has not reported"),
+            (ready with { History = HistoryWindowView.Of("1d", new() { Message = "too few" }) }, Severity.Notice, "report the history"),
             (ready with { IsOutdated = true }, Severity.Notice, "is known: the operator has not reported on the last change"),
             (ready with { Members = [.. ready.Members.SkipLast(1)] }, Severity.Notice, "only 5 of its 6 copies"),
             (ready with { UnattendedSince = DateTimeOffset.UnixEpoch }, Severity.Warning, "after shop since 1970-01-01 00:00 UTC"),
@@ -75,6 +85,17 @@ public sealed class ConsoleVerdictTests
             Assert.Equal(severity, verdict.Severity);
             Assert.Contains(words, verdict.Sentence, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("KEY: nobody answers", "nobody answers")]
+    [InlineData("WAL archiving is stalled (s3://b/p/KEY: denied)", "WAL archiving is stalled (s3://b/p/…: denied)")]
+    [InlineData("/mnt/KEY cannot be written: '/mnt/KEY.tmp' is denied", "/mnt/… cannot be written: '/mnt/…' is denied")]
+    public void A_problem_of_the_archive_names_no_object(string reported, string shown)
+    {
+        string problem = reported.Replace("KEY", $"{Guid.NewGuid()}/log/0/00000000014f33d8-00000000014f3330", StringComparison.Ordinal);
+        var verdict = Verdict.Of(Cluster("Ready", "") with { Archive = new() { Problem = problem } }, Local, Load(Idle))[0];
+        Assert.Equal($"Backups are at risk: {shown}.", verdict.Sentence);
     }
 
     [Fact]
@@ -104,6 +125,7 @@ public sealed class ConsoleVerdictTests
                 + "PID 42 (user ada, application psql, idle in transaction) has blocked others for at least 30 s."),
             (Load(blocked), Severity.Warning, "pg_terminate_backend(42)"),
             (Load(blocked with { Blocker = blocker with { Pid = 0, State = "prepared transaction" } }), Severity.Warning, "PREPARED"),
+            (Load(Idle with { Blocker = blocker }), Severity.Warning, "wait for a lock again and again: PID 42"),
             (Load(brief), Severity.Good, "All is well"),
             (Load(brief with { ContendedSeconds = 12 }), Severity.Warning, "The blocker changes; the last was PID 42"),
             (Load(Idle with { Connections = 90 }), Severity.Warning, "90 of 97"),
@@ -118,7 +140,7 @@ public sealed class ConsoleVerdictTests
         foreach (var (load, severity, words) in cases)
         {
             var verdict = Assert.Single(Verdict.Of(Cluster("Ready", ""), Local, load));
-            Assert.Contains(words, $"{verdict.Sentence} {verdict.Advice}", StringComparison.Ordinal);
+            Assert.Contains(words, $"{verdict.Sentence} {verdict.Advice} {verdict.Sql}", StringComparison.Ordinal);
             Assert.Equal(severity, verdict.Severity);
         }
     }

@@ -1,7 +1,5 @@
-using System.Text.Json;
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
@@ -43,9 +41,12 @@ public sealed class BranchCluster : IAsyncLifetime
         return Assert.Single(run.Error.TrimEnd().Split('\n'));
     }
 
-    /// <summary>Runs <c>branch create</c>; the result is the URI.</summary>
-    public async Task<string> CreateAsync(string name, params string[] options) =>
-        JsonDocument.Parse(await OnAsync(["branch", "create", name, .. options, "-o", "json"])).RootElement.GetProperty("uri").GetString()!;
+    /// <summary>Runs <c>branch create</c>; the result is the superuser's URI.</summary>
+    public async Task<string> CreateAsync(string name, params string[] options)
+    {
+        await OnAsync(["branch", "create", name, .. options]);
+        return (await BranchCalls.AskAsync(Paths, new BranchRequest(BranchVerb.Show, name) { User = "postgres" }, default)).Branches[0].Uri;
+    }
 
     /// <summary>Deletes branches without the cost of a command.</summary>
     public async Task DeleteAsync(params string[] names)
@@ -85,7 +86,7 @@ public sealed class BranchCluster : IAsyncLifetime
     /// <summary>Runs statements at a branch's URI; the result is the first one's value as text.</summary>
     public static async Task<string?> SqlAsync(string uri, string sql, Action<NpgsqlConnectionStringBuilder>? change = null)
     {
-        var settings = new NpgsqlConnectionStringBuilder(BranchUri.ConnectionString(uri));
+        var settings = LocalDatabase.Parse(uri);
         change?.Invoke(settings);
         await using var session = new NpgsqlConnection(settings.ConnectionString);
         await session.OpenAsync();

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
@@ -23,7 +22,7 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         Assert.StartsWith("Created branch dev from source at 0/", printed[0], StringComparison.Ordinal);
         Assert.Equal(uri, (await cluster.OnAsync("uri", "--branch", "dev")).Trim());
 
-        var listed = JsonDocument.Parse(await cluster.OnAsync("branch", "list", "-o", "json")).RootElement.EnumerateArray()
+        var listed = JsonElement.Parse(await cluster.OnAsync("branch", "list", "-o", "json")).EnumerateArray()
             .Single(branch => branch.GetProperty("name").GetString() == "dev");
         Assert.Equal(["name", "parent", "lsn", "state", "uri", "bytes", "expires"], listed.EnumerateObject().Take(7).Select(p => p.Name));
         Assert.Equal(("source", "sleeping", uri), (Text("parent"), Text("state"), Text("uri")));
@@ -49,7 +48,7 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         Assert.Equal(Text("expires"), (await cluster.FindAsync("dev"))!.Expires);
 
         await cluster.OnAsync("branch", "delete", "dev");
-        await Assert.ThrowsAsync<PostgresException>(() => SqlAsync(uri, "SELECT 1"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => SqlAsync(uri, "SELECT 1"));
         Assert.Null(await cluster.FindAsync("dev"));
         Assert.Empty(Directory.GetFileSystemEntries(cluster.Paths.Branches, Text("volume") + "*"));
         Assert.False(File.Exists(cluster.Paths.LogOf("branch-dev")));
@@ -116,7 +115,7 @@ public sealed class BranchCommandTests(BranchCluster cluster)
             await cluster.RefusedAsync(1, "restore", "--in-place", "--from", cluster.Clusters.Archive, "--to-lsn", "0/1000000"));
 
         var branch = (await cluster.FindAsync("twice"))!;
-        await using var session = new NpgsqlConnection(BranchUri.ConnectionString(branch.Uri));
+        await using var session = new NpgsqlConnection(LocalDatabase.Parse(branch.Uri).ToString());
         await session.OpenAsync();
 
         // Storage refuses an expiry that has passed by the time it is written.
@@ -154,18 +153,18 @@ public sealed class BranchCommandTests(BranchCluster cluster)
     {
         await cluster.ParentAsync("CREATE TABLE moved AS SELECT g AS i FROM generate_series(1, 20000) g");
         string script = await cluster.WriteAsync("moved.sql", "DELETE FROM moved WHERE i > 15000");
-        _ = await cluster.CreateAsync("leaving", "--script", script, "--expires", "1h");
+        string uri = await cluster.CreateAsync("leaving", "--script", script, "--expires", "1h");
         string child = await cluster.CreateAsync("staying", "--from", "leaving");
         var (clusters, own) = (cluster.Clusters, new ClusterPaths(cluster.Clusters.Dir("own")));
 
         // Interrupted before the new cluster has started, and undone; then interrupted again, and resumed.
         var begin = new BranchRequest(BranchVerb.BeginDetach, "leaving") { Target = new DetachTarget("own", own.Folder, null) };
-        string uri = (await BranchCalls.AskAsync(cluster.Paths, begin, default)).Branches[0].Uri;
+        _ = await BranchCalls.AskAsync(cluster.Paths, begin, default);
         Assert.Contains("detached", (await Assert.ThrowsAsync<PostgresException>(() => SqlAsync(uri, "SELECT 1"))).MessageText);
         Assert.Contains("is being detached into own", await cluster.RefusedAsync(1, "branch", "delete", "leaving"));
         await clusters.OnAsync("own", "down", "--destroy");
         Assert.Equal("sleeping", (await cluster.FindAsync("leaving"))!.State);
-        await SqlAsync(uri, "DELETE FROM moved WHERE i <= 5000");
+        await SqlAsync(uri, "DELETE FROM moved WHERE i <= 5000; CREATE UNLOGGED TABLE carts AS SELECT generate_series(1, 100)");
         _ = await BranchCalls.AskAsync(cluster.Paths, begin, default);
 
         await cluster.OnAsync("branch", "detach", "leaving", "--as", "own", "--as-dir", own.Folder);
@@ -173,9 +172,24 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         Assert.Null(await cluster.FindAsync("leaving"));
         Assert.Null(own.TryLoad()!.RestoredFrom);
         Assert.Equal("10000 5001", await clusters.SqlAsync("own", "SELECT count(*) || ' ' || min(i) FROM moved", "app"));
+        Assert.Equal("100", await clusters.SqlAsync("own", "SELECT count(*)::text FROM carts", "app"));
         Assert.Equal("15000", await SqlAsync(child, "SELECT count(*) FROM moved"));
         await clusters.OnAsync("own", "down", "--destroy");
         await cluster.DeleteAsync("staying");
+    }
+
+    [Fact]
+    public async Task A_branch_whose_unlogged_rows_exceed_its_limit_keeps_them_and_is_not_detached()
+    {
+        string uri = await cluster.CreateAsync("heavy", "--max-size", "20MiB");
+        const string Noise = "(SELECT string_agg(md5((i * 100 + j)::text), '') FROM generate_series(1, 30) j)";
+        await SqlAsync(uri, $"CREATE UNLOGGED TABLE heavy AS SELECT {Noise} FROM generate_series(1, 70000) i");
+
+        string refusal = await cluster.RefusedAsync(1, "branch", "detach", "heavy", "--as", "no", "--as-dir", cluster.Clusters.Dir("no"));
+
+        Assert.Contains("unlogged tables", refusal);
+        Assert.Equal("70000", await SqlAsync(uri, "SELECT count(*) FROM heavy"));
+        await cluster.DeleteAsync("heavy");
     }
 
     [Soak]

@@ -1,6 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Branches.BranchCluster;
 
 namespace Redoubt.Cluster.Tests.Branches;
@@ -66,7 +66,7 @@ public sealed class BranchFaultTests(BranchCluster cluster)
         string uri = await cluster.CreateAsync("dozing", "--sleep-after", "1s");
         await SqlAsync(uri, "CREATE TABLE kept AS SELECT 1 AS i");
         string folder = Path.Combine(cluster.Paths.Branches, (await cluster.FindAsync("dozing"))!.Volume);
-        await using (var session = new NpgsqlConnection(BranchUri.ConnectionString(uri)))
+        await using (var session = new NpgsqlConnection(LocalDatabase.Parse(uri).ToString()))
         {
             await session.OpenAsync();
             await TestCluster.UntilAsync(() => Task.FromResult(!Directory.Exists(folder)), "the sleeping compute to be removed");

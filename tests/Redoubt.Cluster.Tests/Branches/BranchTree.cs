@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Wal;
 
@@ -157,7 +158,7 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
             return await cluster.ConnectAsync();
         }
 
-        var session = new NpgsqlConnection(BranchUri.ConnectionString(node.Uri));
+        var session = new NpgsqlConnection(LocalDatabase.Parse(node.Uri).ToString());
         await session.OpenAsync();
         return session;
     }

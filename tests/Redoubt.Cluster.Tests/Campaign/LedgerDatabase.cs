@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 
@@ -35,7 +35,7 @@ internal sealed class LedgerDatabase(string name, string uri)
     public async Task<NpgsqlConnection> OpenAsync()
     {
         var session = new NpgsqlConnection(
-            new NpgsqlConnectionStringBuilder(BranchUri.ConnectionString(uri)) { Database = Database, Timeout = 30 }.ConnectionString);
+            new NpgsqlConnectionStringBuilder(LocalDatabase.Parse(uri).ToString()) { Database = Database, Timeout = 30 }.ConnectionString);
         try
         {
             await session.OpenAsync();

@@ -47,7 +47,7 @@ public sealed class SessionMoveTests
         while (!switchover.IsCompleted)
         {
             await client.OrderAsync();
-            await Task.WhenAny(switchover, Task.Delay(pauses.Next(20)));
+            await Wait.AtMostAsync(switchover, pauses.Next(20));
         }
 
         await client.OrderAsync();

@@ -1,4 +1,6 @@
+using System.Net;
 using Npgsql;
+using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Gateway.WireClient;
 
@@ -23,6 +25,32 @@ public sealed class SessionSignalTests
         Assert.Equal("I", await administrator.AskAsync("alter database used connection limit 9"));
         Assert.Equal("I", await administrator.AskAsync("drop database used with (force)"));
         await ReadsCluster.ExpectAsync(administrator, "0 I", $"select count(*) from pg_stat_activity where pid = {client.ProcessID}");
+    }
+
+    [Fact]
+    public async Task Each_session_has_its_own_clients_address()
+    {
+        const string Peer = "select host(inet_client_addr()), inet_client_port()";
+        int port = FreePorts.Take(1)[0];
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: 1, change: spec => spec with { Gateway = new LocalGatewaySpec(port), Hba = "host all all 127.0.0.0/8 trust\n" });
+        using var single = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.2"));
+        Assert.Equal($"127.0.0.2 {single.LocalPort} I", await single.AskAsync(Peer));
+        await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port) { PoolSize = 1 });
+        await cluster.WaitForAsync("the pool", status => status.Pooling is { Message: null });
+        using var first = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.3"));
+        using var second = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.4"));
+        string id = (await first.AskAsync("select pg_backend_pid()"))[..^2];
+        for (int round = 0; round < 2; round++)
+        {
+            Assert.Equal($"127.0.0.3 {first.LocalPort} I", await first.AskAsync(Peer));
+            Assert.Equal($"127.0.0.4 {second.LocalPort} I", await second.AskAsync(Peer));
+        }
+
+        // The ID of a session without a backend is free for a direct client, but its address is not.
+        int directPort = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
+        using var direct = await ConnectAsync(directPort, $"-c redoubt.session_id={id}");
+        Assert.Equal($"127.0.0.1 {direct.LocalPort} I", await direct.AskAsync(Peer));
     }
 
     [Fact]

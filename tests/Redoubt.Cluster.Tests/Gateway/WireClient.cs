@@ -14,9 +14,12 @@ internal sealed class WireClient : IDisposable
 
     public static byte[] Sync => Message('S', []);
 
-    public static async Task<WireClient> ConnectAsync(int port, string options = "")
+    public int LocalPort => ((IPEndPoint)_socket.Client.LocalEndPoint!).Port;
+
+    public static async Task<WireClient> ConnectAsync(int port, string options = "", IPAddress? from = null)
     {
         var client = new WireClient { _port = port };
+        client._socket.Client.Bind(new IPEndPoint(from ?? IPAddress.Loopback, 0));
         await client._socket.ConnectAsync(IPAddress.Loopback, port);
         await client.SendAsync(Message(' ', [0, 3, 0, 0, .. Text($"user\0postgres\0options\0{options}\0")])[1..]);
         Assert.Equal("I", await client.ReadAsync());

@@ -83,6 +83,8 @@ public sealed class CommonMistakeTests(HistoryCluster cluster)
             "unmasked", await cluster.RefusedAsync(1, "undo", $"{masking}", "--branch", "masked", "--apply"), StringComparison.Ordinal);
         Assert.Equal("(hidden)", await OnBranchAsync($"CREATE INDEX made ON t (v); {Rows}"));
 
+        Assert.DoesNotContain("secret", await cluster.OnAsync("diff", "--branch", "masked"), StringComparison.Ordinal);
+        Assert.Contains("secret", await cluster.OnAsync("diff", "--branch", "masked", "--with-script"), StringComparison.Ordinal);
         await cluster.SqlAsync(database, await cluster.OnAsync("diff", "--branch", "masked", "-o", "sql"));
         Assert.Equal("secret made", await cluster.SqlAsync(database, "SELECT v || ' ' || 'made'::regclass FROM t"));
         await cluster.OnAsync("branch", "delete", "masked");

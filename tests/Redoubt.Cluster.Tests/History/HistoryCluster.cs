@@ -28,7 +28,7 @@ public sealed class HistoryCluster : IAsyncLifetime
 
     /// <summary>The same with <c>-o json</c>.</summary>
     public async Task<JsonElement> JsonAsync(params string[] arguments) =>
-        JsonDocument.Parse(await OnAsync([.. arguments, "-o", "json"])).RootElement;
+        JsonElement.Parse(await OnAsync([.. arguments, "-o", "json"]));
 
     public Task<ToolResult> TryAsync(params string[] arguments) => RunAsync([.. arguments, "--dir", Paths.Folder]);
 

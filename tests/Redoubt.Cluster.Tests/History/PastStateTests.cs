@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Local.Toolchain;
+using Redoubt.Migration.Fencing;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.History;
@@ -28,6 +29,32 @@ public sealed class PastStateTests(HistoryCluster cluster)
         await cluster.SqlAsync("postgres", $"ALTER DATABASE {database} SET default_transaction_read_only = on");
         Assert.Contains("read-only", await cluster.RefusedAsync(1, "undo", xid, "--apply"), StringComparison.Ordinal);
         Assert.Empty(Scratch());
+    }
+
+    [Fact]
+    [Full]
+    public async Task No_command_writes_to_a_fenced_database_or_replaces_it()
+    {
+        string database = await cluster.CreateDatabaseAsync("CREATE TABLE t (id int PRIMARY KEY)");
+        string xid = await cluster.CommitAsync(database, "INSERT INTO t VALUES (1)");
+        await cluster.SqlAsync("postgres", $"ALTER DATABASE {database} SET {LoginFence.Setting}");
+        try
+        {
+            string[][] commands =
+            [
+                ["undo", xid, "--apply"],
+                ["recover", "table", "t", "--before", xid, "--as", "copy"],
+                ["recover", "database", database, "--before", xid, "--replace"],
+            ];
+            foreach (string[] command in commands)
+            {
+                Assert.Contains("has moved", await cluster.RefusedAsync(1, command), StringComparison.Ordinal);
+            }
+        }
+        finally
+        {
+            await cluster.SqlAsync("postgres", $"ALTER DATABASE {database} RESET {LoginFence.Parameter}");
+        }
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Migration.Servers;
 
 using static Redoubt.Cluster.Tests.Imports.SourceServer;
 
@@ -29,7 +30,7 @@ public sealed class CutoverTests
         await Assert.ThrowsAsync<PostgresException>(() => import.Other.ExecuteAsync(Insert, Database));
         var shutOut = await Assert.ThrowsAsync<PostgresException>(
             () => import.Other.ExecuteAsync("BEGIN READ WRITE; UPDATE customers SET mood = NULL; COMMIT", Database, "reader"));
-        Assert.Equal(PostgresErrorCodes.ReadOnlySqlTransaction, shutOut.SqlState);
+        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, shutOut.SqlState);
 
         await import.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
         await writer.AdvancesAsync();
@@ -109,9 +110,11 @@ public sealed class CutoverTests
 
         await source.ExecuteAsync("CREATE DATABASE newer");
         await source.ExecuteAsync("CREATE TABLE t ()", "newer");
+        await RefusedAsync("To go on: --skip 'database newer'");
+        import.Skip("database newer");
         var complete = await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
         Assert.Contains(complete.Warnings!, warning => warning.Contains("\"newer\" was created", StringComparison.Ordinal));
-        Assert.Equal(6, await target.QueryAsync<long>("SELECT count(*) FROM ledger"));
+        Assert.Equal(7, await target.QueryAsync<long>("SELECT count(*) FROM ledger"));
 
         async Task RefusedAsync(string words)
         {
@@ -121,28 +124,48 @@ public sealed class CutoverTests
     }
 
     [Fact]
-    public async Task A_superuser_who_overrides_the_lock_refuses_the_cutover_or_is_reported()
+    public async Task A_superuser_who_overrides_the_read_only_default_loses_no_commit()
     {
         await using var import = await LedgerAsync(17, "postgres");
         await import.FollowAsync();
-        import.Change(order => order with { Reverse = true });
         string determined = import.Other.ConnectionString() + ";Options=-c default_transaction_read_only=off";
-        await using (var writer = new MovingWriter([() => determined]))
+        await using (var writer = new MovingWriter([() => determined, () => import.Cluster.ConnectionString()]))
         {
             await writer.AdvancesAsync();
-            Assert.Contains("goes on writing", await import.RefusalAsync(), StringComparison.Ordinal);
-            await import.Other.ExecuteAsync(Insert, user: Admin);
-            await writer.DisposeAsync();
-            import.Change(order => order with { Reverse = false, Goal = ImportGoal.Follow });
-            Assert.Empty((await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete)).Warnings!);
+            var report = await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+            Assert.Contains("stays locked", Assert.Single(report.Warnings!), StringComparison.Ordinal);
+            await writer.AdvancesAsync();
             await writer.AssertAllInAsync(import.Cluster.ConnectionString());
         }
 
         await StockImport.AssertCleanAsync(import.Other);
         await StockImport.AssertCleanAsync(import.Cluster);
+        var late = await Assert.ThrowsAsync<PostgresException>(() => import.Other.ExecuteAsync($"BEGIN READ WRITE; {Insert}; COMMIT"));
+        Assert.Equal("cannot execute INSERT in database \"postgres\", which has moved", late.MessageText);
+    }
+
+    [Fact]
+    public async Task A_commit_in_the_pause_by_a_session_that_passes_the_fence_refuses_the_cutover()
+    {
+        await using var import = await LedgerAsync(17, "postgres");
+        await import.Other.ExecuteAsync("""
+            CREATE FUNCTION waits() RETURNS bool LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN true; END';
+            CREATE UNLOGGED TABLE last (n int CHECK (waits())); INSERT INTO last VALUES (1)
+            """);
+        await import.FollowAsync();
+
+        // The pause copies the unlogged table, and so waits for this session, which the cutover takes for its own.
+        await using var gate = await import.Cluster.OpenAsync();
+        await gate.ExecuteAsync("SET application_name = redoubt_import; SELECT pg_advisory_lock(1)", default);
+        var refusal = import.RefusalAsync();
+        await Wait.UntilAsync(
+            "the pause", () => gate.ScalarAsync<bool>("SELECT true FROM pg_locks WHERE locktype = 'advisory' AND NOT granted", default));
         await import.Other.ExecuteAsync($"BEGIN READ WRITE; {Insert}; COMMIT");
-        await import.UntilAsync("the late commit", r => r.Warnings!.Any(w => w.Contains("after the cutover", StringComparison.Ordinal)));
-        Assert.Contains("is missing", Assert.Single((await import.VerifyAsync()).Differences), StringComparison.Ordinal);
+        await gate.CloseAsync();
+
+        Assert.Contains("goes on writing", await refusal, StringComparison.Ordinal);
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Equal(2, await import.Cluster.QueryAsync<long>("SELECT count(*) FROM ledger"));
     }
 
     [Theory]
@@ -209,7 +232,7 @@ public sealed class CutoverTests
     public async Task A_cancel_frees_the_cluster_when_the_target_of_an_export_is_lost_during_the_cutover(string stage, string phase)
     {
         await using var export = await StockImport.StartAsync(15);
-        await export.Cluster.ExecuteAsync($"{MovingWriter.Table}; {Insert}");
+        await export.Cluster.ExecuteAsync($"{MovingWriter.Table}; {Insert}; REVOKE pg_create_subscription FROM {Admin}");
         export.Change(order => order with { Id = "out", Direction = ImportDirection.Export });
         await export.FollowAsync();
 

@@ -1,4 +1,5 @@
 using Redoubt.Local.Toolchain;
+using Redoubt.Migration.Fencing;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
@@ -166,7 +167,9 @@ internal static class Everything
     /// <param name="uri">Of the database.</param>
     public static async Task<List<string>> DumpAsync(string bin, string uri)
     {
-        var dump = await Tool.RunAsync(Path.Combine(bin, "pg_dump"), ["--create", "--exclude-schema=redoubt_import", uri]);
+        var dump = await Tool.RunAsync(
+            Path.Combine(bin, "pg_dump"), ["--create", "--exclude-schema=redoubt_import", uri],
+            environment: new Dictionary<string, string> { ["PGOPTIONS"] = LoginFence.Pass });
         Assert.True(dump.ExitCode == 0, dump.Error);
         List<string> lines = [];
         int rows = -1;
@@ -189,6 +192,6 @@ internal static class Everything
 
     /// <summary>The dump of a source as it was before the cutover locked it.</summary>
     public static async Task<List<string>> DumpUnlockedAsync(string bin, string uri) => (await DumpAsync(bin, uri)).FindAll(
-        line => !line.Contains(" ON DATABASE ", StringComparison.Ordinal)
+        line => !line.Contains(" ON DATABASE ", StringComparison.Ordinal) && !line.Contains(LoginFence.Parameter, StringComparison.Ordinal)
             && !line.Contains("default_transaction_read_only", StringComparison.Ordinal));
 }

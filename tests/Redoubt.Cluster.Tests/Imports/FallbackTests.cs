@@ -41,8 +41,19 @@ public sealed class FallbackTests
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
         await import.AssertEqualAsync();
         await Wait.UntilAsync("the last record", () => IsRecordedAsync(import, "\"verification\":"));
-        await Wait.UntilAsync("the slot's end", async () => await Record.ExceptionAsync(() => import.Cluster.ExecuteAsync(
-            "SELECT pg_terminate_backend(active_pid, 5000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots")) is null);
+
+        // The worker is back sooner than the 100 ms in which pg_terminate_backend looks for its end.
+        const string Drop = """
+            DO $$ BEGIN
+              PERFORM pg_terminate_backend(active_pid) FROM pg_replication_slots;
+              FOR i IN 1..1000 LOOP
+                EXIT WHEN NOT EXISTS (SELECT FROM pg_replication_slots WHERE active);
+                PERFORM pg_sleep(0.001);
+              END LOOP;
+              PERFORM pg_drop_replication_slot(slot_name) FROM pg_replication_slots;
+            END $$
+            """;
+        await Wait.UntilAsync("the slot's end", async () => await Record.ExceptionAsync(() => import.Cluster.ExecuteAsync(Drop)) is null);
 
         // What a save leaves whose commit waits for storage.
         await using var late = await BeginAsync(import.Cluster, """

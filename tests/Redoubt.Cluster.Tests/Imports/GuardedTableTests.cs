@@ -27,6 +27,7 @@ public sealed class GuardedTableTests
         await source.ExecuteAsync($"CREATE DATABASE {Database} OWNER {Admin}");
         await source.ExecuteAsync(Schema, Database, Admin);
         export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Databases = [Database] });
+        export.Skip($"attribute BYPASSRLS of role {Admin}");
         await using (var open = await source.OpenAsync(Database))
         {
             await open.ExecuteAsync("BEGIN; INSERT INTO events VALUES (1, 'old')", default);

@@ -53,6 +53,7 @@ public sealed class LogicalCopyTests
     {
         await using var export = await StockImport.StartAsync(major, user);
         export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Databases = [Database] });
+        export.Skip(major < 16 ? [$"membership of role {Admin} in pg_create_subscription"] : []);
         await MoveEverythingAsync(export, export.Cluster, export.Other);
     }
 
@@ -63,6 +64,8 @@ public sealed class LogicalCopyTests
         await export.Cluster.ExecuteAsync("CREATE TABLE t (f float8 PRIMARY KEY); ALTER DATABASE postgres SET extra_float_digits = 0");
         await export.Cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'old'");
         export.Change(order => order with { Id = "out", Direction = ImportDirection.Export });
+        Assert.Contains("no role pg_create_subscription", Assert.Single(await export.ObstaclesAsync()).Fix, StringComparison.Ordinal);
+        await export.Cluster.ExecuteAsync($"REVOKE pg_create_subscription FROM {Admin}");
         export.Ask(ImportGoal.Follow);
         await export.UntilAsync("the wait", r => r.Message?.Contains("prepared transaction 'old'", StringComparison.Ordinal) == true);
         await export.Other.ExecuteAsync("DROP DATABASE postgres WITH (FORCE)", "template1");

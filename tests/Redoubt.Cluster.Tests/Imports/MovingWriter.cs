@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Migration.Fencing;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
@@ -47,7 +48,7 @@ internal sealed class MovingWriter : IAsyncDisposable
     public async Task AssertAllInAsync(string connectionString)
     {
         await DisposeAsync();
-        await using var session = new NpgsqlConnection(connectionString);
+        await using var session = new NpgsqlConnection($"{connectionString};Options={LoginFence.Pass}");
         await session.OpenAsync();
         await using var command = new NpgsqlCommand("SELECT array_agg(token) FROM ledger", session);
         var tokens = (Guid[])(await command.ExecuteScalarAsync())!;

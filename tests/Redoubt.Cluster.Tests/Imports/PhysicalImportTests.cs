@@ -46,14 +46,20 @@ public sealed partial class PhysicalImportTests
         await source.ExecuteAsync("CREATE DATABASE late STRATEGY FILE_COPY");
         await source.ExecuteAsync(Rows, "late");
         await source.ExecuteAsync("VACUUM FULL pg_class", "late");
+
+        // The source writes no WAL for the last two values.
+        await source.ExecuteAsync("CREATE DATABASE altered");
+        await source.ExecuteAsync("CREATE SEQUENCE s; SELECT nextval('s'); ALTER SEQUENCE s START 1", "altered");
+        await source.ExecuteAsync("SELECT nextval('s'), nextval('s')", "altered");
         await rig.SucceedAsync("import", "cutover");
+        Assert.Equal("34", await rig.SqlAsync("SELECT nextval('s')::text", "altered"));
 
         var bench = await pgbench;
         long acknowledged = long.Parse(Processed().Match(bench.Output).Groups[1].Value, CultureInfo.InvariantCulture);
         Assert.InRange(long.Parse((await rig.SqlAsync("SELECT count(*) FROM pgbench_history", "bank"))!, CultureInfo.InvariantCulture),
             Math.Max(1, acknowledged), acknowledged + 2);
-        const string Late = "BEGIN READ WRITE; DELETE FROM pgbench_history; COMMIT";
-        Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => source.ExecuteAsync(Late, "bank"))).SqlState);
+        const string Late = "BEGIN READ WRITE; SELECT lo_create(0); COMMIT";
+        Assert.Equal("55000", (await Assert.ThrowsAsync<PostgresException>(() => source.ExecuteAsync(Late, "bank"))).SqlState);
         Assert.Equal("off 1/23 9", await rig.SqlAsync(
             "SELECT concat_ws(' ', current_setting('data_checksums'), pg_replication_origin_progress('feed', false), max(n)) FROM counters",
             Everything.Database));

@@ -15,12 +15,14 @@ public sealed class PhysicalRefusalTests
         var source = rig.Source;
         await source.ExecuteAsync("""
             CREATE UNLOGGED TABLE cache (k serial); INSERT INTO cache DEFAULT VALUES; CREATE UNLOGGED TABLE unused (k int);
+            CREATE UNLOGGED SEQUENCE forwarded; SELECT setval('forwarded', 5000, false); CREATE UNLOGGED SEQUENCE fresh START 7;
             CREATE EXTENSION hstore; CREATE EXTENSION citext; CREATE COLLATION german (provider = icu, locale = 'de');
             UPDATE pg_extension SET extversion = '9.9' WHERE extname = 'hstore';
             UPDATE pg_extension SET extname = 'absent' WHERE extname = 'citext';
             UPDATE pg_proc SET probin = '$libdir/absent' WHERE proname = 'citext_cmp';
             CREATE COLLATION rare (locale = 'C'); UPDATE pg_collation SET collctype = 'xx_XX.utf8' WHERE collname = 'rare';
             """);
+        await source.ExecuteAsync("CREATE DATABASE shut ALLOW_CONNECTIONS false");
         await File.WriteAllTextAsync(
             Path.Combine(source.Postgres.DataFolder, "pg_hba.conf"), "local all all trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         await source.RestartAsync("max_prepared_transactions=7");
@@ -32,7 +34,7 @@ public sealed class PhysicalRefusalTests
         string[] obstacles =
         [
             "not empty", "synchronous_standby_names", "refuses a replication connection", "table public.cache", "public.cache_k_seq",
-            "hstore 9.9", "extension absent", "library $libdir/absent", "locale xx_XX.utf8",
+            "hstore 9.9", "extension absent", "library $libdir/absent", "locale xx_XX.utf8", "public.forwarded", "would lose: shut",
         ];
         string[] named = [.. said.Split('\n').Where(line => line.StartsWith("Obstacle", StringComparison.Ordinal))];
         Assert.All(obstacles, obstacle => Assert.Single(named, line => line.Contains(obstacle, StringComparison.Ordinal)));
@@ -91,6 +93,8 @@ public sealed class PhysicalRefusalTests
         await source.ExecuteAsync("INSERT INTO cache VALUES (1)");
         Assert.Contains("public.cache", await rig.FailAsync("import", "cutover"));
         await source.ExecuteAsync("TRUNCATE cache");
+        await source.ExecuteAsync("CREATE DATABASE shut ALLOW_CONNECTIONS false");
+        await source.ExecuteAsync((await rig.FailAsync("import", "cutover")).Split("Run there: ")[1].Split('\n')[0]);
         await source.ExecuteAsync("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'open'");
         Assert.Contains("prepared transaction 'open'", await rig.FailAsync("import", "cutover"));
 

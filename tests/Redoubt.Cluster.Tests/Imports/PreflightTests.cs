@@ -25,7 +25,7 @@ public sealed class PreflightTests
         Assert.Empty(Codes(result, Severity.Blocker));
         Assert.Equal(major >= 16 ? [] : ["subscription-right"], Codes(result, Severity.ReverseBlocker));
         Assert.Equal(
-            ["materialized-view", "passwords", "schema-change", "superuser-session", "truncate", "wal-retention"],
+            ["host-list", "materialized-view", "passwords", "schema-change", "superuser-session", "truncate", "wal-retention"],
             Codes(result, Severity.Warning).Except(["extension-version"]));
         Assert.Equal([Everything.Database], result.Databases);
         Assert.Equal(15, result.Tables);
@@ -53,6 +53,7 @@ public sealed class PreflightTests
         Assert.Contains(
             "public.forced", Assert.Single(result.Obstacles, one => one.Code == "row-security").Problem, StringComparison.Ordinal);
         Assert.Contains("signal-right", Codes(result, Severity.Warning));
+        Assert.Contains("large-object-owner", Codes(result, Severity.ReverseBlocker));
 
         // The closed database shows its own obstacle only after the first round.
         for (int round = 0; round < 2; round++)
@@ -84,7 +85,8 @@ public sealed class PreflightTests
                 "synchronous-standby", "version", "wal-level",
             ],
             Codes(result, Severity.Blocker));
-        Assert.Equal(["prepared-transaction", "schema-change", "source-failover", "wal-retention"], Codes(result, Severity.Warning));
+        Assert.Equal(
+            ["host-list", "prepared-transaction", "schema-change", "source-failover", "wal-retention"], Codes(result, Severity.Warning));
         Assert.Equal("Set max_replication_slots = 2 on the source, and restart it.", Fix(result, "max-replication-slots"));
         Assert.Contains("spec.postgres.parameters", Fix(result, "max-worker-processes"), StringComparison.Ordinal);
 

@@ -77,15 +77,34 @@ public sealed class RehearsalTests
             SET search_path = '';
             CREATE VIEW public.mixed AS SELECT FROM public.people JOIN public.json USING (mail) WHERE kind OPERATOR(public.=) 'a'
             """);
-        var mixed = Assert.Single(await import.ObstaclesAsync());
-        Assert.Contains("view public.mixed would compare values with another operator", mixed.Problem, StringComparison.Ordinal);
+        var obstacles = (await import.ObstaclesAsync()).OrderBy(obstacle => obstacle.Skip, StringComparer.Ordinal).ToList();
+        Assert.Equal(
+            ["postgres:column order of public.staff", "postgres:stored text", "postgres:view public.mixed"],
+            obstacles.Select(obstacle => obstacle.Skip));
+        Assert.Contains("view public.mixed would compare values with another operator", obstacles[2].Problem, StringComparison.Ordinal);
 
-        import.Skip(mixed.Skip);
+        import.Skip(obstacles.Select(obstacle => obstacle.Skip));
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
         await import.WarningAsync("public.staff gets its columns in another order");
         await import.WarningAsync("column public.json.kept");
         Assert.Equal("1 0 0 t f", await import.Other.QueryAsync<string>(Answers));
         Assert.Equal("1 0 0 t f", await import.Cluster.QueryAsync<string>(Answers));
+    }
+
+    [Fact]
+    public async Task Stored_text_that_a_migration_adds_needs_consent_at_the_cutover()
+    {
+        const string Migration = "BEGIN READ WRITE; ALTER TABLE t ADD words tsvector; COMMIT";
+        await using var import = await StockImport.StartAsync(17, clusterMajor: 18);
+        await import.Other.ExecuteAsync("CREATE TABLE t (id int PRIMARY KEY)");
+        await import.FollowAsync();
+        await import.Cluster.ExecuteAsync(Migration);
+        await import.Other.ExecuteAsync(Migration);
+
+        Assert.EndsWith("To go on: --skip 'postgres:stored text'", await import.RefusalAsync(), StringComparison.Ordinal);
+        import.Skip("postgres:stored text");
+        var report = await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.DoesNotContain(report.Warnings!, warning => warning.Contains("no longer copied", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -97,6 +116,8 @@ public sealed class RehearsalTests
             CREATE USER web; CREATE TABLE t (id int PRIMARY KEY); SELECT pg_reload_conf();
             ALTER ROLE postgres SET timezone = 'UTC'; ALTER ROLE postgres SET xmlbinary = hex
             """);
+        Assert.Equal("default of xmlbinary", Assert.Single(await import.ObstaclesAsync()).Skip);
+        import.Skip("default of xmlbinary");
         await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
         await import.WarningAsync("default for xmlbinary is not carried over");
         await import.Cluster.ExecuteAsync("DO $$ BEGIN ASSERT current_setting('TimeZone') = 'Asia/Tokyo'; END $$", user: "web");

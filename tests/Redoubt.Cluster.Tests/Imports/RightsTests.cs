@@ -107,16 +107,42 @@ public sealed class RightsTests
             ALTER FUNCTION f OWNER TO clerk
             """);
         export.Change(order => order with { Id = "out", Direction = ImportDirection.Export, Reverse = true });
-        Assert.Equal("membership of role tenant in readers", Assert.Single(await export.ObstaclesAsync()).Skip);
+        string[] lacking = ["attribute BYPASSRLS of role admin", "attribute SUPERUSER of role postgres"];
+        var obstacles = (await export.ObstaclesAsync()).Select(obstacle => obstacle.Skip).Order(StringComparer.Ordinal);
+        Assert.Equal([.. lacking, "membership of role tenant in readers"], obstacles);
 
+        export.Skip(lacking);
         await export.Other.ExecuteAsync("DROP ROLE tenant", user: "root");
         await export.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
         await export.Other.ExecuteAsync("ALTER FUNCTION f OWNER TO postgres", user: "root");
+        Assert.EndsWith("To go on: --skip passwords", await export.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
+        export.Skip("passwords");
         Assert.Contains("owner of routine public.f()", await export.RefusalAsync(ImportGoal.Rollback), StringComparison.Ordinal);
         export.Skip("owner of routine public.f()");
         await export.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
         await export.WarningAsync("hides its passwords");
         Assert.Equal("clerk", await export.Cluster.QueryAsync<string>("SELECT proowner::regrole::text FROM pg_proc WHERE proname = 'f'"));
+    }
+
+    [Fact]
+    public async Task A_role_gets_all_its_rights_or_the_export_says_how_to_go_on()
+    {
+        await using var export = await StockImport.StartAsync(17, Admin);
+        await export.Other.ExecuteAsync("CREATE ROLE web; ALTER ROLE admin NOBYPASSRLS");
+        await export.Cluster.ExecuteAsync("CREATE ROLE auditor BYPASSRLS IN ROLE pg_read_all_data; CREATE ROLE web CREATEDB");
+        export.Change(order => order with { Id = "out", Direction = ImportDirection.Export });
+        var obstacles = (await export.ObstaclesAsync()).OrderBy(obstacle => obstacle.Skip, StringComparer.Ordinal).ToList();
+        Assert.Equal(
+            ["attribute BYPASSRLS of role admin", "attribute BYPASSRLS of role auditor", "attribute CREATEDB of role web",
+                "membership of role auditor in pg_read_all_data"],
+            obstacles.Select(one => one.Skip));
+
+        await export.Other.ExecuteAsync(
+            string.Concat(((int[])[0, 2]).Select(i => obstacles[i].Fix.Split("Run there: ")[1].Split("To ")[0])));
+        export.Skip(obstacles[3].Skip);
+        await export.ReachAsync(ImportGoal.Cutover, ImportPhases.Complete);
+        Assert.Equal("admin auditor web", await export.Other.QueryAsync<string>(
+            "SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_roles WHERE (rolbypassrls OR rolcreatedb) AND NOT rolsuper"));
     }
 
     [Fact]

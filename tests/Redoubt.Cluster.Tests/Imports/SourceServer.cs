@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Npgsql;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
+using Redoubt.Migration.Fencing;
 using Redoubt.Verify;
 using Redoubt.Wal;
 
@@ -86,10 +87,14 @@ internal sealed class SourceServer : IAsyncDisposable
             CommandTimeout = 0,
         }.ConnectionString;
 
-    /// <summary>A session on the socket, where no role needs a password.</summary>
+    /// <summary>A session on the socket, where no role needs a password. It passes the fence of a cutover.</summary>
     public async Task<NpgsqlConnection> OpenAsync(string database = "postgres", string user = "postgres")
     {
-        var settings = new NpgsqlConnectionStringBuilder(ConnectionString(user, database)) { Host = Postgres.Folder };
+        var settings = new NpgsqlConnectionStringBuilder(ConnectionString(user, database))
+        {
+            Host = Postgres.Folder,
+            Options = LoginFence.Pass,
+        };
         var connection = new NpgsqlConnection(settings.ConnectionString);
         await connection.OpenAsync();
         return connection;

@@ -96,7 +96,7 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
     public async Task<List<string>> DumpAsync(SourceServer server, string database) =>
     [
         .. from line in await Everything.DumpAsync(Cluster.Postgres.BinFolder, server.Uri(database: database))
-           where !Regex.IsMatch(line, " ON DATABASE |default_transaction_read_only")
+           where !Regex.IsMatch(line, " ON DATABASE |default_transaction_read_only|local_preload_libraries")
            select line.StartsWith(' ') ? Regex.Replace(line, @"(?<=[ (])(?:customers|codes)\.", "") : line,
     ];
 

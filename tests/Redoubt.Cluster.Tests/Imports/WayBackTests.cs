@@ -113,10 +113,40 @@ public sealed class WayBackTests
         Assert.Equal(1, await import.Other.QueryAsync<long>($"SELECT count(*) FROM {table}"));
     }
 
+    [Fact]
+    public async Task A_rollback_lifts_the_fence_of_an_earlier_release()
+    {
+        const string State = "SELECT concat(ARRAY(SELECT setconfig::text FROM pg_db_role_setting), (SELECT count(*) FROM pg_trigger))";
+
+        // Release 0.4.0 has left the read-only default and the triggers, and has recorded the former.
+        const string AsEarlier = """
+            DO $$ BEGIN EXECUTE format('COMMENT ON TABLESPACE pg_global IS %L',
+              regexp_replace(shobj_description(1664, 'pg_tablespace'), '("targetLock":[[][^}]*})[^]]*', '\1')); END $$
+            """;
+        await using var import = await StockImport.StartAsync(17);
+        await import.Other.ExecuteAsync("CREATE USER web; CREATE TABLE t (id int PRIMARY KEY); GRANT ALL ON t TO web");
+        string before = await import.Other.QueryAsync<string>(State);
+        import.Change(order => order with { Reverse = true });
+        await import.ReachAsync(ImportGoal.Cutover, ImportPhases.Reversing);
+        var reversing = import.Order;
+        import.Change(_ => new ImportOrder { Id = "idle", Goal = ImportGoal.Cancel });
+        await import.UntilAsync("the other order", _ => true);
+        await import.Cluster.ExecuteAsync(AsEarlier, "template1");
+        await import.Other.ExecuteAsync(
+            "ALTER DATABASE postgres RESET local_preload_libraries; GRANT CONNECT ON DATABASE postgres TO PUBLIC, admin", "template1");
+        import.Change(_ => reversing);
+        await import.AssertEqualAsync();
+        await import.Other.ExecuteAsync("TABLE t", user: "web");
+
+        await import.ReachAsync(ImportGoal.Rollback, ImportPhases.RolledBack);
+        Assert.Equal(before, await import.Other.QueryAsync<string>(State));
+        await import.Other.ExecuteAsync("INSERT INTO t VALUES (1)", user: "web");
+    }
+
     [Theory]
     [InlineData(true, ImportPhases.Reversing)]
     [InlineData(false, ImportPhases.Complete)]
-    public async Task Clients_follow_a_list_of_hosts_and_a_late_write_fails_or_is_reported(bool reverse, string phase)
+    public async Task Clients_follow_a_list_of_hosts_and_a_write_that_passes_the_fence_is_reported(bool reverse, string phase)
     {
         const string Insert = "INSERT INTO t DEFAULT VALUES RETURNING inet_server_port()";
         await using var import = await StockImport.StartAsync(17);
@@ -128,20 +158,17 @@ public sealed class WayBackTests
         await import.ReachAsync(ImportGoal.Cutover, phase);
         await AssertWritesToAsync(cluster);
 
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => old.ExecuteAsync($"BEGIN READ WRITE; {Insert}", user: "web"));
-        Assert.Equal("cannot execute INSERT in database \"postgres\", which has moved", refused.MessageText);
-        await old.ExecuteAsync("BEGIN READ WRITE; SELECT lo_create(0); COMMIT", user: "web");
+        await old.ExecuteAsync("BEGIN READ WRITE; SELECT lo_create(0); COMMIT");
         await import.WarningAsync("Database \"postgres\" of the old server took a write");
-        await old.ExecuteAsync("BEGIN READ WRITE; SET session_replication_role = replica; INSERT INTO t VALUES (0); COMMIT");
+        var late = await Record.ExceptionAsync(
+            () => old.ExecuteAsync("BEGIN READ WRITE; SET session_replication_role = replica; INSERT INTO t VALUES (0); COMMIT"));
         var report = await import.ReachAsync(ImportGoal.Cancel, ImportPhases.Complete);
-        Assert.Contains(report.Warnings!, warning => warning.StartsWith("Table public.t in database", StringComparison.Ordinal));
-
-        await old.ExecuteAsync("ALTER DATABASE postgres RESET default_transaction_read_only", "template1");
-        await AssertWritesToAsync(old);
+        Assert.Equal(reverse, late is null);
+        Assert.Equal(reverse, report.Warnings!.Any(warning => warning.StartsWith("Table public.t in database", StringComparison.Ordinal)));
 
         async Task AssertWritesToAsync(SourceServer server)
         {
-            string hosts = $"127.0.0.1:{old.Port},127.0.0.1:{cluster.Port}";
+            string hosts = $"127.0.0.1:{cluster.Port},127.0.0.1:{old.Port}";
             var psql = await Tool.RunAsync(
                 Path.Combine(old.Postgres.BinFolder, "psql"),
                 ["-XAtqc", Insert, $"postgresql://web:w@{hosts}/postgres?target_session_attrs=read-write"]);

@@ -99,10 +99,10 @@ internal sealed class Azurite : IAsyncDisposable
 
     private static async Task<(string Node, string Script)> InstallAsync()
     {
-        string node = await CondaForge.RequireAsync("node", "nodejs", "nodejs=24");
-        string npm = await CondaForge.RequireAsync("npm", "nodejs", "nodejs=24");
+        string node = await CondaForge.RequireAsync("node", "nodejs", "nodejs=26");
+        string npm = await CondaForge.RequireAsync("npm", "nodejs", "nodejs=26");
         var version = Version.Parse((await Tool.RunAsync(node, ["-p", "process.versions.node"])).Output);
-        Assert.SkipWhen(version.Major < 22, $"Azurite needs Node.js 22 or newer, not {version}; install it, or micromamba to fetch it");
+        Assert.SkipWhen(version.Major < 26, $"The tests need Node.js 26, not {version}; install it, or micromamba to fetch it");
         var install = await Tool.RunAsync(
             "env",
             [

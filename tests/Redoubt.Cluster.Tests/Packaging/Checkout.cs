@@ -34,6 +34,7 @@ internal sealed class Checkout : IAsyncDisposable
         var variables = new Dictionary<string, string>
         {
             ["REDOUBT_HOME"] = home,
+            ["REDOUBT_AUTH"] = "",
             ["REDOUBT_PG_BIN_17"] = await PostgresBinaries.EnsureAsync(17),
         };
         return new Checkout(folder, new UserShell(folder, variables) { Inherits = true });

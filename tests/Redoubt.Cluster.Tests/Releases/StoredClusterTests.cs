@@ -1,6 +1,7 @@
 using Npgsql;
+using Redoubt.Archive;
 using Redoubt.Cluster.Tests.StoragePools;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -103,6 +104,20 @@ public sealed class StoredClusterTests : IAsyncLifetime
     public Task The_backup_of_a_branch_of_0_3_0_restores_without_its_cluster() =>
         RestoresAsync("0.3.0", "6-down", "/branches/dev", "branch-digest");
 
+    [Fact]
+    public async Task A_base_backup_of_0_3_0_after_retention_restores_only_with_the_advised_option()
+    {
+        await UnpackAsync("0.3.0", "6-down");
+        string volume = Directory.GetDirectories(PathOf("archive"), "*-*").Single(), restored = PathOf("restored");
+        await File.WriteAllBytesAsync(Path.Combine(volume, new Retirement(1, DateTimeOffset.UtcNow).Name), []);
+        string[] restore = ["restore", "--from", Archive(), "--as", "restored", "--as-dir", restored];
+        _started.Add(restored);
+        var refused = await RunAsync([.. restore, "--port", FreePort(), "--detach"]);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("run ./redoubt restore with --allow-unverified", refused.Error, StringComparison.Ordinal);
+        await HasEverythingAsync(await StartAsync(restored, [.. restore, "--allow-unverified"]), "digest");
+    }
+
     [Theory, Soak]
     [InlineData("de5f6007", "3-down")]
     [InlineData("0.3.0", "6-down")]
@@ -143,8 +158,7 @@ public sealed class StoredClusterTests : IAsyncLifetime
 
     private static async Task<NpgsqlConnection> ConnectAsync(string uri, string database)
     {
-        string server = BranchUri.OptionsOf(new Uri(uri)) is null ? ConnectionString(uri) : BranchUri.ConnectionString(uri);
-        var connection = new NpgsqlConnection($"{server};Database={database}");
+        var connection = new NpgsqlConnection($"{ConnectionString(uri)};Database={database}");
         await connection.OpenAsync();
         return connection;
     }

@@ -30,6 +30,20 @@ public sealed class S3StoreTests : IDisposable
         Assert.Contains("Content-MD5: kAFQmDzST7DWlj99KOF/cg==", Assert.Single(server.Requests), StringComparison.OrdinalIgnoreCase);
     }
 
+    [Fact, Quick]
+    public async Task Only_the_first_page_of_a_listing_names_the_key_to_start_after()
+    {
+        using var server = new ScriptedServer((request, stream) => ScriptedServer.WriteAsync(
+            stream,
+            request.Contains("continuation-token=next", StringComparison.Ordinal)
+                ? "<ListBucketResult><Contents><Key>a</Key></Contents><Contents><Key>b</Key></Contents></ListBucketResult>"
+                : "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>"
+                    + "</ListBucketResult>"));
+        using var store = ObjectStores.Open($"s3://bucket?endpoint={server.Endpoint}&region=us-east-1&credentials={_folder}");
+        Assert.Equal("b", (await store.ListAsync("", "a", None).SingleAsync()).Name);
+        Assert.Equal([true, false], server.Requests.Select(request => request.Contains("start-after=", StringComparison.Ordinal)));
+    }
+
     [Theory, Quick]
     [InlineData("", "")]
     [InlineData("&sse=AES256", ": AES256")]

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Resources;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Wal;
@@ -53,11 +52,22 @@ public sealed class ArchivedShardTests : IAsyncDisposable
         await BackupCaughtUpAsync(backedUp);
 
         await Archives.CaughtUpAsync(Dir);
-        await _clusters.OnAsync(Name, "drill", "archive", "down");
+        var beforeGap = await FlushedAsync(root);
         await ChangeAsync(root);
         await TrimAsync(root);
-        await _clusters.OnAsync(Name, "drill", "archive", "none");
-        await Archives.CaughtUpAsync(Dir);
+
+        // The store loses WAL that no copy has any more.
+        var lost = await Wait.ForAsync(
+            "a whole object to be trimmed",
+            async () =>
+            {
+                await SqlAsync(root, Filler);
+                ulong trimmed = Enumerable.Range(0, 6).Min(copy => LogStartOf($"storage-{copy}"));
+                return await Archive.LogAsync(0, 0, Token).Where(p => p.From >= beforeGap.Value && p.To <= trimmed).ToListAsync(Token);
+            },
+            pieces => pieces.Count > 0);
+        await Task.WhenAll(lost.Select(piece => Archive.DeleteAsync(piece.Name, Token)));
+        await NextBaseAsync(root);
         Assert.Contains("lacks the WAL", (await RunAsync("archive", "check", "--dir", Dir)).Error, StringComparison.Ordinal);
 
         string afterGap = await ChangeAsync(root);
@@ -141,7 +151,7 @@ public sealed class ArchivedShardTests : IAsyncDisposable
 
     private static async Task<string> SqlAsync(string uri, string sql)
     {
-        await using var connection = new Npgsql.NpgsqlConnection(BranchUri.ConnectionString(uri));
+        await using var connection = new Npgsql.NpgsqlConnection(LocalDatabase.Parse(uri).ToString());
         await connection.OpenAsync(Token);
         await using var command = new Npgsql.NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
         return $"{await command.ExecuteScalarAsync(Token)}";

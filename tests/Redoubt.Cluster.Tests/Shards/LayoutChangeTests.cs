@@ -25,8 +25,8 @@ public sealed class LayoutChangeTests : IAsyncDisposable
         await bank.CreateAsync();
         await ExecuteAsync(uri, Layouts.CreateTable);
         await _clusters.OnAsync(Name, "snapshot", "create", "before");
-        string branch = JsonDocument.Parse(await _clusters.OnAsync(Name, "branch", "create", "dev", "-o", "json"))
-            .RootElement.GetProperty("uri").GetString()!;
+        string branch = JsonElement.Parse(await _clusters.OnAsync(Name, "branch", "create", "dev", "-o", "json"))
+            .GetProperty("uri").GetString()!;
         await BranchCluster.SqlAsync(branch, "DELETE FROM wide WHERE i % 100 = 0");
         await ExecuteAsync(uri, "DELETE FROM wide WHERE i % 50 = 1");
 

@@ -1,6 +1,5 @@
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -112,7 +111,7 @@ public sealed class LostHolderTests : IAsyncDisposable
 
     private static async Task<object?> OnBranchAsync(string uri, string sql)
     {
-        await using var connection = new NpgsqlConnection(BranchUri.ConnectionString(uri));
+        await using var connection = new NpgsqlConnection(LocalDatabase.Parse(uri).ToString());
         await connection.OpenAsync();
         await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
         return await command.ExecuteScalarAsync();

@@ -59,7 +59,7 @@ public sealed class SkippingLoadTests
         ];
         try
         {
-            await Task.WhenAny([.. work, Task.Delay(TimeSpan.FromSeconds(seconds))]);
+            await Wait.AtMostAsync(Task.WhenAny(work), seconds * 1000);
             await TestCluster.UntilAsync(
                 async () => work.Any(w => w.IsCompleted) || (Volatile.Read(ref reads) > 40 && await replica.SkippedAsync() > 1000
                     && (await cluster.MetricsAsync(replica.Name))["redoubt_cache_evicted"] > 1000),

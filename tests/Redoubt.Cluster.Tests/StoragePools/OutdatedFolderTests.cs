@@ -19,6 +19,19 @@ public sealed class OutdatedFolderTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
     [Fact]
+    public async Task A_cluster_is_not_destroyed_while_its_pool_is_not_mounted()
+    {
+        await _pool.CreateAsync("shop", "--copies", "1");
+        await Clusters.OnAsync("shop", "down");
+        await _pool.OnAsync("down");
+        Directory.Move(_pool.Paths.Folder, Clusters.Dir("unmounted"));
+        var refused = await Commands.RunAsync("down", "--dir", Shop, "--destroy");
+        Directory.Move(Clusters.Dir("unmounted"), _pool.Paths.Folder);
+        Assert.Contains($"its data is missing from {_pool.Paths.Folder}", refused.Error);
+        await Clusters.OnAsync("shop", "down", "--destroy");
+    }
+
+    [Fact]
     public async Task A_folder_from_the_middle_of_an_upgrade_does_not_start_and_a_node_without_its_disk_is_not_drained()
     {
         await _pool.CreateAsync("shop", "--copies", "1", "--postgres", "17");

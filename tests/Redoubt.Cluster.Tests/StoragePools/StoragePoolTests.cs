@@ -29,8 +29,8 @@ public sealed class StoragePoolTests : IAsyncLifetime
         string uri = await ClusterTemplate.UpAsync(Clusters.Dir("shop"), copies: 3);
         await ExecuteAsync(uri, "CREATE TABLE marks AS SELECT 1 AS i");
         await Clusters.OnAsync("shop", "snapshot", "create", "before");
-        string branch = JsonDocument.Parse(await Clusters.OnAsync("shop", "branch", "create", "dev", "-o", "json"))
-            .RootElement.GetProperty("uri").GetString()!;
+        string branch = JsonElement.Parse(await Clusters.OnAsync("shop", "branch", "create", "dev", "-o", "json"))
+            .GetProperty("uri").GetString()!;
         await BranchCluster.SqlAsync(branch, "INSERT INTO marks VALUES (2)");
         await ExecuteAsync(uri, "DELETE FROM marks");
         var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(50) };

@@ -130,7 +130,7 @@ public sealed class ReaderSoakTests
         var decoding = slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
         double spilled = 0;
         long most = 0;
-        for (; !decoding.IsCompleted; await Task.WhenAny(decoding, Task.Delay(1000)))
+        for (; !decoding.IsCompleted; await Wait.AtMostAsync(decoding, 1000))
         {
             spilled = Math.Max(spilled, await reader.MetricAsync("redoubt_cache_spilled_bytes"));
             var used = await Tool.RunAsync("du", ["-sm", reader.DataDir]);

@@ -8,7 +8,7 @@ namespace Redoubt.Cluster.Tests.Streams;
 public sealed class StreamKafkaTests(StreamCluster cluster)
 {
     [Fact]
-    public async Task Events_reach_their_topics_in_order_for_each_key_and_one_that_is_too_large_holds_its_table()
+    public async Task Events_reach_their_topics_in_order_for_each_key_and_one_that_is_too_large_stops_the_stream()
     {
         await using var kafka = await MockKafka.StartAsync();
         await using var stream = await cluster.PrepareAsync("wire");
@@ -21,15 +21,13 @@ public sealed class StreamKafkaTests(StreamCluster cluster)
 
         await stream.SqlAsync("INSERT INTO documents VALUES (4711, repeat('x', 30000))");
         await workload.WriteAsync(20);
-        var held = await stream.UntilAsync("the hold", s => s.Tables.Any(t => t.State == StreamTableStates.Held));
-        Assert.Matches("documents.*4711|4711.*documents", held.Message);
-        await cluster.OnAsync("stream", "snapshot", stream.Name, "--tables", "documents");
+        var stopped = await stream.UntilAsync("the stop", s => s is { State: StreamStates.Stopped, Reason: StreamReasons.EventTooLarge });
+        Assert.Matches("documents.*4711|4711.*documents", stopped.Message);
         await cluster.OnAsync("stream", "update", stream.Name, "--max-event-bytes", "100000");
         await stream.CatchUpAsync();
 
         await AssertFoldsAsync(kafka, stream, "plain");
-        var document = Assert.Single(
-            await ReadAsync(kafka, stream.TopicOf("documents")), r => !r.Value!.Contains("\"op\":\"t\"", StringComparison.Ordinal));
+        var document = Assert.Single(await ReadAsync(kafka, stream.TopicOf("documents")));
         Assert.Equal(30_000, JsonElement.Parse(document.Value!).GetProperty("after").GetProperty("body").GetString()!.Length);
     }
 

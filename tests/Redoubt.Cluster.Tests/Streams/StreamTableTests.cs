@@ -7,7 +7,7 @@ namespace Redoubt.Cluster.Tests.Streams;
 public sealed class StreamTableTests(StreamCluster cluster)
 {
     [Fact]
-    public async Task A_table_without_a_replica_identity_is_refused_at_first_and_excluded_later_and_never_stops_the_application()
+    public async Task A_table_without_a_replica_identity_is_refused_at_first_and_published_later_and_never_stops_the_application()
     {
         await using var stream = await cluster.PrepareAsync("keyless");
         await stream.SqlAsync("CREATE TABLE first (id int); INSERT INTO first VALUES (1)");
@@ -20,15 +20,15 @@ public sealed class StreamTableTests(StreamCluster cluster)
         await stream.CreateAsync();
         await stream.CatchUpAsync(tables: 1);
         await stream.SqlAsync("CREATE TABLE later (id int); INSERT INTO later VALUES (1), (2)");
-        await stream.UntilAsync("the exclusion", s => s.Tables.Any(t => t is { Name: "public.later", State: StreamTableStates.Excluded }));
+        await stream.CatchUpAsync(tables: 2);
         await stream.SqlAsync("UPDATE later SET id = 3 WHERE id = 2; DELETE FROM later WHERE id = 1; INSERT INTO first VALUES (4)");
-        Assert.Contains("'public.later' has no replica identity", (await stream.CatchUpAsync(tables: 1)).Message, StringComparison.Ordinal);
+        await stream.UntilAsync("the hold", s => s.Message?.Contains("'public.later' has no replica", StringComparison.Ordinal) == true);
 
         await stream.SqlAsync("ALTER TABLE later REPLICA IDENTITY FULL");
         await stream.CatchUpAsync(tables: 2);
         await stream.SqlAsync("DELETE FROM later");
         await stream.CatchUpAsync();
-        Assert.Equal(("r2 c4", "r3 d3"), (stream.Outline(stream.TopicOf("first")), stream.Outline(stream.TopicOf("later"))));
+        Assert.Equal(("r2 c4", "c1 c2 u3 d t r3 d3"), (stream.Outline(stream.TopicOf("first")), stream.Outline(stream.TopicOf("later"))));
         Assert.DoesNotContain(
             await stream.MetricsAsync(), m => m.Key.StartsWith("redoubt_stream_stopped", StringComparison.Ordinal) && m.Value > 0);
     }
@@ -133,6 +133,6 @@ public sealed class StreamTableTests(StreamCluster cluster)
         await stream.UntilAsync("the new table's rows", _ => stream.Outline(stream.TopicOf("t")).Contains("r3", StringComparison.Ordinal));
         await stream.SqlAsync("INSERT INTO t VALUES (4)");
         await stream.CatchUpAsync();
-        Assert.Equal("r1 c2 t r3 c4", stream.Outline(stream.TopicOf("t")));
+        Assert.Equal("r1 c2 c3 t r3 c4", stream.Outline(stream.TopicOf("t")));
     }
 }

@@ -99,6 +99,7 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     private static string Outline(JsonElement e) => e.GetProperty("op").GetString() switch
     {
         "t" => "t",
+        "d" when e.GetProperty("before").ValueKind == JsonValueKind.Null => "d",
         var op => $"{op}{e.GetProperty(op == "d" ? "before" : "after").GetProperty("id")}",
     };
 

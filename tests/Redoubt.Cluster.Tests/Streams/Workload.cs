@@ -30,7 +30,8 @@ internal sealed class Workload(TestStream stream, int seed)
 
     public async Task AddTableAsync(string table, int rows)
     {
-        await stream.SqlAsync(CreateTable(table, rows));
+        await using var session = await stream.Cluster.ConnectAsync(stream.Database);
+        await CommitAsync(session, table, CreateTable(table, rows));
         _tables = _tables.Add(table);
     }
 
@@ -84,7 +85,7 @@ internal sealed class Workload(TestStream stream, int seed)
                 Update(table, _chores)),
             Chore.RewriteTable => ExecuteAsync(session, $"ALTER TABLE {table} ALTER version TYPE bigint USING version + 0"),
             Chore.RewriteCatalog => ExecuteAsync(session, "VACUUM FULL pg_class"),
-            _ => ExecuteAsync(session, CreateTable(name, rows: 2000)),
+            _ => CommitAsync(session, name, CreateTable(name, rows: 2000)),
         });
         _tables = chore == Chore.AddTable ? _tables.Add(name) : _tables;
     });

@@ -64,6 +64,11 @@ public sealed class UnarchivedWalTests
         await Wait.UntilAsync("the processes to end", () => !status.Processes.Any(process => ProcessTree.IsAlive(process.Pid!.Value)));
         Assert.Contains("is not deleted", (await cluster.TryAsync("down", "--destroy")).Error);
 
+        // The last WAL does not go into an empty mount point.
+        string mountPoint = Directory.CreateDirectory(cluster.Clusters.Dir("disk")).FullName;
+        Assert.Contains("its archive is missing", (await cluster.TryAsync("down", "--destroy")).Error);
+        Directory.Delete(mountPoint);
+
         BringArchiveBack(cluster);
         await cluster.OnAsync("down", "--destroy");
         Assert.False(Directory.Exists(cluster.Paths.Folder));
@@ -87,6 +92,27 @@ public sealed class UnarchivedWalTests
 
         await SucceedAsync(["restore", "--from", $"{ArchiveOf(cluster)}/{volume}", .. cluster.Clusters.As("undone")]);
         Assert.Equal("17 a b c", await cluster.StateAsync("undone"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_archive_that_a_running_cluster_was_given_gets_its_WAL_before_it_is_destroyed(bool hadArchive)
+    {
+        await using var cluster = new UpgradingCluster();
+        await (hadArchive ? StartAsync(cluster) : cluster.UpAsync(copies: 1, groups: 1));
+        await cluster.MarkAsync("a");
+        await cluster.OnAsync("up", "--archive", cluster.Clusters.Archive);
+
+        string refusal = (await cluster.TryAsync("down", "--destroy")).Error;
+        foreach (string command in Assert.Single(refusal.Trim().Split("the command after: ")[1..]).Split(" && "))
+        {
+            await SucceedAsync([.. command.Split(' ').Skip(1)]);
+        }
+
+        await cluster.OnAsync("down", "--destroy");
+        await SucceedAsync(["restore", "--from", cluster.Clusters.Archive, .. cluster.Clusters.As("last")]);
+        Assert.Equal("17 a", await cluster.StateAsync("last"));
     }
 
     [Fact]

@@ -1,10 +1,12 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Npgsql;
 using Redoubt.Cluster.Tests.Branches;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -94,9 +96,12 @@ public sealed class UpgradeCommandTests
         Assert.Equal("18 a b", await BranchCluster.SqlAsync(uri, state));
 
         Assert.Equal("17 a b", await cluster.StateAsync());
-        Assert.Equal(
-            (stored, postmaster),
-            (await File.ReadAllTextAsync(cluster.Paths.Spec), (await cluster.StatusAsync()).Processes[0].PostgresPid));
+        Assert.Equal(postmaster, (await cluster.StatusAsync()).Processes[0].PostgresPid);
+
+        // The branch keeps the build that has upgraded it.
+        var expected = JsonNode.Parse(stored)!;
+        expected["builds"]!["18"] = await PostgresBinaries.EnsureAsync(18);
+        Assert.Equal(expected.ToJsonString(), JsonNode.Parse(await File.ReadAllTextAsync(cluster.Paths.Spec))!.ToJsonString());
     }
 
     [Fact]
@@ -136,7 +141,7 @@ public sealed class UpgradeCommandTests
 
         var asked = await cluster.TryAsync("upgrade", "--rollback", "-o", "json");
         Assert.Equal(1, asked.ExitCode);
-        Assert.True(JsonDocument.Parse(asked.Output).RootElement.GetProperty("lostCommits").GetInt64() >= counted.Commits + 1);
+        Assert.True(JsonElement.Parse(asked.Output).GetProperty("lostCommits").GetInt64() >= counted.Commits + 1);
         Assert.Equal("18 a b c", await cluster.StateAsync());
         Assert.Contains("snapshot delete before-rollback", await cluster.OnAsync("upgrade", "--rollback", "--force"));
         Assert.Equal("17 a", await cluster.StateAsync());

@@ -28,7 +28,7 @@ public sealed class ConsoleTests(ShownCluster cluster) : IClassFixture<ShownClus
             ("load", ".legend", "Lock"),
             ("branches", ".tree li li", "pr-12"),
             ("streams", "main", "Streaming"),
-            ("backups", "main:has(.bar.good):has(.pin)", "--to-time"),
+            ("backups", "main:has(.bar.good):has(.pin)", "restore --from"),
             ("history", ".transactions", cluster.Xid),
         ];
         foreach (var (page, selector, text) in pages)
@@ -252,6 +252,10 @@ public sealed class ConsoleTests(ShownCluster cluster) : IClassFixture<ShownClus
                 Assert.Empty(await browser.Page.Locator(".problem").AllTextContentsAsync());
             }
 
+            await browser.ShowAsync("backups");
+            Assert.DoesNotMatch("Not known|None|Off", await browser.Main.InnerTextAsync());
+            await browser.ShowAsync("overview");
+            await browser.SaysAsync(".actions", (await Commands.ClusterStatusAsync(cluster.Dir)).Endpoints!.Gateway!);
             await browser.ShowAsync("load?since=300");
             await browser.SaysAsync(".legend", "Asleep");
             Assert.Equal("Sleeping", (await Commands.ClusterStatusAsync(cluster.Dir)).Phase);

@@ -63,8 +63,10 @@ public sealed class ScriptTests
         var child = await volume.StartAgentAsync("child", settings, untilReady: false);
         var told = await gateway.StateAsync(ProcessStates.Failed);
         Assert.Equal("dev", told.Route);
-        Assert.EndsWith("at line 3: invalid input syntax for type integer: \"…\" (SQLSTATE 22P02)", told.Refusal, StringComparison.Ordinal);
-        Assert.Equal(told.Refusal, (await child.StatusAsync()).Text("scriptError"));
+        Assert.Equal(("its script has failed, and its status says why", "its status says why"), (told.Refusal, told.Message));
+        Assert.EndsWith(
+            "at line 3: invalid input syntax for type integer: \"…\" (SQLSTATE 22P02)", (await child.StatusAsync()).Text("scriptError"),
+            StringComparison.Ordinal);
         await AssertClosedAsync(child);
 
         Write(first, second, third with { Database = "missing" });

@@ -40,7 +40,7 @@ public sealed class HistoryArgumentsTests
             (Undo with { Since = "1h" }, "--since, --until and --table"),
             (Undo with { Xid = "7", Branch = "a -c role=b" }, "not a valid branch name"),
             (Recover with { Xid = "7", Names = ["a", "b"], As = "c" }, "one at a time"),
-            (Diff with { Branch = "dev", WithScript = true }, "leave it out"),
+            (Diff with { From = "1h", WithScript = true }, "leave it out"),
             (Recover, "either --before"),
             (Recover with { Xid = "7", At = "now" }, "either --before"),
             (Recover with { Xid = "7", As = "u", Replace = true }, "give one"),

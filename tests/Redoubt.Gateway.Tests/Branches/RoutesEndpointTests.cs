@@ -55,6 +55,20 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         Assert.Equal(1000, _gateway.Served.Routes.Branches.Count);
     }
 
+    [Fact]
+    public async Task List_with_a_port_in_use_counts_and_is_not_confirmed_until_the_port_is_free()
+    {
+        using var other = new System.Net.Sockets.TcpListener(IPAddress.Loopback, Local.Children.FreePorts.Take(1)[0]);
+        other.Start();
+        byte[] list = new RouteList([new BranchRoute("dev", Id) { Port = ((IPEndPoint)other.LocalEndpoint).Port }]).ToJson();
+
+        Assert.Equal(HttpStatusCode.Conflict, (await PutAsync(list)).Status);
+        Assert.Single(_gateway.Served.Routes.Branches);
+        Assert.NotEqual(RouteList.Hash(list), (await StatusAsync()).RoutesHash);
+        other.Stop();
+        await Eventually.TrueAsync(async () => (await PutAsync(list)).Status == HttpStatusCode.OK);
+    }
+
     [Theory]
     [InlineData("", "no list")]
     [InlineData("{}", "no list")]

@@ -31,6 +31,15 @@ public sealed class LoginPolicyTests(LoginDatabase shared) : LinkedGatewayTest(s
     }
 
     [Fact]
+    public async Task Ciphers_that_the_gateway_cannot_apply_admit_nobody()
+    {
+        await ApplyAsync("ssl_ciphers = HIGH");
+        using var client = await RawClient.ConnectAsync(Gateway.Port);
+        Assert.Equal(SqlStates.InvalidAuthorization, await client.LogInAsync(RawClient.Startup("app")));
+        Assert.Contains("ssl_ciphers", MessageOf(client), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Handshake_that_came_before_the_policy_gets_no_login()
     {
         using var client = await RawClient.ConnectAsync(Gateway.Port);

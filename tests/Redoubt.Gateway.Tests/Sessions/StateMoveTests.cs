@@ -156,7 +156,7 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     [InlineData("select setseed(0.5)", null, "seed")]
     [InlineData("begin; set local seed = 0.5; rollback", null, "seed")]
     [InlineData("select pg_create_physical_replication_slot('s', false, true)", "select pg_drop_replication_slot('s')", "slot")]
-    [InlineData("select pg_backup_start('b', true)", "select pg_backup_stop(false)", "base backup")]
+    [InlineData("select pg_backup_start('redoubt_import_' || md5(''), true)", "select pg_backup_stop(false)", "base backup")]
     [InlineData(
         "create extension if not exists dblink; select dblink_connect('host=127.0.0.1 user=postgres port=' || current_setting('port'))",
         "select dblink_disconnect()",

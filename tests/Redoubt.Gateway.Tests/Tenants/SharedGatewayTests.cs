@@ -77,6 +77,41 @@ public sealed class SharedGatewayTests(LoginDatabase shared) : IAsyncLifetime
         Assert.Equal((atA, atB), (Of(A).Sessions.Count, Of(B).Sessions.Count));
     }
 
+    [Theory]
+    [InlineData("app.dev.shop.a", null, "app dev a/shop")]
+    [InlineData("ada.byron.dev.shop.b", "dev", "ada.byron dev b/shop")]
+    [InlineData("app.dev", null, "app dev ")]
+    [InlineData("app.dev.shop.c", null, "app.dev.shop c ")]
+    [InlineData("ada.byron", "dev", null)]
+    [InlineData("app", null, null)]
+    [InlineData("app.", null, null)]
+    public void A_user_name_has_one_meaning_or_none(string user, string? named, string? expected) => Assert.Equal(
+        expected,
+        BranchUser.Read(user, named, _gateway.Clusters.Serves) is var (role, branch, cluster) ? $"{role} {branch} {cluster}" : null);
+
+    [Theory]
+    [InlineData("app.dev.shop.b", null, true)]
+    [InlineData("app.dev.shop.b", "shop-branches.b.svc", true)]
+    [InlineData("app.dev", "shop-branches.b.svc", true)]
+    [InlineData("app.dev.shop.b", "shop-branches.a.svc", false)]
+    [InlineData("app.dev.shop.a", null, false)]
+    [InlineData("app.dev", null, false)]
+    [InlineData("app", "shop-branches.b.svc", false)]
+    public async Task A_user_name_selects_a_branch_with_and_without_a_server_name(string user, string? serverName, bool arrives)
+    {
+        var dev = new BranchRoute("dev", Guid.NewGuid().ToString());
+        Of(A).TakeRoutes(new RouteList([]), "", nonce: null);
+        Of(B).TakeRoutes(new RouteList([dev]), "", nonce: null);
+        using var client = await RawClient.ConnectAsync(_gateway.Server.BranchAddress!.Port);
+        await (serverName is null ? Task.CompletedTask : client.StartTlsAsync(serverName));
+
+        var login = client.LogInAsync(RawClient.Startup(user));
+        await Eventually.TrueAsync(() => login.IsCompleted || Of(B).Routes.Find("dev")!.IsWanted);
+        Assert.Equal(arrives, !login.IsCompleted);
+        Of(B).TakeRoutes(new RouteList([]), "", nonce: null);
+        Assert.NotNull(await login);
+    }
+
     [Fact]
     public async Task A_cluster_can_neither_serve_another_nor_send_a_list()
     {
@@ -151,7 +186,11 @@ public sealed class SharedGatewayTests(LoginDatabase shared) : IAsyncLifetime
             (await ListAsync(A.Listed with { WantedLogins = ListedTenant.SleepId(_a.State.Name, epoch) }))[A.Listed.Name].Logins;
     }
 
-    private TestGateway Start(string pod) => new(options => options with { TenantsDir = Path.Combine(_folder.FullName, pod) });
+    private TestGateway Start(string pod) => new(options => options with
+    {
+        TenantsDir = Path.Combine(_folder.FullName, pod),
+        BranchListen = new(System.Net.IPAddress.Loopback, 0),
+    });
 
     private ClusterGateway Of(TestTenant tenant) => _gateway.Clusters.OfAgent(tenant.Listed.Volume)!;
 

@@ -41,6 +41,21 @@ public sealed class DiffEdgeTests(StockServers servers)
         await StockServers.DropAsync(database);
     }
 
+    [Theory]
+    [InlineData("INSERT INTO t VALUES (1)", HistoryOutput.Table, "t")]
+    [InlineData("INSERT INTO t VALUES (1)", HistoryOutput.Sql, "t")]
+    [InlineData("ALTER TABLE t SET LOGGED; INSERT INTO t VALUES (1)", HistoryOutput.Sql, null)]
+    [InlineData("CREATE TABLE p (v int); ALTER TABLE t INHERIT p; INSERT INTO t VALUES (1)", HistoryOutput.Table, "p")]
+    public async Task Rows_that_are_asked_for_and_not_known_are_refused(string change, HistoryOutput form, string? table)
+    {
+        await using var states = await TwoStates.OfAsync(await servers.CreateAsync("CREATE UNLOGGED TABLE t (v int)"), change);
+
+        var refusal = await Assert.ThrowsAsync<HistoryException>(() => states.DiffAsync(form, table));
+
+        Assert.Contains("unlogged", refusal.Message, StringComparison.Ordinal);
+        await states.DiffAsync(HistoryOutput.Table);
+    }
+
     [Fact]
     public async Task Returned_sequence_values_are_no_change_and_a_script_does_not_take_back_an_advance()
     {

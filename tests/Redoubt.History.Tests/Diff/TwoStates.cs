@@ -87,7 +87,7 @@ internal sealed class TwoStates(Database before, Database after, ChangedBlocks e
 
     /// <summary>The one database of the document.</summary>
     public async Task<JsonElement> JsonAsync(string? table = null) => Assert.Single(
-        JsonDocument.Parse(await DiffAsync(HistoryOutput.Json, table)).RootElement.GetProperty("databases").EnumerateArray());
+        JsonElement.Parse(await DiffAsync(HistoryOutput.Json, table)).GetProperty("databases").EnumerateArray());
 
     /// <summary>Applies the script to a copy of the earlier state, which must then equal the later one.</summary>
     public async Task<string> AssertScriptAsync(ChangedBlocks? changed = null, string? table = null)

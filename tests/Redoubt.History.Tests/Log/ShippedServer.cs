@@ -153,7 +153,7 @@ internal sealed class ShippedServer : IAsyncDisposable
     }
 
     public async Task<JsonElement[]> ListAsync(HistoryRequest request) =>
-        [.. JsonDocument.Parse(await PrintAsync(request with { Output = HistoryOutput.Json })).RootElement.EnumerateArray()];
+        [.. JsonElement.Parse(await PrintAsync(request with { Output = HistoryOutput.Json })).EnumerateArray()];
 
     public async ValueTask DisposeAsync()
     {

@@ -54,6 +54,20 @@ public sealed class DroppedDatabaseTests(StockServers servers)
         await StockServers.DropAsync(kept);
     }
 
+    [Theory]
+    [InlineData("DELETE FROM t", "true")]
+    [InlineData("REVOKE ALL ON t FROM PUBLIC", "false")]
+    public async Task A_copy_gives_no_access_that_its_database_has_lost(string since, string admits)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, "CREATE TABLE t (); GRANT SELECT ON t TO PUBLIC", since);
+        var copy = mistake.Live with { Name = $"{mistake.Live.Name}_copy" };
+
+        await RecoverAsync(mistake.Before, $"{mistake.Live.Name} --as {copy.Name}");
+
+        Assert.Equal(admits, await mistake.ReadAsync($"SELECT has_database_privilege('public', '{copy.Name}', 'CONNECT')"));
+        await StockServers.DropAsync(copy);
+    }
+
     private static Task<RecoveryReport> RecoverAsync(Database past, string arguments) => DatabaseRecovery.RunAsync(
         past, past with { Name = "postgres" }, Mistake.Parse($"database {arguments}"), new Mistake(past, past), default);
 

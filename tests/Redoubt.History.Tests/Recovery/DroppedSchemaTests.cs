@@ -33,6 +33,7 @@ public sealed class DroppedSchemaTests(StockServers servers)
             INSERT INTO s.t (u, note) VALUES (1, 'kept')
             """,
             wrong, major);
+        await mistake.Live.RunAsync((await mistake.RefusalAsync("schema s --replace")).Split("first run ")[1]);
         if (isSame)
         {
             Assert.Equal(
@@ -44,8 +45,6 @@ public sealed class DroppedSchemaTests(StockServers servers)
 
         Assert.Empty(report.Dependents.Concat(report.LeftOut));
         Assert.Equal(!isSame, report.Notes.Exists(note => note.Contains("is advanced", StringComparison.Ordinal)));
-        Assert.Contains(report.Notes, note => note.StartsWith("Row security of s.t", StringComparison.Ordinal));
-        await mistake.Live.RunAsync("ALTER TABLE s.t ENABLE ROW LEVEL SECURITY");
         await mistake.AssertAsBeforeAsync();
     }
 

@@ -158,9 +158,10 @@ public sealed class DroppedTableTests(StockServers servers)
         await mistake.AssertAsBeforeAsync();
 
         await mistake.Live.RunAsync("SELECT lo_unlink(5001), lo_put(5002, 0, 'x'); DELETE FROM t");
-        var report = await mistake.RecoverAsync("t", replace: true);
-        Assert.Equal(["1 large object"], report.Recreated);
-        Assert.Contains("5002", Assert.Single(report.Notes), StringComparison.Ordinal);
+        await mistake.RefusedAsync("such as 5002, have changed", "t", replace: true);
+        await mistake.Live.RunAsync("SELECT lo_unlink(5002)");
+        Assert.Equal(["2 large objects"], (await mistake.RecoverAsync("t", replace: true)).Recreated);
+        await mistake.AssertAsBeforeAsync();
     }
 
     private async Task AllPartsAsync(int major, string more)

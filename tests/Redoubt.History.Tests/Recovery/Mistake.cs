@@ -26,6 +26,9 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
     /// <summary>The last state before sequences got new files, if they did.</summary>
     public Database? BeforeRewrite { get; set; }
 
+    /// <summary>A dropped table was gone before the one that has its name was created.</summary>
+    public bool WasDroppedFirst { get; set; } = true;
+
     public static async Task<Mistake> MakeAsync(
         StockServers servers, string setup, string mistake, int major = 17, string options = "ENCODING 'UTF8'")
     {
@@ -72,7 +75,8 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
         };
     }
 
-    public string Command(IEnumerable<string> tables, bool replace) => $"table {string.Join(' ', tables)}{(replace ? " --replace" : "")}";
+    public Remedy Recovery(IEnumerable<string> tables, bool replace) =>
+        new(null, $"table {string.Join(' ', tables)}{(replace ? " --replace" : "")}", "");
 
     /// <summary>Each recovery gets a past state of its own, as it gets a branch.</summary>
     private async Task<RecoveryReport> RunAsync(HistoryRequest request, CancellationToken cancellation)
@@ -99,8 +103,15 @@ internal sealed class Mistake(Database before, Database live) : IRecoveryHost, I
             BeforeRewrite is not null && file != default ? (BeforeRewrite, default(FileId))
             : BeforeDrop is null ? null : (BeforeDrop, null));
 
-    public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false) => Assert.Contains(
-        words, (await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace))).Message, StringComparison.Ordinal);
+    public Task<bool> WasGoneBeforeAsync(uint table, uint xmin, CancellationToken cancellation) => Task.FromResult(WasDroppedFirst);
+
+    /// <summary>The words may be in the message, or in a remedy's command after a colon.</summary>
+    public async Task RefusedAsync(string words, string table, string? name = null, bool replace = false)
+    {
+        var refusal = await Assert.ThrowsAsync<HistoryException>(() => RecoverAsync(table, name, replace));
+        var commands = (refusal.Remedies ?? []).Select(remedy => remedy.Command);
+        Assert.Contains(words, string.Join(": ", commands.Prepend(refusal.Message)), StringComparison.Ordinal);
+    }
 
     public async Task AssertAsBeforeAsync() => AssertSame(await DumpAsync(Before), await DumpAsync(live));
 

@@ -38,19 +38,18 @@ public sealed class ReplacedRowsTests(StockServers servers)
 
     [Fact]
     [Full]
-    public async Task A_partition_that_has_come_or_gone_is_refused_and_a_conversion_is_named()
+    public async Task A_partition_that_has_come_or_gone_is_refused()
     {
         await using var mistake = await Mistake.MakeAsync(
             servers,
             """
             CREATE TABLE a (v int) PARTITION BY LIST (v); CREATE TABLE b (v int) PARTITION BY LIST (v);
-            CREATE TABLE moved PARTITION OF a DEFAULT; INSERT INTO a VALUES (1); CREATE TABLE t AS SELECT 5 v
+            CREATE TABLE moved PARTITION OF a DEFAULT; INSERT INTO a VALUES (1)
             """,
-            "ALTER TABLE a DETACH PARTITION moved; ALTER TABLE b ATTACH PARTITION moved DEFAULT; ALTER TABLE t ALTER v TYPE int USING -v");
+            "ALTER TABLE a DETACH PARTITION moved; ALTER TABLE b ATTACH PARTITION moved DEFAULT");
 
         Assert.Matches("detached", (await Assert.ThrowsAsync<HistoryException>(() => mistake.RecoverAsync("a", replace: true))).Message);
         Assert.Matches("attached", (await Assert.ThrowsAsync<HistoryException>(() => mistake.RecoverAsync("b", replace: true))).Message);
-        Assert.Contains((await mistake.RecoverAsync("t", replace: true)).Notes, note => note.Contains("USING", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -82,18 +81,18 @@ public sealed class ReplacedRowsTests(StockServers servers)
         await using var mistake = await Mistake.MakeAsync(
             servers, "CREATE TABLE t (id serial, a varchar(5), b text, n numeric(9, 4)); INSERT INTO t (a, b, n) VALUES ('a', 'b', 1.2345)",
             """
-            INSERT INTO t DEFAULT VALUES; ALTER TABLE t RENAME a TO c; ALTER TABLE t RENAME b TO a; ALTER TABLE t RENAME c TO b;
-            ALTER TABLE t ALTER id TYPE bigint, ALTER b TYPE text, ADD added int DEFAULT 7
+            INSERT INTO t DEFAULT VALUES; ALTER TABLE t RENAME a TO c;
+            ALTER TABLE t ALTER c TYPE text, ADD added int DEFAULT 7
             """);
 
         var notes = (await mistake.RecoverAsync("t", replace: true)).Notes;
-        Assert.Equal(["a", "added", "b", "id"], notes.Select(note => note.Split('"')[1]).Order());
+        Assert.Equal(["added"], notes.Select(note => note.Split('"')[1]).Order());
         Assert.Equal("(1,a,b,1.2345,7) 3", await mistake.ReadAsync("SELECT t::text FROM t UNION ALL SELECT nextval('t_id_seq')::text"));
 
-        await mistake.Live.RunAsync("ALTER TABLE t ALTER n TYPE numeric(9, 2)");
+        await mistake.Live.RunAsync("ALTER TABLE t DROP c; ALTER TABLE t RENAME b TO a");
+        await mistake.RefusedAsync("has taken the name a", "t", replace: true);
+        await mistake.Live.RunAsync("ALTER TABLE t DROP a, ALTER n TYPE numeric(9, 2)");
         await mistake.RefusedAsync("column \"n\" of public.t has changed", "t", replace: true);
-        await mistake.Live.RunAsync("ALTER TABLE t DROP b");
-        await mistake.RefusedAsync("RENAME \"a\" TO \"b\" first", "t", replace: true);
         await mistake.Live.RunAsync("DROP TABLE t; CREATE TABLE t (id int, a text, b text)");
         await mistake.RecoverAsync("t", replace: true);
         Assert.Equal("(1,a,b,1.2345)", await mistake.ReadAsync("SELECT t FROM t"));

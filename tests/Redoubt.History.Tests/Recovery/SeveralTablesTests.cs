@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Redoubt.History.Recovery;
+using Redoubt.History.Servers;
 
 namespace Redoubt.History.Tests.Recovery;
 
@@ -42,7 +43,8 @@ public sealed class SeveralTablesTests(StockServers servers)
     {
         await using var mistake = await Mistake.MakeAsync(servers, Circle, $"{wrong}; INSERT INTO plans VALUES (2)");
 
-        Assert.EndsWith($": {command}", await mistake.RefusalAsync("table p --replace"), StringComparison.Ordinal);
+        var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.RunAsync("table p --replace"));
+        Assert.Equal(command, Assert.Single(refusal.Remedies!).Command);
         await mistake.RunAsync(command);
 
         Assert.Equal("2", await mistake.ReadAsync("DELETE FROM plans WHERE id = 2 RETURNING id"));

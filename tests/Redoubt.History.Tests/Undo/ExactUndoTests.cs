@@ -171,6 +171,19 @@ public sealed class ExactUndoTests(StockServers servers)
     }
 
     [Fact]
+    public async Task A_script_runs_after_an_undo_of_surrounding_transactions_in_another_database()
+    {
+        await using var other = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t AS SELECT generate_series(1, 2) v", "DELETE FROM t WHERE v = 1");
+        await using var mistake = await Mistake.MakeAsync(servers, "CREATE TABLE t AS SELECT 1 v", "DELETE FROM t");
+        string script = (await mistake.UndoAsync(apply: false)).Output;
+        await other.TakeBackAsync(other.Commit, await other.ThenAsync("DELETE FROM t"));
+
+        Assert.Equal("", await mistake.PsqlAsync(script));
+        Assert.Equal("t(1)", await mistake.RowsAsync());
+    }
+
+    [Fact]
     public async Task A_script_does_not_insert_a_row_again_whose_key_has_changed()
     {
         await using var mistake = await Mistake.MakeAsync(
@@ -189,7 +202,7 @@ public sealed class ExactUndoTests(StockServers servers)
         await using var mistake = await Mistake.MakeAsync(
             servers, "CREATE TABLE t (id serial PRIMARY KEY, v text); INSERT INTO t (v) VALUES ('old'); CREATE UNLOGGED TABLE cache ()",
             "UPDATE t SET v = NULL; INSERT INTO t (v) VALUES ('new')");
-        var json = JsonDocument.Parse((await mistake.UndoAsync(apply: false, output: HistoryOutput.Json)).Output).RootElement;
+        var json = JsonElement.Parse((await mistake.UndoAsync(apply: false, output: HistoryOutput.Json)).Output);
 
         Assert.False(json.GetProperty("applied").GetBoolean());
         Assert.Contains("public.cache", json.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);

@@ -15,9 +15,9 @@ public sealed class SchemaTests(StockServers servers)
     private const string Sql = "DELETE FROM t WHERE id = 1; UPDATE t SET v = 'x', m = 'bad'; INSERT INTO t VALUES (3, 'c', 'bad')";
 
     [Theory]
-    [InlineData("ALTER TABLE t RENAME v TO w; ALTER TABLE t RENAME TO u; CREATE TABLE t (id int)", "u(1,a,good,2) u(2,b,good,4)")]
+    [InlineData("ALTER TABLE t RENAME v TO w; ALTER TABLE t RENAME TO u; CREATE VIEW t AS TABLE u", "u(1,a,good,2) u(2,b,good,4)")]
     [InlineData("ALTER TABLE t ADD n int, ADD d int DEFAULT 7; ALTER TABLE t ALTER d SET DEFAULT 8", "t(1,a,good,2,,7) t(2,b,good,4,,7)")]
-    [InlineData("ALTER TABLE t DROP v; ALTER TABLE t ADD v text", "t(1,good,2,) t(2,good,4,)")]
+    [InlineData("ALTER TABLE t DROP g", "t(1,a,good) t(2,b,good)")]
     [InlineData("ALTER TABLE t ALTER v TYPE text, DROP CONSTRAINT t_pkey, ALTER g DROP EXPRESSION", "t(1,a,good,2) t(2,b,good,4)")]
     [InlineData("ALTER TABLE t ALTER g SET EXPRESSION AS (id * 3)", "t(1,a,good,3) t(2,b,good,6)")]
     [InlineData(
@@ -59,7 +59,7 @@ public sealed class SchemaTests(StockServers servers)
         })
         {
             await mistake.Live.RunAsync(since);
-            string message = (await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync(skip: true))).Message;
+            string message = Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync(skip: true)));
             Assert.Contains(refusal, message, StringComparison.Ordinal);
             Assert.Contains($"recover table public.t --before {mistake.Commit.Xid}", message, StringComparison.Ordinal);
         }
@@ -72,22 +72,66 @@ public sealed class SchemaTests(StockServers servers)
             $"{Schema}; CREATE MATERIALIZED VIEW mv AS SELECT id FROM t; CREATE UNIQUE INDEX ON mv (id); SELECT lo_create(70001)"));
         foreach (var (sql, refusal) in new[]
         {
-            ("DELETE FROM t WHERE id = 1; ALTER TABLE t ADD n int", "it altered table public.t; run \"redoubt undo "),
-            ("ALTER TABLE t DROP n", "it dropped a column of table public.t; run \"redoubt recover table public.t"),
+            ("DELETE FROM t WHERE id = 1; ALTER TABLE t ADD n int", "it altered table public.t. redoubt undo "),
+            ("ALTER TABLE t DROP n", "it dropped a column of table public.t. redoubt recover table public.t"),
             ("REFRESH MATERIALIZED VIEW CONCURRENTLY mv", "refreshed materialized view public.mv"),
             ("GRANT SELECT ON t TO PUBLIC", "it altered table public.t"),
-            ("CREATE TABLE n (id serial PRIMARY KEY)", "it created table public.n; run"),
+            ("CREATE TABLE n (id serial PRIMARY KEY)", "it created table public.n. redoubt undo"),
             ("CREATE FUNCTION f() RETURNS int RETURN 1", "it created function public.f()"),
             ("ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'", "it altered type public.mood"),
-            ("SELECT lo_put(70001, 0, 'x')", "large object 70001; a branch at LSN 1/FF"),
-            ("SELECT lo_unlink(70001)", "it deleted large object 70001, which only \"recover table\""),
+            ("SELECT lo_put(70001, 0, 'x')", "large object 70001"),
+            ("SELECT lo_unlink(70001)", "it deleted large object 70001"),
             ("TRUNCATE t", "it truncated or rewrote table public.t"),
-            ("DROP TABLE t CASCADE", "it dropped table public.t; run"),
+            ("DROP TABLE t CASCADE", "it dropped table public.t. redoubt recover"),
         })
         {
             await mistake.CommitAsync(sql);
-            string message = (await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())).Message;
+            string message = Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync()));
             Assert.True(message.Contains(refusal, StringComparison.Ordinal), message);
         }
     }
+
+    [Theory]
+    [InlineData("ALTER TABLE t ADD w text; ALTER TABLE t DROP v", "may have taken its values")]
+    [InlineData("CREATE TABLE u AS SELECT id, v FROM t; ALTER TABLE t DROP v", "may have taken its values")]
+    [InlineData("ALTER TABLE t RENAME v TO old; ALTER TABLE t RENAME m TO v", "has taken the name v")]
+    [InlineData("CREATE TABLE n AS TABLE t; ALTER TABLE t RENAME TO old; CREATE VIEW t AS TABLE n", "a view has taken its name")]
+    [InlineData("ALTER TABLE t RENAME TO old; CREATE TABLE t AS TABLE old", "has taken its name")]
+    [InlineData("ALTER TABLE t ADD w int DEFAULT 0; UPDATE t SET w = id * 100", "column w of table public.t was added and filled")]
+    public async Task A_migration_that_has_moved_the_values_elsewhere_is_refused(string since, string reason)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, Schema, Sql, since);
+        Assert.Contains(reason, Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE t RENAME TO old; CREATE TABLE t AS TABLE old", "has taken its name")]
+    [InlineData("ALTER TABLE t ADD w int; UPDATE t SET w = k", "was added and filled")]
+    public async Task A_migration_of_the_parent_is_refused_for_its_partition(string since, string reason)
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers,
+            """
+            CREATE TABLE t (k int) PARTITION BY LIST (k); CREATE TABLE a PARTITION OF t FOR VALUES IN (1);
+            CREATE TABLE b PARTITION OF t DEFAULT; INSERT INTO t VALUES (1), (2)
+            """,
+            "DELETE FROM a", since);
+        Assert.Contains(reason, Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_foreign_key_that_references_another_table_is_refused()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1); CREATE TABLE t (a int REFERENCES a); "
+            + "INSERT INTO t VALUES (1)",
+            "DELETE FROM t",
+            "CREATE TABLE b (id int PRIMARY KEY); INSERT INTO b VALUES (1); DROP TABLE a CASCADE; "
+            + "ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES b");
+        string refusal = Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync()));
+        Assert.Contains("foreign key t_a_fkey", refusal, StringComparison.Ordinal);
+    }
+
+    private static string Text(HistoryException refusal) =>
+        string.Join(' ', refusal.Remedies!.Select(remedy => remedy.Command).Prepend(refusal.Message));
 }

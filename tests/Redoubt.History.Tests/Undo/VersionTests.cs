@@ -153,17 +153,63 @@ public sealed class VersionTests(StockServers servers)
         Assert.Equal("t(ann,1,2,) t(bob,1,2,)", await mistake.RowsAsync());
     }
 
+    [Theory]
+    [Full]
+    [InlineData("CREATE TABLE t (id serial)", "ALTER SEQUENCE t_id_seq RESTART", "3")]
+    [InlineData(
+        "CREATE TABLE t (id serial)", "DROP SEQUENCE t_id_seq CASCADE; ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY", "3")]
+    [InlineData(
+        "CREATE DOMAIN d numeric; CREATE SEQUENCE t_id_seq INCREMENT -1; CREATE TABLE t (id d DEFAULT nextval('t_id_seq'))",
+        "ALTER SEQUENCE t_id_seq RESTART", "-3")]
+    public async Task A_sequence_that_was_set_back_is_refused_with_the_statement_that_advances_it(string table, string since, string next)
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, $"{table}; INSERT INTO t VALUES (DEFAULT), (DEFAULT), (2147483647)", "DELETE FROM t", since);
+
+        await mistake.Live.RunAsync((await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())).Message.Split("first run ")[1]);
+
+        await mistake.UndoAsync();
+        Assert.Equal([next], await mistake.Live.TextsAsync("SELECT nextval('t_id_seq')::text"));
+    }
+
+    [Theory]
+    [Full]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Changed_columns_leave_rows_with_too_many_writers_in_conflict(bool isSeries)
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE TABLE t (id int PRIMARY KEY, locked bool, seen int); INSERT INTO t SELECT generate_series(1, 22), false",
+            "UPDATE t SET locked = true", "UPDATE t SET locked = false WHERE id = 1");
+        for (int id = 1; id <= 21; id++)
+        {
+            await mistake.Live.RunAsync($"UPDATE t SET locked = true, seen = 1 WHERE id = {id}");
+        }
+
+        var order = mistake.With(skip: true);
+        order = isSeries ? order with { Commits = [mistake.Commit, await mistake.ThenAsync("UPDATE t SET seen = 2")] } : order;
+        var undo = await Mistake.UndoAsync(order with { Request = order.Request with { ChangedColumns = true } });
+
+        Assert.Contains("more than 20 transactions", undo.Notes, StringComparison.Ordinal);
+        Assert.Equal(["22"], await mistake.Live.TextsAsync("SELECT id::text FROM t WHERE NOT locked"));
+    }
+
     [Fact]
-    public async Task Triggers_and_lagging_sequences_are_named_and_a_new_trigger_for_all_writes_is_refused()
+    public async Task A_new_trigger_is_refused_until_it_is_disabled()
     {
         await using var mistake = await Mistake.MakeAsync(
             servers, "CREATE TABLE t (id serial); INSERT INTO t VALUES (9)", "DELETE FROM t",
             "CREATE TRIGGER repack BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()");
-        Assert.Matches(@"(?s)not fire: trigger repack on public.t.*t_id_seq', 9\)", (await mistake.UndoAsync(apply: false)).Notes);
+        foreach (string mode in new[] { "", "ALWAYS" })
+        {
+            await mistake.Live.RunAsync($"ALTER TABLE t ENABLE {mode} TRIGGER repack");
+            var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync());
+            Assert.Contains("trigger repack on public.t is new", refusal.Message, StringComparison.Ordinal);
+        }
 
-        await mistake.Live.RunAsync("ALTER TABLE t ENABLE ALWAYS TRIGGER repack");
-        var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync());
-        Assert.Contains("trigger repack on public.t is new", refusal.Message, StringComparison.Ordinal);
+        await mistake.Live.RunAsync("ALTER TABLE t DISABLE TRIGGER repack");
+        await mistake.UndoAsync();
+        Assert.Equal("t(9)", await mistake.RowsAsync());
     }
 
     [Theory]

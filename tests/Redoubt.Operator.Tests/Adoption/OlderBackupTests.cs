@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
@@ -116,10 +117,74 @@ public sealed class OlderBackupTests
         Assert.Empty(_world.Pods(Names.Compute));
         Assert.Contains(live, _world.Condition(ConditionTypes.Degraded)!.Message);
 
+        _world.Remove(o => o is V1PersistentVolumeClaim claim && claim.GetLabel(Names.VolumeLabel) == live);
         _world.Successors.Clear();
         _world.Settle(20);
         Assert.Equal("Ready", _world.Status.Phase);
         Assert.Single(Claims);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_volume_waits_until_the_old_disks_name_it_although_their_pods_are_gone(bool restores)
+    {
+        _world.Add(new DatabaseSnapshot { Metadata = new() { Name = "first" }, Spec = new() { Cluster = "demo" } });
+        _world.Round();
+        string old = _world.Status.VolumeId!;
+        var target = new RestoreToSpec { Id = "back", Snapshot = "first" };
+        _world.Change(spec => (spec.Postgres.Version, spec.RestoreTo) = restores ? (17, target) : (18, null));
+        _world.RunUntil(() => _world.Status.VolumeId != old);
+
+        _world.Remove(o => o is V1Pod pod && pod.IsStorage());
+        _world.Round();
+        Assert.Equal("demo-storage-0", Assert.Single(_world.Pods(Names.Storage)).Name());
+        _world.RunUntil(() => _world.Pods(Names.Storage).Count > 1);
+        Assert.Equal(_world.Status.VolumeId, _world.Successors[old]);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_reserved_claim_stays_unless_its_own_disk_is_empty(bool hasData, bool isDeleted)
+    {
+        _world.Change(spec => spec.Postgres.Version = 18);
+        _world.RunTo(UpgradePhases.Pausing);
+        var restore = _world.BackUp();
+        _world.Settle();
+        restore();
+
+        // As disks of release 0.3.0 do, or those that came back from the same backup.
+        _world.Successors.Clear();
+        _world.IsStuck = pod => pod.Role() == Names.Reserve;
+        _world.Change(spec => spec.Postgres.Version = 17);
+        _world.Cluster.Metadata.DeletionTimestamp = isDeleted ? _world.Now : null;
+        _world.Settle(20);
+        Assert.Equal(2, Claims.Count);
+
+        var check = Assert.Single(_world.Pods(Names.Reserve));
+        Assert.Equal("demo-storage-v2-0", Assert.Single(check.Spec.Volumes).PersistentVolumeClaim.ClaimName);
+        int status = Run(check.Spec.InitContainers[0], hasData);
+        var ended = new V1ContainerStatus { State = new() { Terminated = new() { ExitCode = status } } };
+        check.Status = new() { Phase = status == 0 ? "Running" : "Failed", InitContainerStatuses = [ended] };
+        _world.Settle(10);
+        Assert.Equal(hasData ? 2 : 1, Claims.Count);
+        Assert.Equal(hasData && !isDeleted, _world.Status.Message!.Contains("kubectl -n default delete pvc", StringComparison.Ordinal));
+        Assert.Equal(hasData && !isDeleted ? 1 : 0, _world.Pods(Names.Reserve).Count);
+    }
+
+    /// <summary>The exit status of a container's command, with a folder of this machine as its disk.</summary>
+    private static int Run(V1Container container, bool hasData)
+    {
+        var disk = Directory.CreateTempSubdirectory("redoubt-disk");
+        disk.CreateSubdirectory(hasData ? "data" : "lost+found");
+        string mount = container.VolumeMounts.Single().MountPath;
+        string[] command = [.. container.Command.Select(word => word.Replace(mount, disk.FullName, StringComparison.Ordinal))];
+        using var process = Process.Start(command[0], command[1..]);
+        process.WaitForExit();
+        disk.Delete(recursive: true);
+        return process.ExitCode;
     }
 
     private void Upgrade()

@@ -66,6 +66,22 @@ public sealed class BranchPlannerTests
         bool Selects(IDictionary<string, string>? labels) => labels?.All(l => pod.Metadata.Label(l.Key) == l.Value) == true;
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(null, 1)]
+    public void A_new_pod_waits_until_the_old_one_has_saved_its_unlogged_tables(bool? unsaved, int created)
+    {
+        var view = Idle();
+        var pod = Wake(view);
+        (pod.Metadata.DeletionTimestamp, pod.Status) = (view.Now.AddSeconds(60), new V1PodStatus { Phase = "Running" });
+        var stopping = new ComputeReport { State = ProcessStates.Stopping, UnsavedUnlogged = unsaved };
+        var ready = Observations.Of("ready").Reports[GatewayCases.Primary];
+        var reports = new Dictionary<string, PodReport> { [pod.Name()] = ready with { Compute = stopping } };
+        var plan = BranchPlanner.Plan(view with { Pods = [pod], IsWanted = true, Reports = reports });
+        Assert.Equal(created, plan.Steps.Count(step => step is PlanStep.Create { Object: V1Pod }));
+        Assert.Equal(unsaved is null ? null : pod.Name(), plan.Stopping);
+    }
+
     [Fact]
     public void A_pod_that_keeps_failing_is_replaced_after_a_pause_and_only_for_a_client()
     {
@@ -90,6 +106,30 @@ public sealed class BranchPlannerTests
         view = view with { Pods = [pod], Reports = reports };
         Assert.Empty(BranchPlanner.Plan(view).Steps.OfType<PlanStep.Delete>());
         Assert.Single(BranchPlanner.Plan(view with { IsWanted = true }).Steps.OfType<PlanStep.Delete>());
+    }
+
+    [Theory]
+    [InlineData(ProcessStates.Unresponsive, "ComputeSilent")]
+    [InlineData(ProcessStates.Isolated, "QuorumMissing")]
+    public void A_branch_that_is_frozen_or_lacks_a_quorum_is_not_ready_while_that_lasts_and_keeps_its_pod(string state, string reason)
+    {
+        var view = Idle() with { IsWanted = true };
+        var pod = Wake(view);
+        pod.Status = new V1PodStatus { Phase = "Running" };
+
+        var plan = PlanWith(state);
+        var ready = plan.Status!.Conditions!.Single(c => c.Type == ConditionTypes.Ready);
+        Assert.Equal((BranchPhases.Waiting, "False", reason), (plan.Status.Phase, ready.Status, ready.Reason));
+        Assert.Empty(plan.Steps.OfType<PlanStep.Delete>());
+
+        view.Branch.Status = plan.Status;
+        Assert.Equal(BranchPhases.Ready, PlanWith(ProcessStates.Ready).Status!.Phase);
+
+        BranchPlan PlanWith(string said) => BranchPlanner.Plan(view with
+        {
+            Pods = [pod],
+            Reports = new Dictionary<string, PodReport> { [pod.Name()] = new(null, new ComputeReport { State = said }, null) },
+        });
     }
 
     [Fact]
@@ -225,6 +265,7 @@ public sealed class BranchPlannerTests
         var seen = Observations.Of("ready") with { SourceBranch = Idle().Branch, Pods = [] };
         seen.Cluster.Spec.Bootstrap.Branch = new BranchSourceSpec { Name = "pr-1" };
         (seen.Cluster.Metadata.Uid, seen.Cluster.Status) = (Guid.NewGuid().ToString(), null);
+        seen.Claims[0].SetAnnotation("redoubt.dev/origin-v1", "branch pr-1");
         var status = ClusterPlanner.Plan(seen).Status!;
         Assert.Null(status.Restore);
         Assert.Contains("may lack commits of DatabaseBranch pr-1", status.Message, StringComparison.Ordinal);

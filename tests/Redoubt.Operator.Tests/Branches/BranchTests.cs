@@ -28,7 +28,9 @@ public sealed class BranchTests
         Assert.Equal([first.VolumeId, first.VolumeId], gateways.Routes("pr-1").Select(r => r.Volume));
         Assert.Empty(harness.Pods(Names.Branch));
         string uri = harness.Secret("pr-1-app", "uri");
-        Assert.EndsWith("@demo-gateway.default.svc:5432/app?options=-c%20redoubt.branch%3Dpr-1", uri, StringComparison.Ordinal);
+        string Key(string key) => harness.Secret("pr-1-app", key);
+        Assert.Equal($"postgresql://app.pr-1:{Key("password")}@demo-branches.default.svc:5432/app?sslmode=require", uri);
+        Assert.Equal(("demo-branches.default.svc", "app.pr-1", "-c redoubt.branch=pr-1"), (Key("host"), Key("username"), Key("options")));
         Assert.NotEqual(harness.Secret("demo-superuser", "password"), harness.Secret("pr-1-superuser", "password"));
 
         gateways.Want("pr-1");

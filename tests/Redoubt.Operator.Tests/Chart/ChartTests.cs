@@ -19,10 +19,13 @@ public sealed class ChartTests
 
     public static TheoryData<string> Cases => [.. Directory.GetFiles(Folder, "*.values.yaml").Select(f => Path.GetFileName(f)[..^".values.yaml".Length]).Order(StringComparer.Ordinal)];
 
-    [Fact]
-    public async Task Lint_finds_nothing()
+    public static TheoryData<int> Helms => [3, 4];
+
+    [Theory]
+    [MemberData(nameof(Helms))]
+    public async Task Lint_finds_nothing(int helm)
     {
-        var (exitCode, output, errors) = await Tools.RunAsync(await Tools.HelmAsync(), Chart, null, "lint", ".", "--strict");
+        var (exitCode, output, errors) = await Tools.RunAsync(await Tools.HelmAsync(helm), Chart, null, "lint", ".", "--strict");
         Assert.True(exitCode == 0, output + errors);
     }
 
@@ -32,15 +35,24 @@ public sealed class ChartTests
         Repository.MatchesGolden(await RenderAsync(name), Path.Combine(Folder, name + ".expected.yaml"));
 
     [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Helm_4_renders_the_same_objects(string name) => Assert.Equal(
+        YamlText.ReadAll(await RenderAsync(name)).Select(value => value.ToJsonString()),
+        YamlText.ReadAll(await TemplateAsync(name, helm: 4)).Select(value => value.ToJsonString()));
+
+    [Theory]
     [InlineData("replcas=3", "replcas")]
     [InlineData("replicas=0", "replicas")]
     [InlineData("imagePrefix=registry.example.com", "imagePrefix")]
     [InlineData("logFormat=xml", "logFormat")]
     public async Task Wrong_values_are_refused(string value, string named)
     {
-        var (exitCode, _, errors) = await Tools.RunAsync(await Tools.HelmAsync(), Chart, null, "template", "redoubt", ".", "--set", value);
-        Assert.NotEqual(0, exitCode);
-        Assert.Contains(named, errors, StringComparison.Ordinal);
+        foreach (string helm in await Task.WhenAll(Tools.HelmAsync(3), Tools.HelmAsync(4)))
+        {
+            var (exitCode, _, errors) = await Tools.RunAsync(helm, Chart, null, "template", "redoubt", ".", "--set", value);
+            Assert.NotEqual(0, exitCode);
+            Assert.Contains(named, errors, StringComparison.Ordinal);
+        }
     }
 
     [Theory]
@@ -155,12 +167,12 @@ public sealed class ChartTests
             harness.Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value.Name(), value, "", new WriteOptions("helm") { DryRun = true, Force = true }));
     }
 
-    private static Task<string> RenderAsync(string name) => Rendered.GetOrAdd(name, _ => SharedSetup.RunAsync(() => TemplateAsync(name)));
+    private static Task<string> RenderAsync(string name) => Rendered.GetOrAdd(name, _ => SharedSetup.RunAsync(() => TemplateAsync(name, helm: 3)));
 
-    private static async Task<string> TemplateAsync(string name)
+    private static async Task<string> TemplateAsync(string name, int helm)
     {
         var (exitCode, output, errors) = await Tools.RunAsync(
-            await Tools.HelmAsync(), Chart, null, "template", "redoubt", ".", "--namespace", "redoubt-system", "-f", Path.Combine(Folder, name + ".values.yaml"));
+            await Tools.HelmAsync(helm), Chart, null, "template", "redoubt", ".", "--namespace", "redoubt-system", "-f", Path.Combine(Folder, name + ".values.yaml"));
         Assert.True(exitCode == 0, errors);
         return output;
     }

@@ -19,7 +19,7 @@ public sealed class DashboardFileTests
 
     private static async Task NodeAsync(params string[] arguments)
     {
-        Assert.SkipWhen(CondaForge.OnPath("npm") is null, "npm is not installed; install Node.js 20.19 or newer");
+        Assert.SkipWhen(CondaForge.OnPath("npm") is null, "npm is not installed; install Node.js 26");
         var (exitCode, output, errors) = await Tools.RunAsync("node", Repository.PathOf(), null, arguments);
         Assert.True(exitCode == 0, output + errors);
     }

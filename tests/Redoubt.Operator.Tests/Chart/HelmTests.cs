@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Runtime;
 
@@ -12,10 +14,49 @@ public sealed class HelmTests
     private const string Namespace = "redoubt-system";
     private const string Now = "'2026-03-01T03:00:00Z'";
 
-    [Fact]
-    public async Task The_chart_is_installed_upgraded_rolled_back_and_uninstalled()
+    [Theory]
+    [MemberData(nameof(ChartTests.Helms), MemberType = typeof(ChartTests))]
+    public async Task An_older_chart_leaves_the_definitions_as_they_are(int major)
     {
-        var helm = await Tools.HelmAsync();
+        string helm = await Tools.HelmAsync(major);
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false);
+        using var client = harness.Client();
+        var folder = Directory.CreateTempSubdirectory("redoubt-helm");
+        try
+        {
+            await File.WriteAllTextAsync(Path.Combine(folder.FullName, "config"), harness.Server.Kubeconfig());
+            string chart = Repository.PathOf("charts", "redoubt");
+            string older = Directory.GetFiles(Repository.PathOf("tests", "releases"), "redoubt-*.tgz").Single();
+            Assert.Equal("", await InstallAsync("first", chart));
+            string[] installed = Specs();
+            await Definitions.RenewAsync(new KubeApi(client), NullLogger.Instance, default);
+
+            Assert.Equal("", await InstallAsync("second", chart));
+            Assert.Matches(major == 3 ? "^$" : "conflict.*redoubt-operator", await InstallAsync("older", older));
+            Assert.Equal("", await InstallAsync("advised", older, "--skip-crds"));
+            Assert.Equal(installed, Specs());
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+
+        string[] Specs() => [.. harness.Registry.List(BuiltInTypes.CustomResourceDefinitions).Select(crd => crd["spec"]!.ToJsonString())];
+
+        // The error, if it fails.
+        async Task<string> InstallAsync(params string[] arguments)
+        {
+            string[] command = ["--kubeconfig", "config", "install", .. arguments];
+            var (exitCode, _, errors) = await Tools.RunAsync(helm, folder.FullName, null, command);
+            return exitCode == 0 ? "" : errors;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(ChartTests.Helms), MemberType = typeof(ChartTests))]
+    public async Task The_chart_is_installed_upgraded_rolled_back_and_uninstalled(int major)
+    {
+        var helm = await Tools.HelmAsync(major);
         await using var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false);
         var folder = Directory.CreateTempSubdirectory("redoubt-helm");
         try

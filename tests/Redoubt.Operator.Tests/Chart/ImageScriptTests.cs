@@ -4,8 +4,8 @@ namespace Redoubt.Operator.Tests.Chart;
 public sealed class ImageScriptTests
 {
     [Theory]
-    [InlineData("", "build -f images/Dockerfile --label ")]
-    [InlineData("linux/amd64,linux/arm64", "buildx build --platform linux/amd64,linux/arm64 --sbom=true --provenance=true --push -f - --label ")]
+    [InlineData("", "build -f images/Dockerfile --pull --label ")]
+    [InlineData("linux/amd64,linux/arm64", "buildx build --platform linux/amd64,linux/arm64 --sbom=true --provenance=true --push -f - --pull --label ")]
     public async Task Images_are_built_for_this_machine_or_for_several_with_their_contents_listed(string platforms, string first)
     {
         var folder = Directory.CreateTempSubdirectory("redoubt-docker");
@@ -24,6 +24,26 @@ public sealed class ImageScriptTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    /// <summary>kind would load its images with one <c>docker save</c>, from which Podman leaves out all but the first.</summary>
+    [Theory]
+    [InlineData("podman version 4.3.1", "image-archive", 3)]
+    [InlineData("docker version 4.3.1", "image-archive", 3)]
+    [InlineData("Docker version 29.5.0, build 1", "docker-image", 1)]
+    public async Task Podman_is_recognized_behind_the_name_docker(string version, string verb, int loads)
+    {
+        const string Script = """
+            printf '#!/bin/sh\necho "%s"\n' "$1" >docker
+            printf '#!/bin/sh\ntouch "$3"\n' >podman
+            printf '#!/bin/sh\necho "$2"\n' >kind
+            chmod +x docker podman kind
+            DOCKER= PATH=$PWD:$PATH "$0"
+            """;
+        var folder = Directory.CreateTempSubdirectory("redoubt-docker");
+        var result = await Tools.RunAsync("sh", folder.FullName, null, "-c", Script, Repository.PathOf("images", "load-kind.sh"), version);
+        folder.Delete(recursive: true);
+        Assert.Equal((0, string.Concat(Enumerable.Repeat($"{verb}\n", loads)), ""), result);
     }
 
     /// <summary>podman and buildah put a name without a registry under localhost; a kubelet looks for it under docker.io.</summary>

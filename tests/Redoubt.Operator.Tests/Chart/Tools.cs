@@ -9,7 +9,7 @@ internal static class Tools
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     /// <summary>Path of the real helm.</summary>
-    public static Task<string> HelmAsync() => KubernetesPrograms.RequireAsync("helm");
+    public static Task<string> HelmAsync(int major) => KubernetesPrograms.HelmAsync(major);
 
     /// <summary>Path of the real kubectl.</summary>
     public static Task<string> KubectlAsync() => KubernetesPrograms.RequireAsync("kubectl");

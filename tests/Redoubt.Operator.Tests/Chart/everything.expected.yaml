@@ -1044,7 +1044,7 @@ spec:
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtStreamTableHeld.md
         summary: Change stream {{ $labels.namespace }}/{{ $labels.stream }} holds a
-          table, whose consumers get no events
+          table, whose events may not add up to its rows
       expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_held_tables)
         > 0
       for: 2m

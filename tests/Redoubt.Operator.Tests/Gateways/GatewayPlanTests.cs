@@ -90,6 +90,24 @@ public sealed class GatewayPlanTests
     }
 
     [Fact]
+    public void Without_a_gateway_a_new_pod_waits_until_the_old_one_has_saved_its_unlogged_tables()
+    {
+        var seen = Observations.Of("ready").Reporting(r => r with { Compute = r.Compute! with { UnsavedUnlogged = true } });
+        seen.Cluster.Spec.Postgres.Image = "postgres:newer";
+        Assert.Equal([$"delete {Primary}"], seen.Reconcile().Acts());
+
+        var old = seen.Pod(Primary).Metadata;
+        (old.DeletionTimestamp, old.DeletionGracePeriodSeconds) = (seen.Now.AddSeconds(60), 60);
+        seen = seen.Reporting(r => r with { Compute = r.Compute! with { State = ProcessStates.Stopping } });
+        var waiting = (seen with { Now = seen.Now.AddSeconds(59) }).Reconcile();
+        Assert.Equal((0, Primary), (waiting.Acts().Length, waiting.Draining));
+        Assert.Equal(["create demo-compute-2"], (seen with { Now = seen.Now.AddSeconds(60) }).Reconcile().Acts());
+
+        var saved = seen.Reporting(r => r with { Compute = r.Compute! with { UnsavedUnlogged = null } });
+        Assert.Equal(["create demo-compute-3"], saved.Reconcile().Acts());
+    }
+
+    [Fact]
     public void A_deleted_primary_that_has_exited_is_no_failure()
     {
         var seen = Of("compute-killed");

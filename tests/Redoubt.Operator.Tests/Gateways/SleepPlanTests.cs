@@ -101,6 +101,14 @@ public sealed class SleepPlanTests
         Assert.Equal((null, reason), (sleep.ReleasedPod, sleep.PodKeptBy));
     }
 
+    [Fact]
+    public void A_pod_that_could_not_save_its_unlogged_tables_stays()
+    {
+        var seen = Answering(Of("ready").Asleep(Long), GatewayAnswer.Idle);
+        var sleep = seen.Reporting(r => r with { Compute = r.Compute! with { UnsavedUnlogged = true } }).Reconcile().Status!.Sleep!;
+        Assert.Equal((null, "its unlogged tables could not be saved to storage"), (sleep.ReleasedPod, sleep.PodKeptBy));
+    }
+
     [Theory]
     [InlineData("client")]
     [InlineData("silent gateway")]

@@ -39,6 +39,8 @@ internal sealed class ComputeCase : PodCase
     /// <summary>What the agent warns of.</summary>
     [JsonPropertyName("warnings")] public List<string>? Warnings { get; init; }
 
+    [JsonPropertyName("changedBySql")] public List<string>? ChangedBySql { get; init; }
+
     /// <summary>What pgshim has turned off.</summary>
     [JsonPropertyName("disabled")] public List<string>? Disabled { get; init; }
 

@@ -44,11 +44,14 @@ public sealed class RestoredPodTests
     {
         var snapshot = Read("restore-4-begins");
         var status = snapshot.Cluster.Status!;
-        status.StorageGeneration = 2;
+        List<V1PersistentVolumeClaim> earlier =
+            [.. ClusterPlanner.Plan(snapshot).Steps.OfType<PlanStep.Create>().Select(s => s.Object).OfType<V1PersistentVolumeClaim>()];
+        earlier.ForEach(claim => claim.Metadata.Labels[Names.VolumeLabel] = status.Restore!.VolumeId);
+        (status.StorageGeneration, status.ComputeGeneration) = (2, 1);
         status.Restore!.Id = "undo";
         status.Restore.ObjectStore = store;
         (status.Restore.Cluster, status.Restore.Pin) = store is null ? (snapshot.Cluster.Metadata.Name, "pin") : (null, null);
-        return snapshot;
+        return store is null ? snapshot with { Claims = earlier } : snapshot;
     }
 
     private static IEnumerable<string> Describe(ClusterSnapshot snapshot)

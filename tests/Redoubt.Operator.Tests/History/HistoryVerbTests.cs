@@ -98,6 +98,17 @@ public sealed class HistoryVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_without_an_archive_advises_a_recovery_from_the_history()
+    {
+        string refusal = await _plugin.ErrorAsync(1, "restore", "demo", "--in-place", "--to-lsn", "0/1A2B");
+        _pod.Command("true");
+
+        await _plugin.RunAsync(0, refusal.Split('"')[^2].Split(' ')[2..]);
+
+        Assert.True(Request() is { Verb: HistoryVerb.Recover, Scope: RecoveryScope.Database, From.Lsn: 0x1A2B, Replace: true });
+    }
+
+    [Fact]
     public async Task An_older_image_and_a_limit_get_one_sentence_and_the_operator_deletes_a_pod_that_has_ended()
     {
         _pod.Connection("exit 1");

@@ -7,6 +7,12 @@ namespace Redoubt.Operator.Tests.Kube;
 /// <param name="Uid">Only the object with this UID; null: whichever has the name.</param>
 internal sealed record DeleteOptions(long? GracePeriodSeconds = null, string? Uid = null)
 {
-    public JsonObject ToJson() =>
-        new() { ["gracePeriodSeconds"] = GracePeriodSeconds, ["preconditions"] = new JsonObject { ["uid"] = Uid } };
+    /// <summary>Foreground, Background or Orphan; null: the kind's default.</summary>
+    public string? Propagation { get; init; }
+
+    public JsonObject ToJson() => new()
+    {
+        ["gracePeriodSeconds"] = GracePeriodSeconds, ["preconditions"] = new JsonObject { ["uid"] = Uid },
+        ["propagationPolicy"] = Propagation,
+    };
 }

@@ -80,6 +80,28 @@ public sealed class LoadVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_console_names_the_services_and_says_that_a_quorum_is_lost_after_the_operator_has_seen_it_too()
+    {
+        await using var console = await PluginConsole.StartAsync("env", _plugin.Command);
+        var cluster = (await console.GetAsync("cluster"))["cluster"]!;
+        Assert.Equal(
+            ["demo-rw.default.svc", "5432", "app", "app", "demo-ro.default.svc:5432", "demo-app"],
+            cluster["connection"]!.AsObject().Select(member => member.Value!.ToString()));
+
+        foreach (string copy in (string[])["demo-storage-1", "demo-storage-2"])
+        {
+            _harness.Node.SegmentStates[copy] = "failed";
+            _harness.Node.SetReady(copy, false);
+        }
+
+        _harness.Node.Kill(_harness.Cluster()!.Status!.Primary!, 137);
+        await _harness.UntilAsync(() => _harness.Condition("WriteQuorum")?.Status == "False", () => "the lost quorum");
+        var verdict = (await console.GetAsync("cluster"))["findings"]![0]!;
+        Assert.StartsWith("demo cannot commit: 1 of 3", (string)verdict["sentence"]!);
+        Assert.Equal(("critical", "storageLogs"), ((string?)verdict["severity"], (string?)verdict["command"]));
+    }
+
+    [Fact]
     public async Task The_console_believes_pods_before_a_stale_status_and_keeps_one_pod_for_the_history_until_it_ends()
     {
         await _harness.StopOperatorAsync();

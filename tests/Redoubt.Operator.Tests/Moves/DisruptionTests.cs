@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Tests.Gateways;
 using Redoubt.Operator.Tests.Golden;
 
 namespace Redoubt.Operator.Tests.Moves;
@@ -78,6 +79,29 @@ public sealed class DisruptionTests
         Assert.Same(standIn, cloud.Primary);
         Assert.Equal((replicas, replicas), (world.Pods(Names.Replica).Count, cloud.MinAvailable("-replica")));
         Assert.Contains(world.Pods(Names.Gateway), pod => pod.Spec.NodeName == "w2");
+    }
+
+    [Fact]
+    public void No_stand_in_takes_over_from_a_primary_with_unlogged_tables()
+    {
+        var cloud = new CloudWorld();
+        var (world, old, vary) = (cloud.World, cloud.Primary, cloud.World.Vary);
+        world.Vary = seen =>
+            vary(seen).Reporting(r => r.Compute is null ? r : r with { Compute = r.Compute with { UnsavedUnlogged = true } });
+        cloud.Close("cordon", "w1");
+        Assert.Equal(0, cloud.MinAvailable("-replica"));
+        cloud.OpenAll();
+
+        cloud.Nodes.ForEach(node => node.Status.Allocatable = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("4") });
+        world.Change(
+            spec => spec.Compute.Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("16") } });
+        world.Settle(5);
+        var standIn = Assert.Single(world.Pods(Names.Replica));
+        cloud.Nodes.Add(new NodeCase("large", "a").Build());
+        world.Settle(12);
+
+        Assert.DoesNotContain(cloud.Primary, (V1Pod[])[old, standIn]);
+        Assert.Empty(world.Pods(Names.Replica));
     }
 
     [Fact]

@@ -22,6 +22,21 @@ public sealed class InventoryPlanTests
     }
 
     [Fact]
+    public void A_cluster_is_degraded_while_the_copying_of_a_branch_is_stalled()
+    {
+        var branch = new HoldingReport(HoldingKinds.Branch, "volume", "past", "0/1");
+        var seen = With("ready", branch with { Stall = "no space left" }, _ => false);
+        var status = ClusterPlanner.Plan(seen).Status!;
+        Assert.StartsWith("Degraded", status.Phase, StringComparison.Ordinal);
+        Assert.Contains("stalled (no space left)", status.Incomplete!.Single().Message, StringComparison.Ordinal);
+        Assert.Contains(status.Conditions!, c => c.Type == ConditionTypes.Stalled);
+
+        var resumed = With("ready", branch, _ => false);
+        resumed.Cluster.Status = status;
+        Assert.Equal("Ready", ClusterPlanner.Plan(resumed).Status!.Phase);
+    }
+
+    [Fact]
     public void No_volume_is_given_up_while_another_copy_lacks_a_snapshot()
     {
         Assert.NotEmpty(ClusterPlanner.Plan(With("storage-volume-deleting", Snapshot, _ => false)).Acts());

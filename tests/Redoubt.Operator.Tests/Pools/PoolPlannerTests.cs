@@ -105,6 +105,59 @@ public sealed class PoolPlannerTests
     }
 
     [Fact]
+    public void A_pool_whose_namespace_is_deleted_keeps_every_disk_and_names_the_way_back()
+    {
+        var world = new PoolWorld(3);
+        world.Add("shop", copies: 1);
+        PoolWorld.Delete(world.Pool);
+        Assert.DoesNotContain("delete them", world.Plan().Status!.Message, StringComparison.Ordinal);
+
+        world.Disks.ForEach(PoolWorld.Delete);
+        world.Answers.Clear();
+        world.Pods.Clear();
+        var plan = world.Plan();
+        Assert.DoesNotContain(plan.Steps, step => step is not PlanStep.SetFinalizer { Present: true });
+        Assert.Equal(("0/3", "NamespaceDeleted"), (plan.Status!.NodesReady, Assert.Single(plan.Problems).Reason));
+
+        // A pool that Git brings back too early takes none of the names.
+        world.Pool.Metadata.DeletionTimestamp = null;
+        world.Disks.Clear();
+        world.Secrets.Clear();
+        Assert.Empty(world.Plan().Steps.OfType<PlanStep.Create>());
+        Assert.Contains(world.Plan().Problems, problem => problem.Reason == "KeyLost");
+    }
+
+    [Fact]
+    public void A_new_cluster_waits_for_the_unclaimed_copies_of_its_name_and_claims_them_when_it_is_told_to()
+    {
+        var world = new PoolWorld(3);
+        string volume = world.Add("shop")[0].Volume();
+        world.Claims.Clear();
+        var seen = Plans.Observations.Of("create-minimal") with { Pools = [world.Pool] };
+        (seen.Cluster.Metadata.Name, seen.Cluster.Metadata.NamespaceProperty) = ("shop", "team");
+        (seen.Cluster.Spec.Storage.Pool, seen.Cluster.Spec.Storage.Copies) = ("storage/p", 3);
+        List<PooledClaim> Made()
+        {
+            world.Pool.Status = world.Plan().Status;
+            var plan = ClusterPlanner.Plan(seen);
+            seen.Cluster.Status = plan.Status;
+            return [.. plan.Steps.OfType<PlanStep.Create>().Select(step => step.Object).OfType<PooledClaim>()];
+        }
+
+        var answers = world.Answers.ToList();
+        world.Answers.Clear();
+        Assert.Empty(Made());
+        answers.ForEach(answer => world.Answers[answer.Key] = answer.Value);
+        Assert.Empty(Made());
+        Assert.Contains($"redoubt.dev/adopt-volume={volume}", seen.Cluster.Status!.Message, StringComparison.Ordinal);
+
+        seen.Cluster.SetAnnotation("redoubt.dev/adopt-volume", volume);
+        seen = seen with { Claims = [.. Made().Select(claim => PooledClaim.Of(claim.ToResource()))] };
+        Assert.Equal(3, seen.Claims.Count);
+        Assert.Equal(volume, ClusterPlanner.Plan(seen).Status!.VolumeId);
+    }
+
+    [Fact]
     public void Neither_silence_nor_a_lost_key_nor_deleted_volumes_give_up_a_disk()
     {
         var world = new PoolWorld(3);

@@ -185,6 +185,7 @@ public sealed class VolumeGrowthTests
     {
         Grow();
         var status = _seen.Cluster.Status!;
+        status.Restore = new() { Id = "undo", VolumeId = status.VolumeId!, Cluster = "demo", Pin = "p" };
         (status.StorageGeneration, status.VolumeId, status.Epoch, status.StorageSize) = (2, Guid.Empty.ToString(), null, null);
         Assert.Equal(All("13Gi"), string.Join(' ', Created(ClusterPlanner.Plan(_seen))));
     }

@@ -75,21 +75,16 @@ public sealed class DesiredStateTests
     }
 
     [Fact]
-    public async Task Connection_strings_follow_a_changed_password_only_when_it_is_in_force_and_are_encoded()
+    public async Task Connection_strings_have_a_changed_password_before_PostgreSQL_drops_the_old_one_and_are_encoded()
     {
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         string Value(string key) => Encoding.UTF8.GetString(Convert.FromBase64String(harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Text("data", key)!));
-        var (uri, hash, changed) = (Value("uri"), Hash(), harness.Clock.GetUtcNow());
+        string? hash = Hash();
         harness.Registry.Change(BuiltInTypes.Secrets, "default", "demo-app", s => s["data"]!["password"] = Convert.ToBase64String("p@ss/w#rd%20:x?y\n"u8));
         await harness.UntilAsync(() => Hash() != hash, () => $"the pod is told: {harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").ToJsonString()} {harness.Pods(Names.Compute).Single()["metadata"]!.ToJsonString()}");
-
-        // The pod gets 15 s, which the operator counts in whole seconds, to put the password in force.
-        Assert.True(Value("uri") == uri || harness.Clock.GetUtcNow() - changed >= TimeSpan.FromSeconds(14), "it follows too early");
-        await harness.PassAsync(TimeSpan.FromSeconds(15));
-        await harness.UntilAsync(() => Value("uri") != uri, () => "the connection string follows");
-        Assert.Equal("postgresql://app:p%40ss%2Fw%23rd%2520%3Ax%3Fy@demo-rw.default.svc:5432/app", Value("uri"));
+        Assert.Equal("postgresql://app:p%40ss%2Fw%23rd%2520%3Ax%3Fy@demo-rw.default.svc:5432/app?sslmode=require", Value("uri"));
         Assert.Contains("password=p%40ss%2Fw%23rd%2520%3Ax%3Fy", Value("jdbc-uri"), StringComparison.Ordinal);
         await harness.UntilAsync(() => harness.Events("PasswordChanged").Count == 1, () => "an event tells it");
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);

@@ -86,6 +86,10 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>Whether storage has a branch's volume. Until then the job of an upgrade waits, and after that it reports what <see cref="More"/> has.</summary>
     public Func<string, bool> HasBranch { get; set; } = _ => false;
 
+    /// <summary>The termination message of a pod that reads an archive; null: it runs on. By default a new cluster's is empty.</summary>
+    public Func<JsonObject, string?> Finds { get; set; } =
+        pod => pod.ToJsonString().Contains(Control.Environments.Variables.Cluster, StringComparison.Ordinal) ? "{}" : null;
+
     /// <summary>Questions that the gateways hold until a client waits.</summary>
     public int LongPolls => Volatile.Read(ref longPolls);
 
@@ -251,6 +255,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                 ["replayLsn"] = isReplica ? "0/2000000" : null,
                 ["lagBytes"] = isReplica ? 0 : null,
                 ["lagMs"] = isReplica ? 1.5 : null,
+                ["slots"] = isReplica ? null : new JsonArray(),
                 ["state"] = "ready",
                 ["epoch"] = epochs[pod],
                 ["vdl"] = "0/2000000",
@@ -395,6 +400,17 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                     ["restartCount"] = 0,
                     ["state"] = new JsonObject { ["waiting"] = new JsonObject { ["reason"] = "ErrImagePull", ["message"] = "not found" } },
                 }),
+            }));
+            return;
+        }
+
+        if (pod.Text("metadata", "labels", Names.RoleLabel) == Names.Restore && Finds(pod) is { } answer)
+        {
+            var ended = new JsonObject { ["terminated"] = new JsonObject { ["exitCode"] = 0, ["message"] = answer } };
+            pods.Note(PatchStatus(BuiltInTypes.Pods, pod, new()
+            {
+                ["phase"] = "Succeeded",
+                ["containerStatuses"] = new JsonArray(new JsonObject { ["name"] = Names.Restore, ["state"] = ended }),
             }));
             return;
         }

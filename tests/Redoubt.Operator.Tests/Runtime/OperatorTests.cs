@@ -22,7 +22,7 @@ public sealed class OperatorTests
         Assert.Equal("demo-compute-1", harness.Registry.Get(BuiltInTypes.Services, "default", "demo-rw").Text("spec", "selector", Names.PodLabel));
         var app = harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app");
         string Value(string key) => Encoding.UTF8.GetString(Convert.FromBase64String(app.Text("data", key)!));
-        Assert.Equal($"postgresql://app:{Value("password")}@demo-rw.default.svc:5432/app", Value("uri"));
+        Assert.Equal($"postgresql://app:{Value("password")}@demo-rw.default.svc:5432/app?sslmode=require", Value("uri"));
         Assert.Equal(32, Value("password").Length);
     }
 

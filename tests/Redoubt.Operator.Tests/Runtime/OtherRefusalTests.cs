@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -230,12 +231,39 @@ public sealed class OtherRefusalTests
     }
 
     [Fact]
-    public async Task A_monitor_without_its_kind_is_told_once_and_missed_by_nothing()
+    public async Task A_monitor_without_its_kind_is_told_once_and_made_when_the_kind_comes()
     {
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 1}, monitoring: {podMonitor: true}}");
         await harness.ReadyAsync();
         await harness.UntilAsync(() => harness.Events("PodMonitorNotMade").Count == 1, () => "it is told");
         Assert.Contains("install the Prometheus operator", harness.Events("PodMonitorNotMade").Single().Text("message"), StringComparison.Ordinal);
+
+        harness.Create("""
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: podmonitors.monitoring.coreos.com}
+            spec:
+              group: monitoring.coreos.com
+              scope: Namespaced
+              names: {kind: PodMonitor, plural: podmonitors}
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+            """);
+        await harness.UntilAsync(Exists, () => "it is made");
+
+        // Its kind is not watched.
+        harness.Registry.Delete(ResourceType.PodMonitors, "default", "demo", new DeleteOptions());
+        harness.Clock.Skip(OperatorClaim.Renewal);
+        await harness.UntilAsync(Exists, () => "it is made again");
+
+        bool Exists()
+        {
+            harness.SkipPause();
+            return harness.Registry.TryGet(ResourceType.PodMonitors, "default", "demo") is not null;
+        }
     }
 }

@@ -105,21 +105,21 @@ public sealed class StreamPodTests
     }
 
     [Fact]
-    public void A_reader_with_a_cache_of_its_own_knows_what_the_primary_keeps_for_a_slot()
+    public void A_reader_with_a_cache_of_its_own_has_the_parameters_of_the_primary()
     {
         var plan = New(ToFolder + ", reader: {cacheSize: 100Gi}").Reconcile();
         var files = ((V1ConfigMap)plan.Steps.OfType<PlanStep.Apply>().Single().Object).Data;
         Assert.Equal("102400", files[PostgresConfigBuilder.CacheSizeKey]);
-        Assert.Contains("max_slot_wal_keep_size = '2560'", files[PostgresConfigBuilder.ParametersKey]);
+        Assert.DoesNotContain("max_slot_wal_keep_size", files[PostgresConfigBuilder.ParametersKey]);
         Assert.Contains(Logical, files[PostgresConfigBuilder.ParametersKey]);
     }
 
     [Fact]
-    public void The_primary_is_verified_unless_its_CA_is_unknown()
+    public void The_primary_is_verified_whether_its_CA_is_known_or_not()
     {
         var view = New();
         Assert.NotNull(Folder("password", "ca.crt"));
-        Assert.Null(Folder("password"));
+        Assert.NotNull(Folder("password"));
 
         string? Folder(params string[] keys) =>
             StreamPlanner.Plan(view with { ClusterSecrets = [Secret("demo-superuser", keys)] }).Pod().Variable(Variables.ServerTlsDir);

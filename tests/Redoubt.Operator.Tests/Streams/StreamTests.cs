@@ -34,6 +34,7 @@ public sealed class StreamTests
         Refused("kafka: {brokers: [kafka]}", "such as kafka:9092");
         Refused("kafka: {brokers: ['a:1,b:1']}", "one HOST:PORT in each entry");
         Refused("kafka: {brokers: ['a:1'], sasl: {mechanism: GSSAPI, secretName: a}}", "SCRAM-SHA-512");
+        Refused("kafka: {brokers: ['a:1'], sasl: {mechanism: PLAIN, secretName: a}}", "in clear text");
         Refused("kafka: {brokers: ['a:1'], sasl: {mechanism: PLAIN, secretName: a, username: u, usernameKey: k}}", "either username or");
         Refused("kafka: {brokers: ['a:1'], tls: {caKey: k}}", "write caSecretName too");
         Refused("kafka: {brokers: ['a:1'], tls: {privateKeyKey: k}}", "write clientSecretName too");
@@ -69,7 +70,7 @@ public sealed class StreamTests
                 : report with { State = Volatile.Read(ref mayDrop) ? StreamStates.Dropped : StreamStates.Starting };
             return JsonSerializer.SerializeToNode(report, StreamJson.Default.ChangeStreamReport)!.AsObject();
         };
-        Apply(harness, "kafka: {brokers: ['kafka:9092'], sasl: {mechanism: PLAIN, secretName: login}}");
+        Apply(harness, "kafka: {brokers: ['kafka:9092'], sasl: {mechanism: SCRAM-SHA-512, secretName: login}}");
         await ReasonAsync(harness, "NoCluster");
         harness.Apply("{storage: {copies: 1}}");
         await ReasonAsync(harness, "NoSecret");

@@ -134,6 +134,7 @@ public sealed class KeptVolumePlanTests
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
+    [InlineData(false, true)]
     [InlineData(true, true)]
     public void A_deleted_cluster_keeps_its_claims_until_its_WAL_is_archived_or_given_up(bool givesUp, bool inForeground)
     {
@@ -148,6 +149,55 @@ public sealed class KeptVolumePlanTests
 
         Resolve(world, givesUp);
         Assert.Empty(OldClaims(world));
+    }
+
+    [Fact]
+    public void A_deleted_cluster_keeps_its_storage_while_a_clone_copies_from_it()
+    {
+        var world = new UpgradeWorld();
+        world.Change(spec => spec.DeletionPolicy = "Delete");
+        var clone = new RestoreStatus { Cluster = "demo", VolumeId = world.Status.VolumeId! };
+        world.Vary = seen => seen with { CopiedByOthers = [clone] };
+        world.Cluster.Metadata.DeletionTimestamp = world.Now;
+        world.Settle(10);
+        Assert.NotEmpty(world.Pods(Names.Storage));
+        Assert.Contains("cloned from a snapshot has all pages", world.Status.Message, StringComparison.Ordinal);
+
+        world.Vary = seen => seen;
+        world.Settle(10);
+        Assert.Empty(OldClaims(world));
+    }
+
+    [Fact]
+    public void A_deleted_cluster_keeps_claims_whose_disks_are_not_mounted()
+    {
+        var world = WithArchive();
+        Report(world, "demo-storage-0", segment => segment with { Epoch = 0 });
+        world.Cluster.Metadata.DeletionTimestamp = world.Now;
+        world.Settle(10);
+        Assert.Single(OldClaims(world));
+        Assert.Contains("its disks are empty", world.Status.Message);
+
+        Resolve(world, givesUp: false);
+        Assert.Empty(OldClaims(world));
+    }
+
+    [Fact]
+    public void A_deletion_starts_the_storage_of_a_kept_volume_whose_WAL_is_not_archived()
+    {
+        var world = WithArchive();
+        world.Change(spec => spec.Postgres.Version = 18);
+        world.RunTo(UpgradePhases.Switched);
+        world.Settle(10);
+        world.Cluster.Metadata.DeletionTimestamp = world.Now;
+        world.Remove(o => o is V1Pod or V1Secret);
+        world.Settle(10);
+        Assert.Equal((2, 2), (world.All<V1PersistentVolumeClaim>().Count, world.Pods(Names.Storage).Count));
+        Assert.All([1, 2], generation => Assert.Contains(Names.TlsSecret("demo", generation), world.NamesOf<V1Secret>()));
+
+        Report(world, "demo-storage-", segment => segment with { Scl = "0/2000000", Archive = Archived });
+        world.Settle(10);
+        Assert.Empty(world.All<V1PersistentVolumeClaim>());
     }
 
     private static UpgradeWorld Upgraded()

@@ -8,6 +8,7 @@ using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Upgrades;
 using Redoubt.Operator.Tests.Branches;
 using Redoubt.Orchestration.Storage;
 
@@ -39,9 +40,8 @@ public sealed class UpgradePlanTests
         world.Round();
         Assert.Equal(("Upgrading", "Upgrading to PostgreSQL 18: stopping PostgreSQL"), (world.Status.Phase, world.Status.Message));
         world.RunTo(UpgradePhases.Switched);
-        world.Round();
+        world.RunUntil(() => world.Pods(Names.Storage).Count(p => p.IsLiving()) == 2);
         Assert.Equal("Upgrading", world.Status.Phase);
-        Assert.Equal(2, world.Pods(Names.Storage).Count(p => p.IsLiving()));
         world.Settle();
 
         AssertUpgraded(world);
@@ -269,7 +269,7 @@ public sealed class UpgradePlanTests
     public void The_pause_waits_until_the_new_volume_has_its_place_and_a_lost_status_ignores_that_volume()
     {
         var world = Raised();
-        world.IsStuck = pod => pod.Role() == Names.Reserve;
+        world.IsStuck = pod => pod.Role() == Names.Reserve && VolumeReserve.CheckedBy(pod) is null;
         world.Settle();
         Assert.Equal(("Ready", UpgradePhases.Preparing), (world.Status.Phase, world.Status.Upgrade!.Phase));
 

@@ -28,6 +28,7 @@ internal sealed class UpgradeWorld
     {
         (Cluster, Now) = (_base.Cluster, _base.Now);
         Cluster.Metadata.Finalizers = [Names.Finalizer];
+        Cluster.SetAnnotation(Control.Restores.EarlierArchive.StartOver, "yes");
         (Cluster.Spec.Gateway, Cluster.Spec.Storage.Copies) = (new GatewaySpec(), 1);
         arrange?.Invoke(Cluster.Spec);
         Settle(10);

@@ -56,7 +56,7 @@ public sealed class ArchiveHistoryTests : IAsyncDisposable
         });
         await _cluster.WriteAsync(3);
         await (isSeen ? UntilRefusedAsync() : Task.CompletedTask);
-        await _cluster.TrimAsync(undone);
+        await GiveUpAsync(undone);
         await _cluster.ReopenAsync(() =>
         {
             SetAway(false);
@@ -81,7 +81,7 @@ public sealed class ArchiveHistoryTests : IAsyncDisposable
             PutDisksBack();
             SetAway(true);
         });
-        await _cluster.TrimAsync(undone);
+        await GiveUpAsync(undone);
         await _cluster.ReopenAsync(() => SetAway(false));
         await UntilRefusedAsync();
     }
@@ -168,7 +168,7 @@ public sealed class ArchiveHistoryTests : IAsyncDisposable
     {
         await StartAsync(copies);
         await _cluster.ReopenAsync(() => SetAway(true));
-        await _cluster.TrimAsync(await _cluster.WriteAsync(2));
+        await GiveUpAsync(await _cluster.WriteAsync(2));
 
         // In the end no disk is left that has seen the archive.
         foreach (int copy in _cluster.Up.Where(_ => copies > 1).Reverse())
@@ -221,6 +221,17 @@ public sealed class ArchiveHistoryTests : IAsyncDisposable
         var report = await CheckAsync();
         Assert.Empty(report.Problems);
         Assert.Contains($"from {new Lsn(_cluster.End)} on are not affected", Assert.Single(report.Warnings), StringComparison.Ordinal);
+    }
+
+    /// <summary>Storage removes unarchived WAL only when it cannot keep it.</summary>
+    private Task GiveUpAsync(ulong lsn)
+    {
+        foreach (int copy in _cluster.Up)
+        {
+            _cluster.Volume.Server(copy).Host.Segments[0].Retention.IsTooLong = () => true;
+        }
+
+        return _cluster.TrimAsync(lsn);
     }
 
     private Task<ArchiveCheck.Report> CheckAsync() => new ArchiveCheck(Archive, (_, _) => { }).RunAsync(Token);

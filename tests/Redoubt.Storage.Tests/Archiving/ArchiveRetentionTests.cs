@@ -7,6 +7,7 @@ public sealed class ArchiveRetentionTests
     private static readonly TimeSpan Grace = TimeSpan.FromDays(1);
     private static readonly TimeSpan MostOfADay = TimeSpan.FromHours(20);
     private readonly SkippedTime _time = new();
+    private Func<IReadOnlyList<ulong>> _pinned = () => [];
 
     [Fact]
     public async Task A_reader_with_read_only_credentials_has_a_day()
@@ -65,6 +66,37 @@ public sealed class ArchiveRetentionTests
     }
 
     [Fact]
+    public async Task A_pin_keeps_its_base_from_being_retired_until_it_is_gone()
+    {
+        using var store = await ListedArchive.CreateAsync();
+
+        // The first one is older than the archive, and has nothing to hold.
+        _pinned = () => [500, 2700];
+        await TrimAsync(store, TimeSpan.Zero);
+        Assert.Equal(8, await TrimAsync(store, 100 * Grace));
+        Assert.Equal([2000UL, 3000UL], await new RestorePlanner(store.Archive).CompleteBasesAsync(default));
+
+        _pinned = () => [500];
+        await TrimAsync(store, TimeSpan.Zero);
+        Assert.Equal(8, await TrimAsync(store, 2 * Grace));
+    }
+
+    [Fact]
+    public async Task A_pin_holds_a_base_that_was_retired_before_and_unknown_pins_hold_everything()
+    {
+        using var store = await ListedArchive.CreateAsync();
+        await TrimAsync(store, TimeSpan.Zero);
+        _pinned = () => throw new TimeoutException();
+        await Assert.ThrowsAsync<TimeoutException>(() => TrimAsync(store, 100 * Grace));
+
+        _pinned = () => [1000];
+        Assert.Equal(0, await TrimAsync(store, 100 * Grace));
+        Assert.True(await new ArchiveAudit(store.Archive).IsWholeAsync(1000, 2, default));
+        _pinned = () => [];
+        Assert.Equal(16, await TrimAsync(store, TimeSpan.Zero));
+    }
+
+    [Fact]
     public async Task A_late_writer_does_not_bring_a_deleted_base_back()
     {
         using var store = await ListedArchive.CreateAsync();
@@ -90,7 +122,8 @@ public sealed class ArchiveRetentionTests
     private async Task<long> TrimAsync(ListedArchive store, TimeSpan later)
     {
         _time.Skip(later);
-        var (retention, now) = (new ArchiveRetention(store.Archive) { Grace = Grace, Time = _time }, _time.GetUtcNow());
+        var retention = new ArchiveRetention(store.Archive) { Grace = Grace, Time = _time, Pinned = _ => Task.FromResult(_pinned()) };
+        var now = _time.GetUtcNow();
         return (await retention.TrimAsync(0, now, now, default)).Objects + (await retention.TrimAsync(1, now, now, default)).Objects;
     }
 }

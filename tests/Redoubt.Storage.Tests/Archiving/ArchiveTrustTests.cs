@@ -31,7 +31,7 @@ public sealed class ArchiveTrustTests
     }
 
     [Fact]
-    public async Task A_restore_needs_consent_after_a_gap_and_warns_after_retention()
+    public async Task A_restore_needs_consent_after_a_gap_and_after_retention()
     {
         using var store = await ListedArchive.CreateAsync();
         Assert.Null((await FindAsync("agree")).Warning);
@@ -41,7 +41,8 @@ public sealed class ArchiveTrustTests
         Assert.Contains("may mix two histories", (await FindAsync(null)).Warning, StringComparison.Ordinal);
 
         await new ArchiveRetention(store.Archive).TrimAsync(1, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow, Token);
-        Assert.Contains("may mix two histories", (await FindAsync("agree")).Warning, StringComparison.Ordinal);
+        Assert.EndsWith("agree", (await Assert.ThrowsAsync<ArchiveException>(() => FindAsync("agree"))).Message, StringComparison.Ordinal);
+        Assert.Contains("may mix two histories", (await FindAsync(null)).Warning, StringComparison.Ordinal);
 
         Task<RestorePoint> FindAsync(string? consent) => new TargetFinder(new(store, new ObjectSeal()), _ => { }) { ConsentBy = consent }
             .FindAsync("volume", new RecoveryTarget.Latest(), Token);

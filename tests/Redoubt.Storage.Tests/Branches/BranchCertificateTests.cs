@@ -21,8 +21,8 @@ public sealed class BranchCertificateTests
     private static readonly string[] ForBranches =
     [
         "Attend", "CatchUp", "Configure", "ConfirmEpoch", "EndEpoch", "FetchLog", "FetchPinnedPages", "GetBase", "GetBootstrap",
-        "GetFreeSpace", "GetPages", "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "OpenEpoch", "PutLoad", "PutSpill",
-        "PutWorkingSet", "TrimSpill", "Truncate",
+        "GetFreeSpace", "GetPages", "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "HoldWal", "OpenEpoch", "PutLoad",
+        "PutSpill", "PutWorkingSet", "TrimSpill", "Truncate",
     ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -99,6 +99,34 @@ public sealed class LoadReportTests
         Assert.Equal(new LatestSample("compute", Minutes.Time(_first + 1, 6)) { Connections = 7, ConnectionLimit = 97 }, free);
     }
 
+    /// <summary>A character is a second: a digit is the PID that others wait for, and a dot is a sample without a wait.</summary>
+    [Theory]
+    [InlineData("11..11..11", "1 for 10 s")]
+    [InlineData("11..11..11...", "1 for 10 s")]
+    [InlineData("11.211..11.2", "1 for 10 s")]
+    [InlineData("11..11..11................", null)]
+    [InlineData("111111................11", "1 for 2 s")]
+    [InlineData("1.....1.....1.", null)]
+    [InlineData("123123123123123123", "3 for 1 s")]
+    public async Task The_newest_sample_follows_a_blocker_through_the_pauses_of_clients_that_retry(string seconds, string? expected)
+    {
+        var minute = Minutes.Of(Primary, _first, 0, seconds.Length);
+        var waits = minute.LockWaits.Where(wait => seconds[wait.First] != '.')
+            .Select(wait => wait with { Blocker = wait.Blocker with { Pid = seconds[wait.First] - '0' } });
+        var blocker = Assert.Single((await ReportAsync(minute with { LockWaits = [.. waits] })).Latest!).Blocker;
+        Assert.Equal(expected, blocker is null ? null : $"{blocker.Pid} for {(blocker.To - blocker.From).TotalSeconds} s");
+    }
+
+    [Theory]
+    [InlineData("compute", LoadGapReason.NotRecorded)]
+    [InlineData("another", LoadGapReason.Failover)]
+    public async Task A_gap_is_a_failover_only_if_another_compute_follows(string next, LoadGapReason reason)
+    {
+        var later = new Run(next, 3, (_first * 60) + 40, IsPrimary: true, Minutes.Week);
+        var report = await ReportAsync(Minutes.Of(Primary, _first, 0, 10), Minutes.Of(later, _first, 40, 10));
+        Assert.Equal(new LoadGap(Minutes.Time(_first, 10), Minutes.Time(_first, 40), reason), report.Gaps[0]);
+    }
+
     private static Task<LoadReport> ReportAsync(long from, byte[][] files) => new ReportReader([new Copy(files)], TimeProvider.System)
         .ReadAsync(new() { Volume = "", From = Minutes.Time(from), By = LoadDimension.Query, Points = 1000 }, default);
 

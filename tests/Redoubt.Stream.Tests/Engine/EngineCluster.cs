@@ -11,6 +11,8 @@ public sealed class EngineCluster : ICollectionFixture<EngineCluster>, IAsyncDis
 
     public int Major { get; init; } = 17;
 
+    public string? Preloads { get; init; }
+
     public async ValueTask DisposeAsync()
     {
         await using var cluster = _cluster;
@@ -26,6 +28,11 @@ public sealed class EngineCluster : ICollectionFixture<EngineCluster>, IAsyncDis
             ["max_replication_slots"] = $"{Slots}",
             ["autovacuum"] = "off",
         };
+        if (Preloads is not null)
+        {
+            parameters["shared_preload_libraries"] = Preloads;
+        }
+
         _cluster ??= await SharedSetup.RunAsync(() => TestCluster.StartAsync(copies: 1, postgres: Major, parameters: parameters));
         _reader ??= await SharedSetup.RunAsync(() => Task.FromResult(new ReaderProcess(_cluster, "reader")));
         return new TestStream(_cluster, _reader, database, tables);

@@ -78,7 +78,7 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
         await stream.ExecuteAsync("DELETE FROM unpinned WHERE id = 1");
         await using var engine = stream.Start();
         await stream.VerifyAsync(engine, "unpinned");
-        Assert.Matches("^r+tr{99}$", stream.Operations("unpinned"));
+        Assert.Matches("^r+dtr{99}$", stream.Operations("unpinned"));
     }
 
     private static Task Never => new TaskCompletionSource().Task;

@@ -1,5 +1,4 @@
 using Redoubt.Control.Streams;
-using Redoubt.Streaming.Tables;
 
 namespace Redoubt.Streaming.Tests.Engine;
 
@@ -26,7 +25,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
 
         await HoldAsync(stream, engine, "ALTER TABLE hit RENAME pad TO p?; UPDATE hit SET v = v + 1", "UTF-8");
         await RepairAsync(stream, engine, "ALTER TABLE hit RENAME p? TO pad");
-        await HoldAsync(stream, engine, "ALTER TABLE hit RENAME TO h?; UPDATE h? SET v = v + 1", StreamReasons.TableMissing);
+        await HoldAsync(stream, engine, "ALTER TABLE hit RENAME TO h?; UPDATE h? SET v = v + 1", "UTF-8");
         await RepairAsync(stream, engine, "DELETE FROM h? WHERE id = 1; ALTER TABLE h? RENAME TO hit");
 
         Assert.All(stream.Kafka.Committed("t.public.other"), record =>
@@ -55,7 +54,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
     [InlineData("EUC_JP", "a2e2", "adf0", "\u2252")]
     [InlineData("EUC_JIS_2004", "a4f7", "abe5", "\u02E9\u02E5")]
     [InlineData("SQL_ASCII", "e9", "eebfa9", "\uEFE9")]
-    public async Task A_key_that_another_could_equal_in_UTF8_holds_its_table(string encoding, string usual, string twin, string text)
+    public async Task A_key_that_another_could_equal_in_UTF8_stops_the_stream(string encoding, string usual, string twin, string text)
     {
         await using var stream = await CreateAsync(encoding);
         await stream.ExecuteAsync($"""
@@ -67,7 +66,8 @@ public sealed class HeldTableTests(EngineCluster cluster)
             await stream.CatchUpAsync(engine, "hit", "other");
             await stream.ExecuteAsync("UPDATE hit SET v = v + 1");
             await stream.VerifyAsync(engine, "hit", "other");
-            await HoldAsync(stream, engine, $"UPDATE hit SET k = {Text(twin)} WHERE id = 2", twin);
+            await stream.ExecuteAsync($"UPDATE hit SET k = {Text(twin)} WHERE id = 2");
+            Assert.Contains(twin, await engine.StoppedAsync(StreamReasons.TableUnsupported), StringComparison.Ordinal);
         }
 
         Assert.Equal("rruu", stream.Operations("hit"));
@@ -78,7 +78,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
         await using (var again = stream.Start())
         {
             await again.UntilAsync("the snapshot", _ => stream.Operations("hit").Contains('t', StringComparison.Ordinal));
-            await again.HeldAsync(twin);
+            Assert.Contains(twin, await again.StoppedAsync(StreamReasons.TableUnsupported), StringComparison.Ordinal);
         }
 
         stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["hit"] = "2" } };
@@ -90,7 +90,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task A_table_that_somebody_unpublishes_or_filters_gets_a_new_snapshot()
+    public async Task A_table_that_somebody_unpublishes_or_filters_misses_no_change_and_gets_a_new_snapshot()
     {
         await using var stream = await CreateAsync();
         await using var engine = stream.Start();
@@ -98,9 +98,9 @@ public sealed class HeldTableTests(EngineCluster cluster)
         string alter = $"ALTER PUBLICATION {stream.Definition.Slot}";
 
         await stream.ExecuteAsync($"{alter} DROP TABLE hit; DELETE FROM hit WHERE id = 2");
-        await engine.UntilAsync("the snapshot", _ => stream.Operations("hit") == "rrtr");
+        await engine.UntilAsync("the snapshot", _ => stream.Operations("hit") == "rrdtr");
         await stream.ExecuteAsync($"{alter} SET TABLE other, hit WHERE (id < 0); INSERT INTO hit VALUES (3)");
-        await engine.UntilAsync("the next snapshot", _ => stream.Operations("hit") == "rrtrtrr");
+        await engine.UntilAsync("the next snapshot", _ => stream.Operations("hit") == "rrdtrctrr");
         await RepairAsync(stream, engine, "UPDATE hit SET v = v + 1");
     }
 
@@ -108,7 +108,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
     [InlineData("text DEFAULT repeat('x', 5000)", "delete", StreamReasons.EventTooLarge)]
     [InlineData("timestamp DEFAULT (-9e18)::int8::timestamp", "delete", StreamReasons.TableUnsupported)]
     [InlineData("int DEFAULT 1", "compact", StreamReasons.DestinationRefused)]
-    public async Task An_event_that_fails_holds_its_table_until_a_snapshot_is_requested(string column, string policy, string reason)
+    public async Task An_event_that_fails_stops_the_stream_until_a_snapshot_is_requested(string column, string policy, string reason)
     {
         await using var stream = await CreateAsync();
         stream.Kafka.SetTopic("t.public.hit", 1, policy);
@@ -116,7 +116,9 @@ public sealed class HeldTableTests(EngineCluster cluster)
         await using (var engine = stream.Start())
         {
             await stream.CatchUpAsync(engine, "hit", "other");
-            await HoldAsync(stream, engine, $"ALTER TABLE hit ADD bad {column}", reason);
+            await stream.ExecuteAsync($"ALTER TABLE hit ADD bad {column}");
+            await engine.StoppedAsync(reason);
+            await stream.ExecuteAsync("UPDATE other SET v = v + 1");
         }
 
         stream.Kafka.SetTopic("t.public.hit", 1, "delete");
@@ -138,25 +140,27 @@ public sealed class HeldTableTests(EngineCluster cluster)
         await using (stream.Start(() => throw new StreamException(StreamReasons.DestinationUnavailable, "It is away.")))
         {
             await stream.ExecuteAsync("ALTER TABLE hit DROP CONSTRAINT hit_pkey");
-            await UnpublishedAsync(stream);
-            await stream.ExecuteAsync("UPDATE hit SET v = 7; ALTER TABLE hit ADD PRIMARY KEY (id)");
+            await stream.ExecuteAsync("UPDATE hit SET v = v + 1; ALTER TABLE hit ADD PRIMARY KEY (id)");
         }
 
         await using var engine = stream.Start();
         await RepairAsync(stream, engine, "UPDATE other SET v = v + 1");
+        Assert.Equal("rruutrr", stream.Operations("hit"));
     }
 
-    [Fact]
-    public async Task Without_truncate_events_a_large_event_and_an_undone_rename_lose_no_change()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_large_event_and_a_rename_of_a_named_table_lose_no_change(bool skips)
     {
         await using var stream = await CreateAsync();
-        stream.Definition = stream.Definition with { SkipTruncates = true };
+        stream.Definition = stream.Definition with { SkipTruncates = skips };
         await using (var engine = stream.Start())
         {
             await stream.CatchUpAsync(engine, "hit", "other");
-            await stream.ExecuteAsync("ALTER TABLE hit RENAME TO away");
-            await engine.HeldAsync(StreamReasons.TableMissing);
-            await stream.CatchUpAsync(engine, "other");
+            await stream.ExecuteAsync("ALTER TABLE hit RENAME TO away; UPDATE away SET v = v + 1");
+            await stream.CatchUpAsync(engine, "hit", "other");
+            await engine.UntilAsync("the new name", report => report.Tables![0].Message == "It is now called 'public.away'.");
             await RepairAsync(stream, engine, "ALTER TABLE away RENAME TO hit");
             await stream.ExecuteAsync($"{LargeRow}; DELETE FROM hit WHERE id <> 2");
             await engine.StoppedAsync(StreamReasons.EventTooLarge);
@@ -165,7 +169,7 @@ public sealed class HeldTableTests(EngineCluster cluster)
         stream.Definition = stream.Definition with { Kafka = stream.Definition.Kafka! with { MaxEventBytes = 8192 } };
         await using var later = stream.Start();
         await stream.VerifyAsync(later, "hit", "other");
-        Assert.Equal("rrcdd", stream.Operations("hit"));
+        Assert.Equal("rruucdd", stream.Operations("hit"));
     }
 
     [Theory]
@@ -185,32 +189,6 @@ public sealed class HeldTableTests(EngineCluster cluster)
         await using var later = stream.Start();
         await stream.CatchUpAsync(later, "hit", "other");
         Assert.Equal(operations, stream.Operations("hit"));
-    }
-
-    [Theory]
-    [InlineData("ALTER TABLE hit RENAME TO away; DELETE FROM away WHERE id = 1; ALTER TABLE away RENAME TO hit", true, "rrr")]
-    [InlineData("ALTER PUBLICATION SLOT DROP TABLE hit; DELETE FROM hit WHERE id = 1", false, "rrtr")]
-    public async Task Without_truncate_events_a_table_that_has_missed_changes_waits_for_its_user(string gap, bool asks, string operations)
-    {
-        await using var stream = await CreateAsync();
-        stream.Definition = stream.Definition with { SkipTruncates = true };
-        await using (var engine = stream.Start())
-        {
-            await stream.CatchUpAsync(engine, "hit", "other");
-            await HoldAsync(stream, engine, gap.Replace("SLOT", stream.Definition.Slot, StringComparison.Ordinal), HeldTable.ChangesMissed);
-            await engine.UntilAsync("the table's end", _ => engine.Lines.Contains("no longer goes", StringComparison.Ordinal));
-        }
-
-        await using (var restarted = stream.Start())
-        {
-            await restarted.HeldAsync(HeldTable.ChangesMissed);
-        }
-
-        stream.Definition = stream.Definition with { SkipTruncates = asks, SnapshotRequests = asks ? SnapshotRequest.For(["hit"]) : null };
-        await using var later = stream.Start();
-        await stream.CatchUpAsync(later, "hit", "other");
-        Assert.Equal(operations, stream.Operations("hit"));
-        Assert.Contains("replaces those changes", later.Lines, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -238,15 +216,10 @@ public sealed class HeldTableTests(EngineCluster cluster)
     private static Task ExecuteAsync(TestStream stream, string sql) => stream.ExecuteAsync(
         sql.Contains('?', StringComparison.Ordinal) ? $"DO $do$BEGIN EXECUTE replace($sql${sql}$sql$, '?', chr(129)); END$do$" : sql);
 
-    private static Task UnpublishedAsync(TestStream stream) => Wait.UntilAsync(
-        "the table to leave the publication",
-        () => stream.Cluster.QueryAsync<bool>("SELECT count(*) = 1 FROM pg_publication_rel", stream.Definition.Database));
-
     private static async Task HoldAsync(TestStream stream, RunningEngine engine, string sql, string words)
     {
         await ExecuteAsync(stream, sql);
         await engine.HeldAsync(words);
-        await UnpublishedAsync(stream);
         await stream.ExecuteAsync("UPDATE other SET v = v + 1");
         await stream.VerifyAsync(engine, "other");
     }

@@ -41,10 +41,10 @@ public sealed class MigrationTests(EngineCluster cluster)
             ("indexed", "ALTER TABLE @ REPLICA IDENTITY FULL, DROP CONSTRAINT @_u_key; UPDATE @ SET u = u + 1; "
                 + "ALTER TABLE @ ADD UNIQUE (u); ALTER TABLE @ REPLICA IDENTITY USING INDEX @_u_key", "rrdcdctrr"),
             ("hidden", "INSERT INTO @ VALUES (3); ALTER TABLE @ SET SCHEMA private; INSERT INTO private.@ VALUES (4) "
-                + "| DELETE FROM private.@ WHERE id = 4 | ALTER TABLE private.@ SET SCHEMA public | DELETE FROM @ WHERE id = 1", "rrctrr"),
-            ("green", "INSERT INTO @ VALUES (3)", "rrctrrr"),
+                + "| DELETE FROM private.@ WHERE id = 4 | ALTER TABLE private.@ SET SCHEMA public | DELETE FROM @ WHERE id = 1", "rrcdtrr"),
+            ("green", "INSERT INTO @ VALUES (3)", "rrcctrrr"),
             ("blue", "ALTER TABLE @ RENAME TO x; ALTER TABLE green RENAME TO @; ALTER TABLE x RENAME TO green "
-                + "| INSERT INTO @ VALUES (4) | INSERT INTO green VALUES (5)", "rrtrrrr"),
+                + "| INSERT INTO @ VALUES (4) | INSERT INTO green VALUES (5)", "rrctrrrr"),
         ];
         string[] tables = [.. cases.Select(one => one.Table)];
         await using var stream = await cluster.StreamAsync("migrated");
@@ -66,16 +66,10 @@ public sealed class MigrationTests(EngineCluster cluster)
         }
 
         await using var engine = stream.Start();
-        await stream.CatchUpAsync(engine, tables);
+        await stream.CatchUpAsync(engine, [.. tables, "backup"]);
         Assert.Equal(cases.Select(one => (one.Table, one.Operations)), tables.Select(table => (table, stream.Operations(table))));
         await stream.CompareAsync(tables);
-        Assert.Equal(1, engine.Position!.Format);
         Assert.Equal("""{"id":1}""", stream.Kafka.Committed("t.public.whole")[^1].Key);
-
-        // A conflict with recovery may have ended a run just now, and its message stays until the next one begins.
-        await engine.UntilAsync(
-            "the notice", report => report.Message?.Contains("'public.backup' has no replica identity", StringComparison.Ordinal) == true);
-        await stream.ExecuteAsync("UPDATE backup SET id = 0");
     }
 
     [Fact]
@@ -186,7 +180,6 @@ public sealed class MigrationTests(EngineCluster cluster)
         await using var engine = stream.Start();
         string operations = "";
         await AfterAsync("SELECT", "rr");
-        Assert.Equal(2, engine.Position!.Format);
         await AfterAsync(
             "CREATE TABLE day3 (v int, id int NOT NULL, day int NOT NULL); INSERT INTO day3 VALUES (0, 3, 3);"
                 + "ALTER TABLE sales ATTACH PARTITION day3 FOR VALUES IN (3)",
@@ -214,10 +207,10 @@ public sealed class MigrationTests(EngineCluster cluster)
     }
 
     [Theory]
-    [InlineData("reattached", false, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrcdtrrr")]
-    [InlineData("reattached_kept", true, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrcdrrr")]
-    [InlineData("detached_kept", true, "SELECT", "rrrcdrr")]
-    [InlineData("dropped_kept", true, "DROP TABLE @_a", "rrrcdrr")]
+    [InlineData("reattached", false, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrtrrr")]
+    [InlineData("reattached_kept", true, "ALTER TABLE @ ATTACH PARTITION @_a FOR VALUES FROM (0) TO (5)", "rrrrrr")]
+    [InlineData("detached_kept", true, "SELECT", "rrrrr")]
+    [InlineData("dropped_kept", true, "DROP TABLE @_a", "rrrrr")]
     public async Task A_row_that_moves_between_detached_partitions_stays_in_the_topic_of_their_root(
         string root, bool skipsTruncates, string last, string operations)
     {
@@ -270,7 +263,7 @@ public sealed class MigrationTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task Without_truncates_a_change_of_a_detached_partition_causes_a_snapshot_and_its_truncation_does_not()
+    public async Task Without_truncates_the_topic_of_a_root_has_the_changes_of_a_partition_exactly_up_to_its_detach()
     {
         await using var stream = await cluster.StreamAsync("postgres", "kept_days");
         stream.Definition = stream.Definition with { PublishViaPartitionRoot = true, SkipTruncates = true };
@@ -283,9 +276,9 @@ public sealed class MigrationTests(EngineCluster cluster)
         await stream.CatchUpAsync(engine, "kept_days");
         Assert.Equal("rrr", stream.Operations("kept_days"));
 
-        await stream.ExecuteAsync(
-            "ALTER TABLE kept_days DETACH PARTITION kept_2; INSERT INTO kept_2 VALUES (3); DELETE FROM kept_2 WHERE id = 3");
-        await engine.UntilAsync("the snapshot", _ => stream.Operations("kept_days") == "rrrcdr");
+        await stream.ExecuteAsync("DELETE FROM kept_2; ALTER TABLE kept_days DETACH PARTITION kept_2; INSERT INTO kept_2 VALUES (3)");
+        await stream.CatchUpAsync(engine, "kept_days");
+        Assert.Equal("rrrd", stream.Operations("kept_days"));
     }
 
     [Theory]

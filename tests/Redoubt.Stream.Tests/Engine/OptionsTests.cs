@@ -29,10 +29,20 @@ public sealed class OptionsTests
     }
 
     [Fact]
+    public void A_stream_that_would_send_its_password_in_clear_text_only_starts_to_drop_its_slot()
+    {
+        var kafka = new KafkaTarget { Brokers = ["k:1"], SaslMechanism = "PLAIN" };
+        var stream = Valid with { Definition = Valid.Definition with { Folder = null, Kafka = kafka } };
+
+        Assert.Contains("clear text", Assert.Throws<ConfigurationException>(() => Read(stream)).Message, StringComparison.Ordinal);
+        Assert.True(Read(stream with { Drop = true }).Drop);
+    }
+
+    [Fact]
     public void A_definition_that_release_0_2_0_would_misread_is_no_definition_for_it()
     {
         var plain = Valid.Definition;
-        var kafka = plain with { Folder = null, Kafka = new KafkaTarget { Brokers = ["k:1"], SaslMechanism = "PLAIN" } };
+        var kafka = plain with { Folder = null, Kafka = new KafkaTarget { Brokers = ["k:1"], SaslMechanism = "SCRAM-SHA-256" } };
         StreamDefinition[] later =
         [
             plain with { DecimalHandling = DecimalHandlings.AsString }, plain with { SkipTruncates = true },

@@ -28,6 +28,8 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
 
     public Progress.StreamPosition? Position => _status.Position;
 
+    public Progress.StreamState State => _status.State;
+
     public string Lines => string.Join('\n', _log);
 
     public async Task<Dictionary<string, double>> MetricsAsync()

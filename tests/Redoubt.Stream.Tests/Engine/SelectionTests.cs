@@ -30,7 +30,7 @@ public sealed class SelectionTests(EventServers servers)
     [Theory]
     [InlineData(17)]
     [InlineData(18)]
-    public async Task A_table_is_unsafe_exactly_when_publishing_it_breaks_its_updates_or_its_key(int version)
+    public async Task A_new_stream_refuses_a_table_exactly_when_a_stock_publication_would_break_its_updates_or_its_key(int version)
     {
         const string generatedKey = "(id int, g int GENERATED ALWAYS AS (id) STORED PRIMARY KEY)";
         string[] virtuals = version < 18 ? [] : ["(id int, g int GENERATED ALWAYS AS (id) VIRTUAL); ALTER TABLE t REPLICA IDENTITY FULL"];
@@ -46,7 +46,8 @@ public sealed class SelectionTests(EventServers servers)
             await create.ExecuteNonQueryAsync();
             var table = (await Catalog.TablesAsync(connection, All, default)).Single(table => table.Name.Schema == "selected");
             bool breaks = await Record.ExceptionAsync(() => connection.QueryAsync("DELETE FROM t", default)) is not null;
-            Assert.True(table.IsUnsafe == (breaks || (version < 18 && definition == generatedKey)), definition);
+            bool isRefused = new TableSelection(All, [table]).Refusal is not null;
+            Assert.True(isRefused == (breaks || (version < 18 && definition == generatedKey)), definition);
             Assert.NotEqual(0u, table.Membership);
         }
     }
@@ -113,20 +114,36 @@ public sealed class SelectionTests(EventServers servers)
     }
 
     [Fact]
-    public void A_table_without_an_identity_stops_a_stream_of_all_tables_only_at_its_start_and_is_held_if_it_is_published()
+    public void A_table_without_an_identity_stops_a_stream_of_all_tables_only_at_its_start_and_is_held_once_consumers_miss_it()
     {
         var orders = Table(1, "orders") with { Membership = 9 };
         var state = Planned(new TableSelection(All, [orders]));
         var scratch = new TableSelection(All, [orders, Table(2, "copy") with { HasIdentity = false }], state);
         Assert.Empty(scratch.Held);
-        Assert.Empty(scratch.NewIn(state));
-        Assert.Equal(["Excluded", "Streaming"], scratch.Report(state, null).Select(table => table.State));
+        Assert.Equal(2u, Assert.Single(scratch.NewIn(state)).Table.Oid);
         Assert.Equal(StreamReasons.NoReplicaIdentity, scratch.Refusal!.Reason);
 
         var keyless = orders with { HasIdentity = false };
-        Assert.Equal(StreamReasons.NoReplicaIdentity, new TableSelection(All, [keyless], state).Held.Single().Reason);
-        var putAside = new TableSelection(All, [keyless with { Name = new("public", "orders_old") }], state);
-        Assert.Equal((0, 1), (putAside.Held.Count, putAside.SurplusIn(state).Count));
+        Assert.Empty(new TableSelection(All, [keyless], state).Held);
+        foreach (var entry in state.Live.SelectMany(table => new[] { table with { Key = ["id"] }, table with { LacksOldRows = true } }))
+        {
+            var held = new TableSelection(All, [keyless], state.With([entry]));
+            Assert.Equal(StreamReasons.NoReplicaIdentity, held.Held.Single().Reason);
+            Assert.Empty(held.EndedIn(state.With([entry])));
+        }
+    }
+
+    [Theory]
+    [InlineData(false, false, null)]
+    [InlineData(true, false, HeldTable.ChangesMissed)]
+    [InlineData(true, true, null)]
+    public void A_gap_in_a_state_of_format_2_is_replaced_without_a_truncate_event_only_on_request(bool skips, bool asks, string? reason)
+    {
+        CatalogTable[] catalog = [Table(1, "orders")];
+        var state = Planned(new TableSelection(All, catalog));
+        state = state.Change(state.Live, table => table with { IsRetired = true, HasGap = true });
+        var stream = All with { SkipTruncates = skips, SnapshotRequests = asks ? SnapshotRequest.For(["orders"]) : null };
+        Assert.Equal(reason, new TableSelection(stream, catalog, state).Held.SingleOrDefault()?.Reason);
     }
 
     [Fact]
@@ -135,7 +152,7 @@ public sealed class SelectionTests(EventServers servers)
         var state = Planned(new TableSelection(All, [Table(1, "orders") with { Membership = 9 }]));
         string? ReasonFor(CatalogTable successor) => new TableSelection(All, [successor], state).Held.SingleOrDefault()?.Reason;
 
-        Assert.Equal(StreamReasons.NoReplicaIdentity, ReasonFor(Table(2, "orders") with { HasIdentity = false }));
+        Assert.Equal(StreamReasons.TableUnsupported, ReasonFor(Table(2, "orders") with { HasNamingKey = true }));
         Assert.Equal(StreamReasons.TableUnsupported, ReasonFor(Table(2, "orders") with { IsUnlogged = true }));
         Assert.Null(ReasonFor(Table(2, "orders") with { Kind = 'v' }));
         Assert.Null(ReasonFor(Table(2, "orders")));
@@ -158,17 +175,10 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Empty(after.ChangesSince(state)["table.s.public.sales/4"]);
         Assert.Equal(again, string.Join(' ', dropped.NewIn(after, dropped.StaleIn(after)).Select(wanted => wanted.Table.Name.Name)));
 
-        var unpublished = new TableSelection(stream, [.. catalog[..^1], catalog[^1] with { Membership = 0 }], state);
-        var later = new TableSelection(stream, catalog, state.Interrupt(unpublished.EndedIn(state), stream));
-        Assert.Equal(skips ? HeldTable.ChangesMissed : null, later.Held.SingleOrDefault()?.Reason);
-
-        var returned = new TableSelection(stream, catalog, state.Interrupt(dropped.EndedIn(state), stream));
-        Assert.Equal(skips ? HeldTable.ChangesMissed : null, returned.Held.SingleOrDefault()?.Reason);
-
         var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).Held.Single();
         Assert.Contains("'public.two' has another key", otherKey.Message, StringComparison.Ordinal);
 
-        var newcomer = new TableSelection(stream, [.. catalog, Leaf(5, "new") with { HasIdentity = false }], state);
+        var newcomer = new TableSelection(stream, [.. catalog, Leaf(5, "new") with { IsUnlogged = true }], state);
         Assert.Equal(["public.new Held", "public.sales Streaming"], newcomer.Report(state, null).Select(t => $"{t.Name} {t.State}"));
 
         static CatalogTable Leaf(uint oid, string name) => Table(oid, name) with { Parent = 2, Key = "id", Membership = oid };

@@ -30,14 +30,14 @@ public sealed class StateTests
     }
 
     [Fact]
-    public void Decimals_as_strings_need_format_2_and_never_change()
+    public void Decimals_as_strings_are_in_the_state_and_never_change()
     {
         var strings = Shop with { DecimalHandling = DecimalHandlings.AsString };
         var state = StreamState.Read(Fixture(), Shop);
-        var values = (state with { Position = state.Position!.WithOptionsOf(strings) }).ChangesSince(StreamState.Empty);
+        var values = (state with { Position = state.Position!.WithOptionsOf(strings) with { Format = 2 } }).ChangesSince(StreamState.Empty);
         Assert.Equal(Text(WithoutStop(Fixture(2))), Text(values));
         Assert.Equal(DecimalHandlings.AsString, StreamState.Read(Fixture(2), strings).Position!.DecimalHandling);
-        Assert.Equal(state.Position, state.Position.WithOptionsOf(Shop));
+        Assert.Equal(state.Position with { Format = 3 }, state.Position.WithOptionsOf(Shop));
 
         Assert.All([(1, strings), (2, Shop)], ((int Format, StreamDefinition Stream) other) => Assert.Contains(
             "began with the decimal handling",
@@ -51,6 +51,15 @@ public sealed class StateTests
         var state = StreamState.Read(Fixture(2, "-layout"), Shop);
         Assert.Equal(1L << 48, state.Tables["shop.public.sales/16500"].FirstIndex);
         Assert.Equal(Text(Fixture(2, "-layout")), Text(state.ChangesSince(StreamState.Empty)));
+    }
+
+    [Fact]
+    public void A_state_of_format_3_is_read_and_written_as_it_was()
+    {
+        var state = StreamState.Read(Fixture(3), Shop);
+        Assert.Equal(["sales"], state.Position!.Scope);
+        Assert.True(Assert.Single(state.Live) is { IsAdopted: true, NetRows: -2, LacksOldRows: true, AncestorOids: [16400] });
+        Assert.Equal(Text(Fixture(3)), Text(state.ChangesSince(StreamState.Empty)));
     }
 
     [Fact]

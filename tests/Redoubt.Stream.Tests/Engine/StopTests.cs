@@ -59,7 +59,7 @@ public sealed class StopTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task An_event_that_is_too_large_holds_its_table_exactly_there_and_an_altered_publication_stops_the_stream()
+    public async Task An_event_that_is_too_large_stops_the_stream_exactly_there_and_a_dropped_publication_stops_it_too()
     {
         await using var stream = await cluster.StreamAsync("postgres", "large");
         await stream.ExecuteAsync("CREATE TABLE large (id int PRIMARY KEY, v int DEFAULT 0, body text)");
@@ -67,17 +67,17 @@ public sealed class StopTests(EngineCluster cluster)
         {
             await stream.CatchUpAsync(engine, "large");
             await stream.ExecuteAsync("INSERT INTO large VALUES (1, 0, ''), (2, 0, repeat('x', 5000)), (3, 0, '')");
-            await engine.HeldAsync(StreamReasons.EventTooLarge);
+            await engine.StoppedAsync(StreamReasons.EventTooLarge);
             Assert.Equal("1:0", stream.Fold("large"));
         }
 
         stream.Definition = stream.Definition with { Kafka = stream.Definition.Kafka! with { MaxEventBytes = 8192 } };
         await using var later = stream.Start();
         await stream.VerifyAsync(later, "large");
-        await stream.ExecuteAsync($"""
-            ALTER PUBLICATION {stream.Definition.Slot} SET (publish = 'insert'); DELETE FROM large;
-            ALTER PUBLICATION {stream.Definition.Slot} SET (publish = 'insert, update, delete, truncate')
-            """);
+        await stream.ExecuteAsync($"ALTER PUBLICATION {stream.Definition.Slot} SET (publish = 'insert'); DELETE FROM large");
+        await stream.VerifyAsync(later, "large");
+        Assert.Equal("cccddd", stream.Operations("large"));
+        await stream.ExecuteAsync($"DROP PUBLICATION {stream.Definition.Slot}");
         Assert.Contains("altered the publication", await later.StoppedAsync(StreamReasons.SlotLost), StringComparison.Ordinal);
     }
 

@@ -35,13 +35,15 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await stream.ExecuteAsync(
             "TRUNCATE parted; INSERT INTO parted VALUES (2); ALTER TABLE parted ALTER v TYPE int8; UPDATE parted SET v = 1");
         await using var later = stream.Start();
-        await stream.VerifyAsync(later, "again", "after", "child", "part");
-        Assert.Equal(["rc", "rruutrrr", "rruu", "rr", "rtcutr"], "gone again before after part".Split(' ').Select(stream.Operations));
+        await stream.CatchUpAsync(later, "again", "after", "child", "part");
+        await stream.CompareAsync("again");
+        Assert.Equal(["1:1 2:1", "7:1", "2:1"], "after child part".Split(' ').Select(stream.Fold));
+        Assert.Equal(["cc", "ccuuccctrrr", "ccuu", "rr", "ctcutr"], "gone again before after part".Split(' ').Select(stream.Operations));
         Assert.Equal(
             4, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
 
         await stream.ExecuteAsync("ALTER TABLE child DROP CONSTRAINT child_pkey, ADD PRIMARY KEY (id, v); INSERT INTO child VALUES (8)");
-        await later.UntilAsync("a snapshot with the new key", _ => stream.Operations("child") == "ructrr");
+        await later.UntilAsync("a snapshot with the new key", _ => stream.Operations("child") == "cuctrr");
 
         await stream.Cluster.ExecuteAsync("DROP DATABASE life");
         Assert.Contains("'life'", await later.StoppedAsync(StreamReasons.DatabaseMissing), StringComparison.Ordinal);
@@ -61,8 +63,9 @@ public sealed class TableLifeTests(EngineCluster cluster)
             """);
         await stream.CatchUpAsync(engine, "split", "split_old");
         await stream.ExecuteAsync("INSERT INTO split VALUES (3); TRUNCATE split; INSERT INTO split VALUES (4)");
-        await stream.VerifyAsync(engine, "split", "split_old");
-        Assert.Equal("rrt", stream.Operations("split"));
+        await stream.CatchUpAsync(engine, "split", "split_old");
+        await stream.CompareAsync("split_old");
+        Assert.Equal(("rrt", "dtrctc"), (stream.Operations("split"), stream.Operations("split_old")));
     }
 
     [Fact]
@@ -82,7 +85,7 @@ public sealed class TableLifeTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task A_table_without_a_replica_identity_is_held_until_it_has_one_and_is_never_left_published()
+    public async Task A_table_without_a_replica_identity_is_held_until_it_has_one_and_misses_no_change()
     {
         await using var stream = await cluster.StreamAsync("postgres", "keyless", "bystander");
         await stream.ExecuteAsync(
@@ -96,13 +99,11 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await stream.ExecuteAsync("INSERT INTO keyless VALUES (3); ALTER TABLE keyless REPLICA IDENTITY NOTHING");
         await engine.HeldAsync(StreamReasons.NoReplicaIdentity);
         Assert.Equal(1, (await engine.MetricsAsync())["redoubt_stream_held_tables"]);
-        await engine.UntilAsync(
-            "the table to be unpublished", _ => engine.Lines.Contains("Removed table 'public.keyless'", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE keyless SET v = v + 1; UPDATE bystander SET v = v + 1");
         await stream.CatchUpAsync(engine, "bystander");
-        Assert.Equal(("rrc", "ru"), (stream.Operations("keyless"), stream.Operations("bystander")));
+        Assert.Equal(("rrcuuu", "ru"), (stream.Operations("keyless"), stream.Operations("bystander")));
 
-        // A transaction that may have changed the table while it was unpublished must end before its snapshot.
+        // A transaction that is open when the table is repaired must end before its snapshot.
         await using var session = await stream.ConnectAsync();
         await stream.ExecuteAsync("BEGIN; SELECT pg_current_xact_id()", session);
         await stream.ExecuteAsync("ALTER TABLE keyless REPLICA IDENTITY DEFAULT");
@@ -113,6 +114,6 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await engine.UntilAsync("the other table to go on", _ => stream.Operations("bystander") == "ruu");
         await stream.ExecuteAsync("COMMIT", session);
         await stream.VerifyAsync(engine, "keyless", "bystander");
-        Assert.Equal("rrctrrrr", stream.Operations("keyless"));
+        Assert.Equal("rrcuuuctrrrr", stream.Operations("keyless"));
     }
 }

@@ -57,15 +57,19 @@ public sealed class KafkaTopicTests
     }
 
     [Theory]
-    [InlineData(6, 5)]
-    [InlineData(4, 4)]
-    public async Task New_topic_gets_as_many_replicas_as_the_state_topic_if_that_has_more_than_three(int brokers, int expected)
+    [InlineData(5, 6)]
+    [InlineData(3, 3)]
+    public async Task New_topic_waits_for_as_many_replicas_as_the_state_topic_has(int replicas, int brokers)
     {
-        _kafka.Brokers = 5;
-        await _kafka.Sink(With(replicas: 5)).OnceAsync("n=1");
+        _kafka.Brokers = replicas;
+        await _kafka.Sink(With(replicas: replicas)).OnceAsync("n=1");
+        _kafka.Brokers = replicas - 1;
+        await _kafka.Sink(_stream).OnceAsync("n=2", Event(100)).FailsAsync(StreamReasons.DestinationUnavailable, $"{replicas} replicas");
+        Assert.Equal([StateTopic], _kafka.Topics);
+
         _kafka.Brokers = brokers;
         await _kafka.Sink(_stream).OnceAsync("n=2", Event(100));
-        Assert.Equal(expected, _kafka.ReplicasOf(Topic));
+        Assert.Equal(replicas, _kafka.ReplicasOf(Topic));
     }
 
     [Fact]

@@ -85,11 +85,15 @@ internal static class Wait
             }
 
             TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
-            await Task.WhenAny(task, Task.Delay(TimeSpan.FromMilliseconds(500)));
+            await AtMostAsync(task, 500);
         }
 
         await task;
     }
+
+    /// <summary>Pauses until a task has ended, however it does, or the time has passed.</summary>
+    public static async Task AtMostAsync(Task task, int milliseconds) =>
+        await task.WaitAsync(TimeSpan.FromMilliseconds(milliseconds)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Waits for a task's result, and throws what it throws.</summary>
     public static async Task<T> ForAsync<T>(

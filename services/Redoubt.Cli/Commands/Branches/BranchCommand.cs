@@ -126,7 +126,7 @@ internal static class BranchCommand
             var answer = await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation);
             if (answer.Notice is { } notice)
             {
-                await Console.Error.WriteLineAsync(notice);
+                Console.Error.WriteLine(notice);
             }
 
             if (parsed.GetValue(output) == "json")
@@ -171,7 +171,7 @@ internal static class BranchCommand
             var answer = await BranchCalls.AskAsync(paths, request, cancellation);
             if (answer.Notice is { } notice)
             {
-                await Console.Error.WriteLineAsync(notice);
+                Console.Error.WriteLine(notice);
             }
 
             if (start is not null && parsed.GetValue(start))

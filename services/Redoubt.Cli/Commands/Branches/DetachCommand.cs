@@ -50,7 +50,7 @@ internal static class DetachCommand
             Console.WriteLine($"Resuming the detach of branch {branch} into {begun.Name}.");
             if (target.Port is { } port && port != begun.Port)
             {
-                await Console.Error.WriteLineAsync($"--port has no effect: {begun.Name} exists, with port {begun.Port}.");
+                Console.Error.WriteLine($"--port has no effect: {begun.Name} exists, with port {begun.Port}.");
             }
         }
         else

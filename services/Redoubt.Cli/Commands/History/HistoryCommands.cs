@@ -3,9 +3,8 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.CommandLine;
 using Redoubt.Control.History;
 using Redoubt.Local;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.History;
-using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands.History;
 
@@ -81,8 +80,8 @@ internal static class HistoryCommands
             var paths = ClusterOptions.Paths(parsed, name, dir, destructive: request.Writes);
             if (request is { Writes: true, Branch: { } branch })
             {
-                var shown = await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation);
-                request = request with { BranchPassword = BranchUri.PasswordOf(new Uri(shown.Branches[0].Uri)) };
+                string uri = await UriCommand.FindAsync(paths, replica: null, branch, ClusterLogins.Superuser, cancellation);
+                request = request with { BranchPassword = LocalDatabase.Parse(uri).Password };
             }
 
             return await HistoryProcess.RunAsync(paths, request, cancellation);

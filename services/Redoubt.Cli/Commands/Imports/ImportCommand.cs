@@ -95,7 +95,7 @@ internal static class ImportCommand
                 }
 
                 await new ImportClient(paths, _ => { }).ForgetAsync(left.Id!);
-                await Console.Error.WriteLineAsync(left.LeftBehind());
+                Console.Error.WriteLine(left.LeftBehind());
                 await PhysicalStart.DiscardAsync(left, paths, cancel);
                 Print(left, isJson, [$"The {left.Noun()} is given up."]);
                 return 0;
@@ -119,7 +119,7 @@ internal static class ImportCommand
 
         foreach (string warning in status.WarningLines())
         {
-            await Console.Error.WriteLineAsync(warning);
+            Console.Error.WriteLine(warning);
         }
 
         return 0;

@@ -30,7 +30,7 @@ internal sealed class KafkaOptions
 
     private readonly Option<int?> _maxEventBytes = new Option<int?>("--max-event-bytes")
     {
-        Description = "A larger event holds its table. The topics are set to take this size (default: 1048576).",
+        Description = "A larger event stops the stream. The topics are set to take this size (default: 1048576).",
     }.Within(StreamRules.LowestEventLimit, StreamRules.HighestEventLimit);
 
     private readonly Option<string?> _tls = new("--tls")

@@ -62,11 +62,7 @@ internal static class StreamCommand
                 stream = parsed.GetValue(to) is { } url ? StreamDestination.Apply(url, stream)
                     : stream with { Folder = Path.Combine(paths.Events, name) };
                 var change = kafka.Read(parsed) with { Tables = ReadTables(parsed, tables) };
-                if (change.ApplyTo(stream, new Dictionary<string, string>()).Definition.Kafka is { SaslMechanism: "PLAIN", Tls: false })
-                {
-                    await Console.Error.WriteLineAsync("Warning: without --tls, --sasl PLAIN sends the password unencrypted.");
-                }
-
+                _ = change.ApplyTo(stream, new Dictionary<string, string>()); // wrong usage is reported without a running cluster too
                 var made = await StreamClient.CreateAsync(paths, stream, cancellation, change, say);
                 string format = $"\nEvents are {EventFormatText.Of(stream.IncludeSchema, stream.DecimalHandling, stream.SkipTruncates)}.";
                 return (made, $"Created stream {name}: {Scope(made)} to {made.Destination}{format}{Snapshot(made, paths)}");

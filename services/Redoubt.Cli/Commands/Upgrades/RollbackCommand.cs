@@ -154,7 +154,7 @@ internal static class RollbackCommand
         }
         catch (CliException e)
         {
-            await Console.Error.WriteLineAsync(e.Message);
+            Console.Error.WriteLine(e.Message);
         }
 
         return new LostCommits(Commits: null);

@@ -84,7 +84,7 @@ internal static class UpgradeCommand
         }
         else if (result.Output is { } report)
         {
-            await (result.Failure is null ? Console.Out : Console.Error).WriteLineAsync($"pg_upgrade reports:\n{report.TrimEnd()}");
+            (result.Failure is null ? Console.Out : Console.Error).WriteLine($"pg_upgrade reports:\n{report.TrimEnd()}");
         }
 
         if (result.Failure is { } failure)
@@ -103,8 +103,7 @@ internal static class UpgradeCommand
     private static async Task<string> ProgramsAsync(
         ClusterSpec spec, ClusterPaths paths, int major, TextWriter lines, CancellationToken cancellation)
     {
-        await Prerequisites.PrepareAsync(spec with { Postgres = major }, paths, lines.WriteLine, cancellation);
-        string bin = await PostgresBinaries.EnsureAsync(major, lines.WriteLine, cancellation);
+        string bin = await Prerequisites.PrepareAsync(spec with { Postgres = major }, paths, lines.WriteLine, cancellation);
         return File.Exists(Path.Combine(bin, "pg_upgrade")) ? bin : throw new CliException(
             $"PostgreSQL {major} in {bin} has no pg_upgrade; name the folder of a build that has it with REDOUBT_PG_BIN_{major}.");
     }

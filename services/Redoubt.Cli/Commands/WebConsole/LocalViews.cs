@@ -21,13 +21,12 @@ internal static class LocalViews
         DurableLsn = status.Vdl,
         Copies = status.Copies,
         WriteQuorum = status.WriteQuorum,
+        Connection = Connection(status, spec),
         Pools = [.. status.Pooling?.Pools ?? []],
         Members = [.. status.Processes.Where(IsShown).Select(Member)],
         Streams = [.. (status.Streams ?? []).Select(Stream)],
         Archive = spec.Archive is null ? null : Archive(status) with { Url = spec.Archive, KeyFile = spec.ArchiveKey },
-        History = status.History is { Window: not Control.Resources.HistorySpec.Off } history
-            ? new(history.Window, Time(history.FromTime), history.Bytes, history.Message)
-            : null,
+        History = History(status, spec),
         Warnings = [.. Warnings(status).Distinct()],
         Activities = [.. Activities(status)],
     };
@@ -63,6 +62,34 @@ internal static class LocalViews
         DateTimeOffset.FromUnixTimeMilliseconds(snapshot.CreatedUnixMs),
         new Lsn(snapshot.Lsn).ToString(),
         snapshot.NeededBy.Length > 0 ? $"Needed by {snapshot.NeededBy}" : null);
+
+    private static ConnectionView? Connection(ClusterStatus status, ClusterSpec spec)
+    {
+        if (status is not { DefaultUri: { } uri, Endpoints: { } endpoints })
+        {
+            return null;
+        }
+
+        var address = new Uri(uri);
+        bool hasReplica = spec.Replicas.Any(replica => replica.AsOf is null);
+        return new ConnectionView(address.Host, address.Port, spec.AppUser ?? ClusterLogins.Superuser, endpoints.Database ?? "postgres")
+        {
+            ReadAddress = hasReplica && endpoints.Ro is { } reads ? new Uri(reads).Authority : null,
+            PassFile = spec.AppUser is null ? endpoints.PassFile : null,
+        };
+    }
+
+    /// <summary>While storage says nothing, only the spec tells a window that is off from one that is not known.</summary>
+    private static HistoryWindowView? History(ClusterStatus status, ClusterSpec spec)
+    {
+        if (status.History is { } reported)
+        {
+            return reported.Window == HistorySpec.Off ? null : HistoryWindowView.Of(reported.Window, reported);
+        }
+
+        bool isOn = spec.History is { } chosen ? chosen.WindowMs > 0 : spec.HasDefaultHistory;
+        return isOn ? HistoryWindowView.Of(null, null) : null;
+    }
 
     private static bool IsShown(ClusterStatus.Member process) =>
         process.Role is ProcessRoles.Primary or ProcessRoles.Replica or ProcessRoles.Gateway or ProcessRoles.Storage;
@@ -124,6 +151,7 @@ internal static class LocalViews
         {
             all.AddRange((process.ParametersRejected ?? []).Select(rejected => $"A parameter is not in force: {rejected}"));
             all.AddRange(process.DisabledFeatures ?? []);
+            all.AddRange(process.ChangedBySql is { } changes ? [Control.Postgres.DeclaredObjects.DescribeChanges(changes)] : []);
             all.Add(process.CollationMismatches is null ? null : CollationMismatch.Warning);
             all.Add(process.Follows?.Problem is { } problem ? $"Following the archive is stalled: {problem}" : null);
         }

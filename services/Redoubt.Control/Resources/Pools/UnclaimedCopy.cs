@@ -9,4 +9,5 @@ internal sealed record UnclaimedCopy
     [JsonPropertyName("node")] public string Node { get; init; } = "";
     [JsonPropertyName("volume")] public string Volume { get; init; } = "";
     [JsonPropertyName("owner")] public string Owner { get; init; } = "";
+    [JsonPropertyName("empty")] public bool? Empty { get; init; }
 }

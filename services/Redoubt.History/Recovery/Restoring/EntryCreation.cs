@@ -152,9 +152,9 @@ internal sealed class EntryCreation(
         {
             throw whole is not null && plan.Blocked.TryAdd(definition.ItemOf(whole), e.MessageText)
                 ? new PlanChangedException()
-                : new HistoryException(
+                : HistoryException.WithRemedies(
                     $"Nothing was recovered, because {entry.Subject} cannot be created ({e.MessageText}); "
-                    + "recover or create what it needs first, or read the rows in a branch at that point.",
+                    + "recover or create what it needs first.",
                     e);
         }
     }

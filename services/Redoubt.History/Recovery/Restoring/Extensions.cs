@@ -29,9 +29,8 @@ internal static class Extensions
             if (table.Parents.Count > 0 && table.Root == table.Oid && !present.ContainsKey(table.Oid))
             {
                 var parent = await Relation.FindAsync(sessions.Past, table.Parents[0], cancellation);
-                throw new HistoryException(
-                    $"Extension {listed[table.Oid]} kept rows of {parent!.Display} in {table.Display}, which only it can create; create a "
-                    + "branch at that point, and copy the rows from there with COPY (SELECT ...).");
+                throw HistoryException.WithRemedies(
+                    $"Extension {listed[table.Oid]} kept rows of {parent!.Display} in {table.Display}, which only it can create.");
             }
 
             if (created.Has(table.Oid) && !plan.IsDatabase)
@@ -69,9 +68,8 @@ internal static class Extensions
         var tables = await TableCatalog.ReadAsync(sessions.Past, filters.Keys, cancellation);
         foreach (var table in tables.Values.Where(table => table.HasRows))
         {
-            var load = await RowLoad.ToNamesakeAsync(sessions, table, cancellation) ?? throw new HistoryException(
-                $"Nothing was recovered, because extension {extension.Tag} no longer creates its table {table.Display} as it was; "
-                + "create a branch at that point, and copy from there with pg_dump.");
+            var load = await RowLoad.ToNamesakeAsync(sessions, table, cancellation) ?? throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because extension {extension.Tag} no longer creates its table {table.Display} as it was.");
             if (filters[table.Oid] is { } filter)
             {
                 // Its foreign keys already exist, and held for these rows.

@@ -1,4 +1,5 @@
 using Redoubt.History.Rows;
+using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 
@@ -17,8 +18,7 @@ internal static class LargeObjects
         """;
 
     /// <summary>The missing ones. Call it before the live transaction takes locks.</summary>
-    public static async Task<List<uint>> FindAsync(
-        Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
+    public static async Task<List<uint>> FindAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
     {
         if (plan.IsDatabase)
         {
@@ -31,7 +31,7 @@ internal static class LargeObjects
             return [];
         }
 
-        HashSet<uint> named = [];
+        HashSet<uint> named = [], nested = [];
         foreach (var table in plan.AllTables.Members.Where(table => table.HasRows))
         {
             foreach (var (column, shape) in await ColumnShapes.ReadAsync(sessions.Past, table.Oid, cancellation))
@@ -46,18 +46,28 @@ internal static class LargeObjects
                 }
                 else if ((shape + ",").Contains(" oid,", StringComparison.Ordinal))
                 {
-                    report.Notes.Add($"Large objects that are named within column {name} of {table.Display} were not recovered.");
+                    // Any number in the value's text may be the OID.
+                    nested.UnionWith(await sessions.Past.RowsAsync(
+                        "SELECT oid FROM pg_largeobject_metadata WHERE oid::text IN "
+                        + $"(SELECT (regexp_matches(t.{name}::text COLLATE \"C\", '[0-9]+', 'g'))[1] FROM ONLY {table.Sql} t)",
+                        row => row.GetFieldValue<uint>(0), cancellation));
                 }
             }
         }
 
-        var now = await sessions.Live.RowsAsync(Digests, Read, cancellation, Statements.Oids(named));
+        var now = await sessions.Live.RowsAsync(Digests, Read, cancellation, Statements.Oids(named.Union(nested)));
         var then = await sessions.Past.RowsAsync(Digests, Read, cancellation, Statements.Oids(now.Select(item => item.Oid)));
         if (now.Except(then).Select(item => item.Oid).ToList() is [var first, ..] changed)
         {
-            report.Notes.Add(
-                $"The contents of {Plural.Of(changed.Count, "large object")} that the rows name, such as {first}, have changed since, "
-                + "and were left as they are.");
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because the contents of {Plural.Of(changed.Count, "large object")} that the rows name, such as "
+                + $"{first}, have changed since; one that you delete with lo_unlink() comes back as it was.");
+        }
+
+        if (nested.Except(named).Except(now.Select(item => item.Oid)).ToList() is [var lost, ..])
+        {
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because large object {lost} has been deleted, and a composite value may name it.");
         }
 
         return [.. named.Except(now.Select(item => item.Oid)).Order()];

@@ -28,14 +28,24 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
     private readonly NpgsqlConnection _live = sessions.Live;
 
     /// <summary>Leaves the live transaction open.</summary>
-    public async Task RunAsync(IRecoveryHost host)
+    /// <param name="host">The cluster.</param>
+    /// <param name="named">The transaction of <c>--before</c>.</param>
+    public async Task RunAsync(IRecoveryHost host, ulong? named)
     {
+        await CopyRights.CloseTablesAsync(sessions, plan, report, cancellation);
+        if (!plan.IsCopy && !plan.IsDatabase)
+        {
+            await LaterDdl.RefuseConvertedNeighboursAsync(sessions, plan, cancellation);
+            await LaterDdl.RefuseHandoversAsync(sessions, plan, host, cancellation);
+            await ColumnReaders.RefuseNewAsync(sessions, plan, cancellation);
+        }
+
         await Extensions.CheckAsync(sessions, plan, report, cancellation);
         await Renames.FollowLabelsAsync(sessions, cancellation);
         await Sequences.CatchUpAsync(sessions, plan, host, report, cancellation);
-        var unlinked = await LargeObjects.FindAsync(sessions, plan, report, cancellation);
+        var unlinked = await LargeObjects.FindAsync(sessions, plan, cancellation);
         var links = plan.IsDatabase ? [] : await PreparePastAsync();
-        while (!await AttemptAsync(await Definition.ReadAsync(sessions, plan, report, cancellation), links))
+        while (!await AttemptAsync(await Definition.ReadAsync(sessions, plan, report, cancellation), links, named))
         {
             await _live.ExecuteAsync("ROLLBACK", cancellation);
         }
@@ -47,7 +57,8 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
 
             // Under the lock, and after a flush for asynchronous commits, the saved state has every row that is being deleted.
             await _live.ExecuteAsync("SELECT pg_logical_emit_message(false, 'redoubt.recover', '', true)", cancellation);
-            report.WayBack = await host.KeepPresentAsync(cancellation);
+            report.WayBack = await host.KeepPresentAsync(cancellation)
+                + (plan.Columns.Count == 0 ? "" : " First drop the columns that were added again.");
         }
     }
 
@@ -75,12 +86,12 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
     }
 
     /// <returns>False if the plan or the past state has been changed for another attempt.</returns>
-    private async Task<bool> AttemptAsync(Definition definition, List<(string, string)> links)
+    private async Task<bool> AttemptAsync(Definition definition, List<(string, string)> links, ulong? named)
     {
         var rewind = report.Mark();
         try
         {
-            await WriteAsync(definition, links);
+            await WriteAsync(definition, links, named);
             return true;
         }
         catch (PlanChangedException)
@@ -108,7 +119,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         }
     }
 
-    private async Task WriteAsync(Definition definition, List<(string, string)> links)
+    private async Task WriteAsync(Definition definition, List<(string, string)> links, ulong? named)
     {
         var entries = new EntryCreation(sessions, plan, definition, report, cancellation);
         var creation = new TableCreation(sessions, plan, report, cancellation);
@@ -116,7 +127,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         await _live.ExecuteAsync("BEGIN", cancellation);
 
         // Only an empty table takes a column that is NOT NULL.
-        await replacement.EmptyAsync();
+        await replacement.EmptyAsync(named);
         await SchemaCreation.RunAsync(sessions, plan, definition, report, cancellation);
         await entries.BeforeRowsAsync();
         foreach (var extension in entries.Kept.Where(entry => entry.Kind == "EXTENSION"))

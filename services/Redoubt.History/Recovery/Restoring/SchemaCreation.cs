@@ -1,3 +1,4 @@
+using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
@@ -10,6 +11,8 @@ internal static class SchemaCreation
           WHERE refclassid = 'pg_namespace'::regclass AND refobjid = $1::oid AND classid <> 'pg_default_acl'::regclass)
         """;
 
+    private const string Homes = "SELECT DISTINCT 'pg_namespace'::regclass::oid, relnamespace FROM pg_class WHERE oid = ANY ($1::oid[])";
+
     public static async Task RunAsync(
         Sessions sessions, RecoveryPlan plan, Definition definition, RecoveryReport report, CancellationToken cancellation)
     {
@@ -19,6 +22,16 @@ internal static class SchemaCreation
             if (schema != plan.Schema)
             {
                 report.Recreated.Add((await schema.DescribeAsync(sessions.Past, cancellation))!);
+            }
+        }
+
+        foreach (var home in await sessions.Past.RowsAsync(
+            Homes, CatalogObject.Read, cancellation, plan.IsCopy || plan.IsDatabase ? "{}" : plan.AllCreated.Oids))
+        {
+            if (home != plan.Schema && !definition.Schemas.Contains(home)
+                && await home.FindByNameAsync(sessions, cancellation) is { } successor && successor != home.Oid)
+            {
+                await RefuseWiderAccessAsync(sessions, home, successor, cancellation);
             }
         }
 
@@ -34,7 +47,19 @@ internal static class SchemaCreation
         }
         else
         {
+            await RefuseWiderAccessAsync(sessions, recovered, present, cancellation);
             report.Notes.Add($"Schema {report.Target} was created again and is in use, so it keeps its present owner and privileges.");
+        }
+    }
+
+    private static async Task RefuseWiderAccessAsync(Sessions sessions, CatalogObject past, uint present, CancellationToken cancellation)
+    {
+        if (await new SchemaAccess(sessions.Live, present).BeyondAsync(new(sessions.Past, past.Oid), cancellation) is [_, ..] roles)
+        {
+            string? name = await sessions.Live.ScalarAsync<string>("SELECT $1::oid::regnamespace::text", cancellation, (long)present);
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because schema {name} was created again, and admits roles that it did not admit then; first run "
+                + $"REVOKE USAGE ON SCHEMA {name} FROM {string.Join(", ", roles)};");
         }
     }
 

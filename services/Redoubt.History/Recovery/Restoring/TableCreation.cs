@@ -50,8 +50,8 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
         {
             if (await _live.TryAsync([sql], cancellation) is { } refusal)
             {
-                throw new HistoryException(
-                    $"Partition {partition} cannot be attached again ({refusal.MessageText}); recover a copy with --as NAME.", refusal);
+                throw HistoryException.WithRemedies(
+                    $"Partition {partition} cannot be attached again ({refusal.MessageText}).", refusal);
             }
 
             await Publications.NoteParentsAsync(_live, partition, _publications, report, cancellation);

@@ -19,11 +19,13 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     private readonly List<(ForeignKey Key, long Orphans)> _keys = [];
     private readonly List<Table> _written = [];
     private readonly List<string> _resume = [];
+    private readonly NewerColumns _newer = new(sessions.Live, cancellation);
 
     public List<RowLoad> Loads { get; } = [];
 
     /// <summary>Locks the tables, so that readers go on and writers wait, and deletes their rows.</summary>
-    public async Task EmptyAsync()
+    /// <param name="named">The transaction of <c>--before</c>.</param>
+    public async Task EmptyAsync(ulong? named)
     {
         if (plan.Replaced.Count == 0)
         {
@@ -42,12 +44,18 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
             }
 
             await LaterDdl.RefuseMovedPartitionsAsync(sessions, then, now, cancellation);
-            report.Notes.AddRange(await LaterDdl.ConversionsAsync(sessions, then, now, cancellation));
+            await LaterDdl.RefuseConvertedAsync(sessions, then, now, named, only: null, cancellation);
 
             // Two tables may share an inheritance child.
             var pairs = Pair(then, now).FindAll(pair => !_written.Exists(table => table.Oid == pair.Target));
             var written = now.Members.Where(table => now.Root.Kind == 'p' || pairs.Exists(pair => pair.Target == table.Oid)).ToList();
             RefuseWithoutRows(written, then);
+            await RefuseNewChildrenAsync(now, written);
+            foreach (var (from, target) in pairs)
+            {
+                await _newer.ReadAsync(from.Root, now.Members.First(table => table.Oid == target));
+            }
+
             _written.AddRange(written);
             tables.Add((new RecoveredTable(family.Root.Display, present.Display, 0), pairs, written));
         }
@@ -80,6 +88,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
             report.Tables.Add(result with { Rows = rows });
         }
 
+        await _newer.CheckAsync();
         await _live.ApplyAsync([.. _resume, .. checks], cancellation);
     }
 
@@ -102,7 +111,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
                 string advice = key.Children.Count > 0 ? "drop that key" : "delete those rows";
                 throw await new NeededTables(sessions, oids, cancellation).FindAsync(_keys) is [_, ..] needed
                     ? new TablesNeededException(problem, needed)
-                    : new HistoryException($"Nothing was replaced, because {problem}; {advice} first, or use --as NAME.");
+                    : HistoryException.WithRemedies($"Nothing was replaced, because {problem}; {advice} first.");
             }
         }
 
@@ -119,9 +128,8 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
 
         if (written.Find(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
         {
-            throw new HistoryException(
-                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE ... SET LOGGED, "
-                + "or recover a copy with --as NAME.");
+            throw HistoryException.WithRemedies(
+                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE ... SET LOGGED.");
         }
     }
 
@@ -153,8 +161,8 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         {
             if (then.Root.Kind != 'p' && then.Members.Count > 1)
             {
-                throw new HistoryException(
-                    $"Table {now.Root.Display} had inheritance children and is now partitioned; recover a copy with --as NAME.");
+                throw HistoryException.WithRemedies(
+                    $"Table {now.Root.Display} had inheritance children and is now partitioned.");
             }
 
             pairs.Add((then, now.Root.Oid));
@@ -166,23 +174,33 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
                 var target = table == then.Root ? now.Root
                     : now.Members.Skip(1).OrderBy(other => other.Oid != table.Oid)
                         .FirstOrDefault(other => other.Oid == table.Oid || other.Sql == table.Sql)
-                    ?? throw new HistoryException(
-                        $"Table {table.Display} is no longer a child of {now.Root.Display}; attach it, or recover a copy with --as NAME.");
+                    ?? throw HistoryException.WithRemedies(
+                        $"Table {table.Display} is no longer a child of {now.Root.Display}; attach it.");
                 pairs.Add((new Family([table]), target.Oid));
             }
-        }
-
-        foreach (var child in now.Members.Where(table => now.Root.Kind != 'p' && !pairs.Exists(pair => pair.Target == table.Oid)))
-        {
-            report.Notes.Add($"Table {child.Display} was not a child then, and keeps its rows.");
         }
 
         return pairs;
     }
 
+    /// <summary>Rows may have been moved into a newer inheritance child, and the parent would then show them twice.</summary>
+    private async Task RefuseNewChildrenAsync(Family now, List<Table> written)
+    {
+        foreach (var child in now.Members.Except(written).Where(table => !_written.Exists(other => other.Oid == table.Oid)))
+        {
+            if (child.Kind == 'f' || await _live.ScalarAsync<bool>($"SELECT EXISTS (TABLE ONLY {child.Sql})", cancellation, 0))
+            {
+                throw HistoryException.WithRemedies(
+                    $"Table {child.Display} was no child of {now.Root.Display} at that point, and may have some of its old rows; "
+                    + "detach it first, with ALTER TABLE ... NO INHERIT.");
+            }
+        }
+    }
+
     private async Task SuspendAsync(uint[] tables)
     {
-        await Suspension.RefuseNewerAsync(sessions.Past, _live, tables, cancellation);
+        var sources = plan.AllReplaced.Members.Select(table => table.Oid);
+        await Suspension.RefuseNewerAsync(sessions.Past, sources, _live, tables, cancellation);
         await _live.ExecuteAsync($"SELECT {Mark.Call(tables.Select(Mark.Replaced))}; {Receipts.OfRecovery(tables)}", cancellation);
         var suspension = await Suspension.ReadAsync(_live, tables, tables, cancellation);
         report.Notes.AddRange(suspension.Notes);
@@ -242,8 +260,8 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         {
             if (await CountAsync(query) is > 0 and var rows)
             {
-                throw new HistoryException(
-                    $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}; use --as NAME.");
+                throw HistoryException.WithRemedies(
+                    $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}.");
             }
         }
     }

@@ -93,7 +93,7 @@ internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryRepo
                 continue;
             }
 
-            string command = sessions.FromUser(host.Command([sessions.ToUser(now.Root.Display)], replace: true));
+            string command = sessions.FromUser(host.Recovery([sessions.ToUser(now.Root.Display)], replace: true).Command);
             lost.ForEach(column => plan.Blocked[column] = $"the table has changed since; this sets all its rows back: {command}");
         }
     }

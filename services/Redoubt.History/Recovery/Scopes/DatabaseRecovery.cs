@@ -4,6 +4,7 @@ using System.Text;
 using Npgsql;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
+using Redoubt.History.Recovery.Restoring;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
@@ -70,6 +71,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
         var (locale, limits, tablespace) = (await source.RowsAsync(
             Properties, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation))[0];
         bool hasTablespace = await admin.ScalarAsync<bool>("SELECT true FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
+        bool closes = request.As is not null && await HaveRightsChangedAsync(source, past, beside);
         long key = RandomNumberGenerator.GetInt32(int.MaxValue);
         string temporary = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{key}");
         await admin.ExecuteAsync("SELECT pg_advisory_lock($1)", cancellation, key);
@@ -86,6 +88,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
                 report.Notes.Add($"Tablespace {SqlText.Name(tablespace)} no longer exists, so the database is in the default one.");
             }
 
+            await (closes ? CopyRights.CloseDatabaseAsync(admin, temporary, report, cancellation) : Task.CompletedTask);
             await PublishAsync(temporary, limits, report);
             return report;
         }
@@ -94,6 +97,24 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
             await DropAsync(temporary);
             throw;
         }
+    }
+
+    /// <summary>In the live database that has the past one's OID or name. One that allows no connections counts as changed.</summary>
+    private async Task<bool> HaveRightsChangedAsync(NpgsqlConnection source, Database past, Database beside)
+    {
+        long oid = await source.ScalarAsync<long>("SELECT oid::int8 FROM pg_database WHERE datname = current_database()", cancellation);
+        foreach (var (name, isOpen) in await admin.RowsAsync(
+            "SELECT datname::text, datallowconn FROM pg_database WHERE (oid = $1::oid OR datname = $2) AND datconnlimit <> -2",
+            row => (row.GetString(0), row.GetBoolean(1)), cancellation, oid, request.Recovered[0]))
+        {
+            await using var sessions = isOpen ? await Sessions.OpenAsync(past, beside with { Name = name }, cancellation) : null;
+            if (sessions is null || await CopyRights.HaveChangedAsync(sessions, schema: 0, cancellation))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private async Task PublishAsync(string temporary, string limits, RecoveryReport report)
@@ -131,11 +152,13 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
                 : "give a free name to --as."));
         }
 
+        await Database.RequireUnfencedAsync(admin, _name, cancellation);
         if (await admin.TextsAsync("SELECT slot_name::text FROM pg_replication_slots WHERE database = $1", cancellation, _name)
             is [var slot, ..])
         {
-            throw new HistoryException($"Replication slot {slot} would stay with the replaced database, and miss all later changes; "
-                + "delete its change stream or subscription first, or use --as NAME.");
+            throw HistoryException.WithRemedies(
+                $"Replication slot {slot} would stay with the replaced database, and miss all later changes; "
+                + "delete its change stream or subscription first.");
         }
 
         string suffix = RandomNumberGenerator.GetHexString(4, lowercase: true);
@@ -147,8 +170,8 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ObjectInUse)
         {
-            throw new HistoryException(
-                $"Database {UserText.Quote(_name)} is in use, so --replace cannot rename it; end its sessions, or use --as NAME.", e);
+            throw HistoryException.WithRemedies(
+                $"Database {UserText.Quote(_name)} is in use, so --replace cannot rename it; end its sessions.", e);
         }
     }
 

@@ -1,4 +1,5 @@
 using Redoubt.History.Rows;
+using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Scopes;
@@ -11,7 +12,16 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
 {
     private const string OfSchema = "SELECT oid FROM pg_class WHERE relnamespace = $1::oid AND relkind IN ('r', 'p', 'v', 'm', 'f')";
 
-    private const string IsSecured = "SELECT relrowsecurity::int4 + relforcerowsecurity::int4 FROM pg_class WHERE oid = $1::oid";
+    private const string Security = """
+        SELECT verb || ' ROW LEVEL SECURITY'
+        FROM pg_class, LATERAL (VALUES ('ENABLE', true), ('FORCE', relforcerowsecurity)) v (verb, is_on)
+        WHERE oid = $1::oid AND relrowsecurity AND is_on
+        """;
+
+    private const string Restricts = """
+        SELECT EXISTS (SELECT FROM pg_policy p JOIN pg_class c ON c.oid = polrelid
+          WHERE (p.tableoid, p.oid) = ($1::oid, $2::oid) AND relrowsecurity AND NOT polpermissive)
+        """;
 
     /// <summary>The tables that hold values of the composite type $2 at any depth; null if it is no composite type.</summary>
     private const string Holders = """
@@ -40,6 +50,7 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             return;
         }
 
+        await RefuseLostRestrictionAsync(lost);
         report.LeftOut.AddRange((await Dependents.ScriptAsync(sessions, plan.AllReplaced, lost, cancellation))
             .Select(part => part with { Reason = "the present table lacks it, and keeps its definition" }));
     }
@@ -61,16 +72,30 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             }
 
             present.Add(oid);
-            if (await sessions.Live.ScalarAsync<int>(IsSecured, cancellation, (long)now.Oid)
-                < await sessions.Past.ScalarAsync<int>(IsSecured, cancellation, (long)oid))
+            if ((await sessions.Past.TextsAsync(Security, cancellation, (long)oid))
+                .Except(await sessions.Live.TextsAsync(Security, cancellation, (long)now.Oid)).ToList() is [_, ..] lacking)
             {
-                report.Notes.Add(
-                    $"Row security of {now.Display} is no longer enabled or forced as at that point; run ALTER TABLE ... ENABLE or FORCE "
-                    + "ROW LEVEL SECURITY.");
+                throw HistoryException.WithRemedies(
+                    $"Nothing was recovered, because row security no longer protects {now.Display} as it did then; first run "
+                    + $"ALTER TABLE {now.Display} {string.Join(", ", lacking)};");
             }
         }
 
         return present;
+    }
+
+    /// <summary>Without a restrictive policy, the others show more of the old rows than they did.</summary>
+    private async Task RefuseLostRestrictionAsync(List<Dependent> lost)
+    {
+        foreach (var each in lost)
+        {
+            if (await sessions.Past.ScalarAsync<bool>(Restricts, cancellation, each.Item.Arguments))
+            {
+                throw HistoryException.WithRemedies(
+                    $"Nothing was recovered, because the restrictive {each.Name} has been dropped, and would no longer protect the rows; "
+                    + "create it again first.");
+            }
+        }
     }
 
     private async Task ExplainAttributesAsync()

@@ -33,7 +33,7 @@ internal static class RecoveryRun
             });
             report.Notes.AddRange(plan.AllCreated.Members.Where(table => table is { IsUnlogged: true, Kind: 'r' })
                 .Select(table => $"Table {table.Display} is empty: it is unlogged, so the history does not have its rows."));
-            await new Restore(sessions, plan, report, cancellation).RunAsync(host);
+            await new Restore(sessions, plan, report, cancellation).RunAsync(host, request.Xid);
             if (plan.IsDatabase)
             {
                 await DatabaseScope.CopyPropertiesAsync(sessions, report, cancellation);
@@ -47,27 +47,28 @@ internal static class RecoveryRun
         {
             bool isSchema = request.Scope == RecoveryScope.Schema;
             var named = isSchema ? plan!.Replaced.Select(table => sessions.ToUser(table.Present.Display)) : request.Recovered;
-            throw new HistoryException(
-                $"Nothing was recovered, because {sessions.ToUser(e.Message)}; {(isSchema ? "first " : "")}recover the tables together"
-                + $"{(request.Replace ? ", which replaces the rows of each" : "")}: "
-                + host.Command([.. named, .. e.Tables.Select(sessions.ToUser)], request.Replace),
-                e);
+            var together = host.Recovery([.. named, .. e.Tables.Select(sessions.ToUser)], request.Replace) with
+            {
+                Effect = $"recovers the tables together{(request.Replace ? ", which replaces the rows of each" : "")}"
+                    + (isSchema ? "; run it first" : ""),
+            };
+            throw new HistoryException($"Nothing was recovered, because {sessions.ToUser(e.Message)}.", e) { Remedies = [together] };
         }
         catch (HistoryException e) when (sessions.IsBytes)
         {
-            throw new HistoryException(sessions.ToUser(e.Message), e);
+            throw new HistoryException(sessions.ToUser(e.Message), e) { Remedies = e.Remedies };
         }
         catch (PostgresException e) when (e.InvariantSeverity == "ERROR")
         {
-            string advice = e.SqlState[..2] switch
+            string? advice = e.SqlState[..2] switch
             {
                 "40" or "55" => "end the transactions that hold its locks, and run the command again",
-                "22" or "23" when request.Replace => "recover a copy with --as NAME",
                 "53" when e.MessageText == "out of shared memory" => "raise max_locks_per_transaction, and run the command again",
-                _ => "correct that, or read the rows in a branch at that point",
+                _ => null,
             };
             string detail = e.Detail is { Length: < 200 } text ? $": {text.TrimEnd('.')}" : "";
-            throw new HistoryException($"Nothing was recovered ({sessions.ToUser(e.MessageText + detail)}); {advice}.", e);
+            string failure = $"Nothing was recovered ({sessions.ToUser(e.MessageText + detail)})";
+            throw advice is null ? HistoryException.WithRemedies($"{failure}.", e) : new HistoryException($"{failure}; {advice}.", e);
         }
     }
 }

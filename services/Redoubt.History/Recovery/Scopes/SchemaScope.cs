@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Control.History;
 using Redoubt.Control.Values;
+using Redoubt.History.Recovery.Restoring;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
@@ -78,7 +79,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         string? survivor = await schema.DescribeAsync(sessions.Live, cancellation);
         if (survivor is not null && survivor != await schema.DescribeAsync(sessions.Past, cancellation))
         {
-            throw new HistoryException($"Schema {report.Source} is now {survivor}; rename it back, or recover a copy with --as NAME.");
+            throw HistoryException.WithRemedies($"Schema {report.Source} is now {survivor}; rename it back.");
         }
 
         var members = await MembersByIsTableAsync(schema);
@@ -146,6 +147,12 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         await plan.ReplaceAsync(sessions, replaced, cancellation);
         foreach (var table in plan.Replaced.FindAll(each => each.Family.Members.Any(table => table is { IsUnlogged: true, Kind: 'r' })))
         {
+            if (table.Family.Members.Any(member => member.HasRows))
+            {
+                throw HistoryException.WithRemedies(
+                    $"Table {table.Present.Display} had logged and unlogged parts, and the history has the rows of only the logged ones.");
+            }
+
             plan.Replaced.Remove(table);
             report.Notes.Add($"Table {table.Present.Display} keeps its present rows, because the history has no unlogged rows.");
         }
@@ -160,6 +167,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
             throw new HistoryException($"The name {report.Target} is taken by a schema; give a free one to --as.");
         }
 
+        await CopyRights.CloseSchemaAsync(sessions, schema.Oid, report, cancellation);
         if (await FindAsync(sessions.Past, name, cancellation) is not null)
         {
             await sessions.Past.ApplyAsync($"ALTER SCHEMA {SqlText.Name(name)} RENAME TO {Renames.Unused()}", cancellation);
@@ -207,9 +215,8 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
 
             if (!isRelocatable)
             {
-                throw new HistoryException(
-                    $"--as cannot copy schema {report.Source}, because extension {extension} is bound to it; copy single tables, or the "
-                    + "database.");
+                throw HistoryException.WithRemedies(
+                    $"--as cannot copy schema {report.Source}, because extension {extension} is bound to it.");
             }
 
             await sessions.Past.ApplyAsync(

@@ -111,9 +111,8 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
             null => throw new HistoryException(
                 $"Table {text} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point; "
                 + $"{request.Advice("history")} shows when it was created or dropped."),
-            { IsTable: false } => throw new HistoryException(
-                $"{source.Display} was {(source.Kind == "index" ? "an" : "a")} {source.Kind}, and only tables can be recovered; "
-                + "name a table, or read its definition in a branch at that point."),
+            { IsTable: false } => throw HistoryException.WithRemedies(
+                $"{source.Display} was {(source.Kind == "index" ? "an" : "a")} {source.Kind}, and only tables can be recovered."),
             { Oid: < FirstUserOid } => throw new HistoryException($"{source.Display} is a system catalog; name one of your own tables."),
             _ => (source, present),
         };

@@ -6,7 +6,7 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// <param name="Usr">Where the system's packages are.</param>
 internal sealed record PostgresFolders(Func<string, string?> Variable, string Cache, string Usr = "/usr")
 {
-    /// <summary>conda-forge may not have this version and later ones yet.</summary>
+    /// <summary>conda-forge is not asked for this version and later ones.</summary>
     public const int FirstPreview = 19;
 
     public static PostgresFolders OfThisMachine => new(Environment.GetEnvironmentVariable, RepositoryLayout.Downloads);
@@ -39,12 +39,12 @@ internal sealed record PostgresFolders(Func<string, string?> Variable, string Ca
         .Select(postgres => Path.GetDirectoryName((postgres.ResolveLinkTarget(returnFinalTarget: true) ?? postgres).FullName)!)
         .Distinct();
 
+    /// <summary>Whether Redoubt has downloaded a build, and so can get it again.</summary>
+    public bool IsDownload(string bin) => bin.StartsWith(Path.Combine(Cache, "tools", "postgresql-"), StringComparison.Ordinal);
+
     public InstallFolder Conda(int major) => Download($"postgresql-{major}-conda");
 
     public InstallFolder Npm(NpmPackage package) => Download($"postgresql-{package.Release}-npm");
-
-    /// <summary>Where release 0.1.0 unpacked its npm build.</summary>
-    public string Earlier(int major) => Path.Combine(Cache, $"postgres-{major}", "bin");
 
     /// <summary>
     /// A client program such as psql: that of REDOUBT_PG_CLIENT_BIN, else the one that came with a server of this major version, else

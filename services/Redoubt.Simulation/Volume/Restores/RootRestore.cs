@@ -168,7 +168,8 @@ internal sealed class RootRestore(World world, BaseModel model)
 
         Task<bool> Copy(IRemotePages pages)
         {
-            remote.Copy(pages, fileBytes: 0, _ => chunks = chunks > 0 ? chunks - 1 : throw new OperationCanceledException(), default);
+            remote.Copy(
+                pages, fileBytes: 0, _ => chunks = chunks > 0 ? chunks - 1 : throw new OperationCanceledException(), () => false, default);
             return Task.FromResult(true);
         }
     }

@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
@@ -125,7 +126,11 @@ internal sealed class BranchDirectory(
             var branch = view.Describe(pin);
             branch.Bytes = copies[pin.Id].Select(c => c.Bytes).DefaultIfEmpty().Max();
             branch.Copies = (uint)copies[pin.Id].Count(c => c.Counts);
-            branch.Message = expiry.WhyKept(pin.Id) ?? copies[pin.Id].FirstOrDefault(c => c.Message.Length > 0)?.Message
+
+            // One copy's progress must not hide that another is stalled.
+            var messages = copies[pin.Id].Select(c => c.Message).Where(message => message.Length > 0)
+                .OrderByDescending(message => message.Contains(RemoteBase.Stalled, StringComparison.Ordinal));
+            branch.Message = expiry.WhyKept(pin.Id) ?? messages.FirstOrDefault()
                 ?? (branch.Copies < shape.WriteQuorum ? $"only {branch.Copies} of {shape.Copies} copies can serve it" : "");
             branch.Backup = branch.Backup is null ? null : BackupReports.Merge(copies[pin.Id]) ?? branch.Backup;
             return branch;

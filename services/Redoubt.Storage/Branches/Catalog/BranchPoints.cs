@@ -1,4 +1,5 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Stores;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
@@ -75,9 +76,15 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
 
     /// <summary>Pins a proposed branch in all groups of its parent, with so many holders of each shard.</summary>
     /// <returns>Null when the entry is its only pin.</returns>
+    /// <exception cref="SnapshotException">It starts from a base backup that retention may be deleting.</exception>
     public async Task<Answers<Pin>?> PinAsync(SnapshotPin entry, BranchPoint point, int holders, CancellationToken cancellation)
     {
-        bool isOfRoot = entry.Branch!.Parent == context.Options.Volume;
+        if (entry.Branch!.IsFromArchive)
+        {
+            await RequireRetainedAsync(entry.Branch.PinnedAt, cancellation).ConfigureAwait(false);
+        }
+
+        bool isOfRoot = entry.Branch.Parent == context.Options.Volume;
         if (isOfRoot && point.Pins.Length == 1)
         {
             return null;
@@ -169,6 +176,22 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         NeededBy = entry.NeededBy,
         Branch = BranchData.None,
     };
+
+    /// <summary>Retention retires, and then reads the catalog. With the opposite order here, one of the two sees the other.</summary>
+    private async Task RequireRetainedAsync(ulong baseAt, CancellationToken cancellation)
+    {
+        try
+        {
+            if (archive is not null && baseAt < await archive.RetiredBelowAsync(cancellation).ConfigureAwait(false))
+            {
+                throw new SnapshotException(Refusal.Horizon, "that point has just left the archive's retention; name a later one");
+            }
+        }
+        catch (ObjectStoreException e)
+        {
+            throw new SnapshotException(Refusal.Incomplete, $"the branch cannot be made from the archive: {e.Message}");
+        }
+    }
 
     private VolumeArchive? ArchiveOf(string volume) => volume == context.Options.Volume ? archive : null;
 

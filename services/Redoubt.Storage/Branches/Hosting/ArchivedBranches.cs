@@ -72,7 +72,7 @@ internal sealed class ArchivedBranches(VolumeHost root, RootBranches catalog)
             }
 
             _bases.Keys.Where(other => !_bases[other].TryGetTarget(out _)).ToList().ForEach(unused => _bases.Remove(unused));
-            shared = new SharedBase(archive, at, root.Segments.Count, root.Parts.Logger.BranchUpkeepFailed);
+            shared = new SharedBase(archive, at, root.Segments.Count);
             _bases[at] = new WeakReference<SharedBase>(shared);
             return shared;
         }

@@ -35,7 +35,6 @@ internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at,
                 await log.RequireOwnArchiveAsync(0, cancellation).ConfigureAwait(false);
             }
 
-            using var held = backup.Lease.Hold(at);
             return await ask(backup.Pages[group]).ConfigureAwait(false);
         }
         catch (ObjectStoreException e)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Volumes;
@@ -14,10 +15,30 @@ internal sealed class BranchFilling(VolumeHost root, IBranchCatalog catalog, Ope
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200), RetryAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>After so long a branch makes way for those that wait, since its copying may be stalled.</summary>
-    private static readonly TimeSpan Turn = TimeSpan.FromMinutes(1);
+    /// <summary>After so long a branch makes way for those that wait.</summary>
+    private static readonly TimeSpan Turn = TimeSpan.FromMinutes(1), StalledTurn = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time = root.Options.Time;
+    private readonly ConcurrentDictionary<string, CopyStall> _stalls = [];
+
+    /// <summary>Why a branch's own copying is stalled; null: it is not. That stays known while it is closed. Thread-safe.</summary>
+    public CopyStall? StallOf(string volume)
+    {
+        var branch = open.Find(volume);
+        if (branch?.Stall is { } stall)
+        {
+            return _stalls[volume] = stall;
+        }
+
+        // A new opening has not met the cause yet, so only progress shows that it is gone.
+        if (_stalls.TryGetValue(volume, out var known) && branch?.Volume is not null && branch.PagesLeft < known.PagesLeft)
+        {
+            _stalls.TryRemove(volume, out _);
+            return null;
+        }
+
+        return known;
+    }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -33,6 +54,7 @@ internal sealed class BranchFilling(VolumeHost root, IBranchCatalog catalog, Ope
             foreach (string volume in jobs.Keys.Where(v => jobs[v].IsCompleted && (catalog.Find(v) is null || LacksPages(v))).ToList())
             {
                 jobs.Remove(volume);
+                _stalls.TryRemove(volume, out _);
             }
 
             foreach (var entry in catalog.Entries.Where(e => e.IsFromArchive && !e.IsTemporary && !jobs.ContainsKey(e.Volume)))
@@ -56,11 +78,17 @@ internal sealed class BranchFilling(VolumeHost root, IBranchCatalog catalog, Ope
             try
             {
                 using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
-                for (long begun = _time.GetTimestamp(); _time.GetElapsedTime(begun) < Turn && !lease.Ending.IsCancellationRequested;)
+                for (long begun = _time.GetTimestamp(); !lease.Ending.IsCancellationRequested;)
                 {
                     if (!LacksPages(entry.Volume))
                     {
+                        _stalls.TryRemove(entry.Volume, out _);
                         return;
+                    }
+
+                    if (_time.GetElapsedTime(begun) >= (StallOf(entry.Volume) is null ? Turn : StalledTurn))
+                    {
+                        break;
                     }
 
                     await Pause.ForAsync(LookEvery, _time, cancellation).ConfigureAwait(false);

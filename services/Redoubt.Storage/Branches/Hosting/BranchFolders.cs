@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Enumeration;
 using Redoubt.Processes;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
@@ -27,8 +28,38 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
 
     public bool Has(string volume) => _known.ContainsKey(volume);
 
-    /// <summary>As of the last <see cref="Measure"/>.</summary>
+    /// <summary>As of the last <see cref="Measure"/> or <see cref="Note"/>.</summary>
     public long BytesOf(string volume) => _known.GetValueOrDefault(volume)?.Bytes ?? 0;
+
+    /// <summary>The sum of <see cref="BytesOf"/> over some branches. It takes no lock.</summary>
+    public long BytesOfAll(Func<string, bool> counts) => _known.Sum(pair => counts(pair.Key) ? pair.Value.Bytes : 0);
+
+    /// <summary>Records what an open branch takes, unless its folder is gone.</summary>
+    public void Note(string volume, long bytes)
+    {
+        if (_known.TryGetValue(volume, out var facts) && facts.Bytes != bytes)
+        {
+            _known.TryUpdate(volume, facts with { Bytes = bytes }, facts);
+        }
+    }
+
+    /// <summary>Adds up a branch's files but for its WAL, while they come and go; null if they cannot be listed.</summary>
+    public long? PageBytesOf(string volume)
+    {
+        try
+        {
+            var deep = new EnumerationOptions { RecurseSubdirectories = true };
+            return new FileSystemEnumerable<long>(PathOf(volume), static (ref file) => file.IsDirectory ? 0 : file.Length, deep)
+            {
+                ShouldRecursePredicate = static (ref folder) =>
+                    folder.FileName is not SegmentFile.LogFolder && !StoreFolders.IsCheckpoint(folder.FileName),
+            }.Sum();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Bytes of a closed branch's finished log files; 0 if they cannot be listed.</summary>
     public long LogBytesOf(string volume, int groups)

@@ -74,9 +74,12 @@ internal sealed class BranchHost : IDisposable
         .. Members.Holdings.Select(h => h with
         {
             AwaitsBackup = h.IsBackedUp && _backups.IsUnfinished(h.Id),
-            Stall = Open.Find(h.Id)?.Stall,
+            Stall = _filling.StallOf(h.Id)?.Cause,
         }),
     ];
+
+    /// <summary>What the branches take of a pool's quota, which does not count temporary ones. It takes no lock.</summary>
+    public long LastingBytes => _folders.BytesOfAll(volume => Catalog.Find(volume) is not { IsTemporary: true });
 
     /// <summary>What a branch takes on this disk.</summary>
     public long BytesOf(string volume) =>
@@ -123,13 +126,17 @@ internal sealed class BranchHost : IDisposable
     private string? CopyingOf(string volume) =>
         Catalog.Find(volume) is { } entry ? Open.Find(volume)?.Copying ?? CopyingOf(entry.Parent) : null;
 
+    private CopyStall? StallOf(string volume) =>
+        Catalog.Find(volume) is { } entry ? _filling.StallOf(volume) ?? StallOf(entry.Parent) : null;
+
     private BranchCopy CopyOf(BranchEntry entry) => new()
     {
         Volume = entry.Volume,
         Bytes = (ulong)BytesOf(entry.Volume),
         Counts = Members.Counts(entry),
         HasFolder = _folders.Has(entry.Volume),
-        Message = Open.FailureOf(entry.Volume) ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
+        Message = Open.FailureOf(entry.Volume) ?? StallOf(entry.Volume)?.Message
+            ?? Open.Find(entry.Volume)?.Message ?? CopyingOf(entry.Parent) ?? "",
         Backups = { _backups.ReportOf(entry) },
     };
 }

@@ -59,7 +59,7 @@ internal sealed class BranchOpener(
         foreach (var segment in volume.Segments)
         {
             space.NoteStore(volume.Id, segment.Group, segment.Store.Bytes);
-            segment.Log.Growth = new LogGrowth(() => volume.Options.LargestLogFile(space.Limit), volume.Options.Time);
+            segment.Log.Growth = new LogGrowth(LargestLogFile, volume.Options.Time);
             if (segment.Window is not null)
             {
                 // What its last writer said of the horizon is forgotten, and another one may never come.
@@ -69,12 +69,16 @@ internal sealed class BranchOpener(
 
         volume.Start();
         return volume;
+
+        // A file takes all its space at once, and many branches may begin one at the same time.
+        int LargestLogFile() => volume.Options.LargestLogFile(Math.Clamp(space.Spare, 0, space.Limit));
     }
 
     private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
     {
         var options = parent.Options.ForBranch(branch.Id, folders.PathOf(branch.Id), branch.Entry.PgVersion);
         var parts = volumes.ForBranch(options, branch.Entry.SpaceLimit, keepsHistory: !branch.Entry.IsTemporary, branch.Logger);
+        ((BranchSpace)parts.Space).CountAgainstQuota(() => folders.PageBytesOf(branch.Id), bytes => folders.Note(branch.Id, bytes));
         return parts with
         {
             Source = branch.Entry.IsFromArchive ? archived.SourceOf(branch.Entry, parts.Peers) : null,

@@ -1,6 +1,7 @@
 using Redoubt.Control.Status;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pages.Bases;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
@@ -61,8 +62,14 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
     /// <summary>How far its pages, or an ancestor's, are copied from the archive; null: they are all here.</summary>
     public string? Copying => Filling?.State().Message;
 
-    /// <inheritdoc cref="HoldingReport.Stall"/>
-    public string? Stall => Filling is { Store.IsWhole: false } own ? own.RestoreProblem : null;
+    /// <summary>Of its own copying, as far as this opening knows; null: there is none.</summary>
+    public CopyStall? Stall => Remotes.Select(r => r.Problem is { } cause ? new CopyStall(cause, r.Describe(cause), PagesLeft) : null)
+        .FirstOrDefault(stall => stall is not null);
+
+    /// <inheritdoc cref="CopyStall.PagesLeft"/>
+    public long PagesLeft => Remotes.Sum(r => Math.Max(1, (long)r.Progress.Total - (long)r.Progress.Done));
+
+    private IEnumerable<RemoteBase> Remotes => (Volume?.Segments ?? []).Select(s => s.Store.Base).OfType<RemoteBase>();
 
     /// <summary>A segment that lacks pages of its own remote base, or of an ancestor's. A stalled one comes first.</summary>
     private Segment? Filling => Volume?.Segments.Where(s => s.Store.Base.Remote is not null).MaxBy(s => s.RestoreProblem is not null);

@@ -61,6 +61,19 @@ internal sealed class BranchMembers
     /// <summary>Answers a peer. The caller has checked that the request names a segment of the root.</summary>
     public BranchStatesReply Answer(BranchStatesRequest request) => _groups[request.Segment.Group].Answer(request);
 
+    /// <summary>Has the closed branches repaired that have lost files.</summary>
+    public void CheckClosed()
+    {
+        foreach (var (group, sync) in _groups.Zip(_syncs))
+        {
+            if (group.CheckClosed())
+            {
+                sync.Wake();
+                TellWanted();
+            }
+        }
+    }
+
     /// <summary>Gossips until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(_syncs.Select(s => s.RunAsync(cancellation)));
 

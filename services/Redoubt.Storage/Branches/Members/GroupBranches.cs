@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Segments.Ledger;
 
@@ -116,6 +117,13 @@ internal sealed class GroupBranches
         try
         {
             var state = _closed[volume] = ledger.Status.Summary();
+            if (ledger.Shared.IsFolderGone)
+            {
+                // An older copy of the folder has the same id, and has forgotten what this one promised.
+                RecordLoss(volume);
+                return;
+            }
+
             ledger.Appends.KeepVdl();
             BranchStates.Write(_context.Disk, FolderOf(volume), state);
         }
@@ -192,6 +200,36 @@ internal sealed class GroupBranches
         }
     }
 
+    /// <summary>Finds closed branches that have lost files. Only on a real disk.</summary>
+    /// <returns>True when it has found one.</returns>
+    public bool CheckClosed()
+    {
+        bool hasFound = false;
+        foreach (var (volume, _) in _closed)
+        {
+            using var door = _doors.EnterScope();
+            if (_closed.GetValueOrDefault(volume) is not { Sound: true } state || _catalog.IsGone(volume))
+            {
+                continue;
+            }
+
+            string folder = FolderOf(volume);
+            if (FileIdentity.IsMissing(Path.Combine(folder, SegmentFile.FileName)))
+            {
+                RecordLoss(volume);
+                hasFound = true;
+            }
+            else if (FileCheck.IsIncomplete(folder, hasWal: state.Scl > state.LogStart))
+            {
+                // As after a crash, it is opened to find out what it needs.
+                _closed[volume] = new BranchState(state) { Sound = false };
+                hasFound = true;
+            }
+        }
+
+        return hasFound;
+    }
+
     /// <summary>What a peer is told.</summary>
     public BranchStatesReply Answer(BranchStatesRequest request)
     {
@@ -252,18 +290,23 @@ internal sealed class GroupBranches
         string folder = FolderOf(volume);
         if (!_context.Disk.FileExists(Path.Combine(folder, SegmentFile.FileName)))
         {
-            _closed.TryRemove(volume, out _);
-            Root.Members.ChangeStandings(standings =>
-            {
-                standings[volume] = Lose(volume);
-                return true;
-            });
+            RecordLoss(volume);
         }
         else if (!_closed.ContainsKey(volume) && BranchStates.Read(_context.Disk, folder)
             is ({ ListsPins: true } or { PinsLost: 0 }) and var state)
         {
             _closed[volume] = state;
         }
+    }
+
+    private void RecordLoss(string volume)
+    {
+        _closed.TryRemove(volume, out _);
+        Root.Members.ChangeStandings(standings =>
+        {
+            standings[volume] = Lose(volume);
+            return true;
+        });
     }
 
     private BranchStanding Lose(string volume)

@@ -20,12 +20,13 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
     private int _files;
     private Task _taking = Task.CompletedTask;
 
-    /// <summary>Blocks until the base has ended, or the store's partitions have changed, which needs another attempt.</summary>
+    /// <summary>Blocks until the base has ended, or another attempt is needed: it must wait, or the store's partitions changed.</summary>
     /// <param name="pages">The base's pages.</param>
     /// <param name="pace">Is told the number of pages in each chunk before it is written. It may wait, or throw.</param>
+    /// <param name="mustWait">Is asked before each chunk. True ends the attempt, whose pages are kept.</param>
     /// <param name="cancellation">Ends the reads of the source.</param>
     /// <exception cref="StoreCorruptException">The store was closed, or the source's answer is damaged.</exception>
-    public void Copy(IRemotePages pages, Action<int> pace, CancellationToken cancellation)
+    public void Copy(IRemotePages pages, Action<int> pace, Func<bool> mustWait, CancellationToken cancellation)
     {
         var held = Partitions.None;
         InStore(store => held = store.Held.Record());
@@ -37,6 +38,12 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         {
             if (remote.Store.Held.Now != held)
             {
+                return;
+            }
+
+            if (mustWait())
+            {
+                Suspend();
                 return;
             }
 
@@ -100,6 +107,16 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         else if (file is null && !chunk.Pages.IsEmpty)
         {
             InStore(_ => remote.Advance(mark));
+        }
+    }
+
+    /// <summary>A deleted file would free the space for which the copying waits, and be written again without end.</summary>
+    private void Suspend()
+    {
+        _taking.GetAwaiter().GetResult();
+        if (_file is not null)
+        {
+            Take(_file, then: () => remote.Advance(_mark));
         }
     }
 

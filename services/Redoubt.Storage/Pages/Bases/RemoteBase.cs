@@ -14,6 +14,9 @@ namespace Redoubt.Storage.Pages.Bases;
 /// </summary>
 internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBase
 {
+    /// <summary>Stands before the cause in <see cref="Describe"/>.</summary>
+    public const string Stalled = "; stalled: ";
+
     private const int KeysPerCall = 64;
     private const int MostAbsent = 100_000;
 
@@ -66,6 +69,25 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         store.Base = new RemoteBase(store, mark);
     }
 
+    /// <summary>How far the copying is, for people.</summary>
+    /// <param name="problem">Why it is stalled; null: it is not.</param>
+    public string Describe(string? problem)
+    {
+        var (done, total) = Progress;
+        string progress = $"copying pages from the restore source: {done} of about {Math.Max(total, done)}";
+        return problem is null ? progress : progress + Stalled + problem;
+    }
+
+    /// <summary>A stall outlasts the opening of the store in which it began, until the copying comes further than it did there.</summary>
+    public void KeepStallOf(IPageBase? earlier)
+    {
+        if (earlier is RemoteBase { Problem: { } problem } stalled)
+        {
+            Progress = stalled.Progress;
+            Problem = problem;
+        }
+    }
+
     public IBaseView View(bool scan, bool walk, FetchedPages? fetched) => new RemoteView(this, Local, fetched);
 
     public bool IsKnownAbsent(in PageKey key) => _absent.ContainsKey(key);
@@ -81,7 +103,14 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
             {
                 var found = await pages.PagesAsync(encoded, cancellation).ConfigureAwait(false);
                 Remember(some, found, into);
-                _ = TryPutImages(encoded, found);
+                try
+                {
+                    _ = TryPutImages(encoded, found);
+                }
+                catch (RocksDbException e) when (e.IsNoSpace)
+                {
+                    // This reader has its pages, and the next one fetches them again.
+                }
             }, cancellation).ConfigureAwait(false);
         }
     }
@@ -138,13 +167,13 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     }
 
     /// <inheritdoc cref="Hydration.Copy"/>
-    public void Copy(IRemotePages pages, long fileBytes, Action<int> pace, CancellationToken cancellation)
+    public void Copy(IRemotePages pages, long fileBytes, Action<int> pace, Func<bool> mustWait, CancellationToken cancellation)
     {
         // A request may run again after its last page, when the source fails only then.
         if (!HasEnded)
         {
             using var hydration = new Hydration(this, fileBytes);
-            hydration.Copy(pages, pace, cancellation);
+            hydration.Copy(pages, pace, mustWait, cancellation);
         }
     }
 

@@ -214,11 +214,11 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Of a branch that closes: persists the VDL, which no writer may come to tell again.</summary>
+    /// <summary>Of a branch that closes: persists its promise, and the VDL, which no writer may come to tell again.</summary>
     public void KeepVdl()
     {
         using var change = shared.Changes.EnterScope();
-        if (shared.Locked(() => shared.Core.Vdl) != shared.File.Vdl)
+        if (shared.Locked(() => shared.Core.Vdl != shared.File.Vdl || shared.PromisedLocked != shared.File.Promised))
         {
             shared.Persist(shared.File);
         }

@@ -1,5 +1,6 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Rollbacks;
 using Redoubt.Storage.Snapshots;
@@ -11,6 +12,8 @@ internal sealed class LedgerState
 {
     private SegmentFile _file;
     private PinIndex? _pinIndex;
+    private FileIdentity? _folder;
+    private bool _isLogOpen;
 
     public LedgerState(SegmentContext context, SegmentCore core, ILogSink sink, Action kick)
     {
@@ -91,6 +94,23 @@ internal sealed class LedgerState
     /// <summary>The configuration or the page store has changed.</summary>
     public WakeUp PartitionsWanted { get; }
 
+    /// <summary>True when the segment's folder was deleted or replaced after the log was opened.</summary>
+    public bool IsFolderGone => _folder?.IsGoneFrom(Context.Folder) == true;
+
+    /// <summary>How far the log must reach at the next start. The caller holds the gate.</summary>
+    public LogMark? PromisedLocked => _isLogOpen switch
+    {
+        false => File.Promised,
+        true => Core.Promised == 0 ? null : new LogMark(Core.Promised, Core.Epochs.History.LastEpoch),
+    };
+
+    /// <summary>The chain has all that the log files hold.</summary>
+    public void NoteLogOpen()
+    {
+        _isLogOpen = true;
+        _folder = Context.Disk.Identify(Context.Folder);
+    }
+
     public void WakeWriters()
     {
         foreach (var writer in Writers)
@@ -110,8 +130,15 @@ internal sealed class LedgerState
             throw new InvalidOperationException("the segment file would change without its lock");
         }
 
+        if (IsFolderGone)
+        {
+            // This file would vouch for a log and pages that are not this copy's.
+            throw new IOException($"{Context.Folder} was deleted or replaced");
+        }
+
         next = Locked(() => next with
         {
+            Promised = PromisedLocked,
             Vdl = Core.Vdl,
             GroupVdl = Core.GroupVdl,
             Memory = OwnWitness?.Stamp(next.Memory ?? DiskMemory.None, isChange),

@@ -67,7 +67,7 @@ internal sealed class LedgerStatus(
         ListsPins = true,
         AbsentPartitions = shards.Pages.Held.Absent,
         LogStart = shared.Core.Chain.Base,
-        Sound = !shared.Core.LacksLog && !damage.Exists && NeedLocked() != PeerNeed.Pages,
+        Sound = !shared.Core.LacksLog && shared.Log.Loss is null && !damage.Exists && NeedLocked() != PeerNeed.Pages,
     });
 
     /// <summary>What peers are needed for.</summary>

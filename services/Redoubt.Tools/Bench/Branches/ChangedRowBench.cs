@@ -1,6 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
 
@@ -20,7 +20,7 @@ internal static class ChangedRowBench
         long whole = await BenchSql.QueryAsync<long>(cluster.ConnectionString, "SELECT pg_database_size('postgres')", cancellation);
         var branch = (await BranchBench.AskAsync(cluster, BranchVerb.Create, "changed"))[0];
         await BenchSql.ExecuteAsync(
-            BranchUri.ConnectionString(branch.Uri), "UPDATE pgbench_accounts SET abalance = 1 WHERE aid = 50000", cancellation);
+            LocalDatabase.Parse(branch.Uri).ToString(), "UPDATE pgbench_accounts SET abalance = 1 WHERE aid = 50000", cancellation);
         long running = await LargestFolderAsync(cluster, branch.Volume, cancellation);
         await cluster.Supervisor.Branches.Computes.StopAsync(branch.Volume);
         long stopped = await LargestFolderAsync(cluster, branch.Volume, cancellation);

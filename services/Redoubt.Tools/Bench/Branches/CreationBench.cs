@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Local;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
@@ -54,7 +54,7 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
             api.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
 
             began = Stopwatch.GetTimestamp();
-            int seen = await BenchSql.QueryAsync<int>(BranchUri.ConnectionString(uri), Query, cancellation);
+            int seen = await BenchSql.QueryAsync<int>(LocalDatabase.Parse(uri).ToString(), Query, cancellation);
             answer.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
             if (seen != balance)
             {

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Redoubt.Control.Values;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Supervision;
 using static Redoubt.Tools.Bench.History.HistoryBench;
 
@@ -92,7 +92,7 @@ internal sealed class LongWalBench(BenchOptions options, int mib, CancellationTo
             var (created, output) = await CommandAsync(
                 cluster, ["branch", "create", $"b{seconds.Count}", "--at", PointInTime.Format(times[batch]), "-o", "json"], cancellation);
             using var branch = JsonDocument.Parse(output);
-            string server = BranchUri.ConnectionString(branch.RootElement.GetProperty("uri").GetString()!);
+            string server = LocalDatabase.Parse(branch.RootElement.GetProperty("uri").GetString()!).ToString();
             var clock = Stopwatch.StartNew();
             long marks = await BenchSql.QueryAsync<long>(server, "SELECT count(*) FROM marks", cancellation);
             Require(marks == (batch + 1L) * SmallCommits, $"A branch after batch {batch} has {marks} rows");

@@ -103,9 +103,10 @@ internal sealed class ImportBench(BenchOptions given, int rate, CancellationToke
 
         const string Balanced = "SELECT (SELECT sum(abalance) FROM pgbench_accounts) = (SELECT sum(delta) FROM pgbench_history)";
         const string History = "SELECT count(*) FROM pgbench_history";
+        string fenced = $"{As(source.ConnectionString, "postgres")};Options=-c local_preload_libraries=";
         return await writer.IsCompleteAsync(cancellation) && await BenchSql.QueryAsync<bool>(target, Balanced, cancellation)
             && await BenchSql.QueryAsync<long>(target, History, cancellation)
-                == await BenchSql.QueryAsync<long>(As(source.ConnectionString, "postgres"), History, cancellation)
+                == await BenchSql.QueryAsync<long>(fenced, History, cancellation)
             ? new Figures(copySeconds, writer.LongestPause.TotalSeconds, cutoverSeconds)
             : throw new CliException("The cluster lacks a row that the source has acknowledged; please report it.");
     }

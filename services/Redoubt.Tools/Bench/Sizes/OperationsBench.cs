@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
 using Redoubt.Tools.Bench.Branches;
@@ -74,7 +74,7 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         await TimeAsync(
             "a branch, to its first answer",
             async () => await RequireAsync(
-                BranchUri.ConnectionString((await BranchBench.AskAsync(cluster, BranchVerb.Create, "sized"))[0].Uri), 0),
+                LocalDatabase.Parse((await BranchBench.AskAsync(cluster, BranchVerb.Create, "sized"))[0].Uri).ToString(), 0),
             after: () => BranchBench.AskAsync(cluster, BranchVerb.Delete, "sized"));
         await TimeAsync("a new replica", async () => await RequireAsync(await cluster.AddReplicaAsync(), 0), cluster.RemoveReplicasAsync);
 

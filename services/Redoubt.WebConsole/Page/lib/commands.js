@@ -26,7 +26,7 @@ export function quote(word) {
 /**
  * A command with a button that copies it; nothing if this platform has no such command.
  * @param {string | undefined} name In Advice/CommandTemplates.cs.
- * @param {Record<string, string | number | null | undefined>} [values]
+ * @param {Record<string, string | number | boolean | null | undefined>} [values]
  * @param {string} [label]
  */
 export function command(name, values = {}, label = undefined) {
@@ -35,13 +35,39 @@ export function command(name, values = {}, label = undefined) {
   /** @type {string[]} */
   const words = [];
   for (const word of template) {
+    if (word.startsWith("{--")) {
+      if (values[word.slice(3, -1)]) words.push(word.slice(1, -1));
+      continue;
+    }
     const value = /^\{\w+\}$/.test(word) ? values[word.slice(1, -1)] : word;
     if (value) words.push(quote(String(value)));
     else if (words.at(-1)?.startsWith("--")) words.pop();
   }
-  const text = words.join(" ");
   const shown = words.map((word, index) => [index > 0 && " ", h("span.word", {}, word)]);
+  return copyable(words.join(" "), label, shown);
+}
+
+/**
+ * A line of text with a button that copies it.
+ * @param {string} text
+ * @param {string} [label]
+ * @param {Child} [shown]
+ */
+export function copyable(text, label = undefined, shown = text) {
   return h("div.action", {}, label && h("span.label", {}, label), h("div.command", {}, h("code", {}, shown), copyButton(text, text)));
+}
+
+/**
+ * The command that makes a branch, with a name that none has.
+ * @param {Branch[]} all
+ * @param {string} [label]
+ * @param {string} [at]
+ */
+export function createBranch(all, label = undefined, at = undefined) {
+  const taken = new Set(all.map((branch) => branch.name));
+  let subject = "dev";
+  for (let number = 2; taken.has(subject); number++) subject = `dev-${number}`;
+  return command("createBranch", { subject, at }, label);
 }
 
 /**

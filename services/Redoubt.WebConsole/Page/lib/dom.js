@@ -19,15 +19,18 @@ export function h(kind, attributes = {}, ...children) {
 /**
  * Gives an element these children by changing only what differs, so that focus, selection and scrolling outlast a refresh.
  * Listeners of the new children are lost, so they belong on the element itself.
+ * A child with a data-key is only ever updated from one with that key, so that what is open or has the focus stays with its subject.
  * @param {Element} element
  * @param {Child[]} children
  */
 export function render(element, ...children) {
   const wanted = nodes(children);
   wanted.forEach((node, index) => {
+    if (keyOf(node) !== undefined) align(element, index, node);
     const present = element.childNodes[index];
+    if (present === node) return;
     if (!present) element.append(node);
-    else if (present.nodeName !== node.nodeName) present.replaceWith(node);
+    else if (present.nodeName !== node.nodeName || keyOf(present) !== keyOf(node)) present.replaceWith(node);
     else if (present instanceof HTMLElement && node instanceof HTMLElement) update(present, node);
     else if (present.nodeValue !== node.nodeValue) present.nodeValue = node.nodeValue;
   });
@@ -54,6 +57,24 @@ export function link(page, query, changes = {}) {
 export function search(values) {
   const given = Object.entries(values).flatMap(([name, value]) => ((value ?? "") === "" ? [] : [[name, String(value)]]));
   return given.length > 0 ? `?${new URLSearchParams(given)}` : "";
+}
+
+/** @param {Node} node */
+function keyOf(node) {
+  return node instanceof HTMLElement ? node.dataset.key : undefined;
+}
+
+/**
+ * Brings the child that has a node's key to an index, or else the node itself. Moving that child would take its focus.
+ * @param {Element} element
+ * @param {number} index
+ * @param {Node} node
+ */
+function align(element, index, node) {
+  const rest = [...element.childNodes].slice(index);
+  const found = rest.findIndex((child) => keyOf(child) === keyOf(node));
+  if (found < 0) element.insertBefore(node, rest[0] ?? null);
+  else for (const child of rest.slice(0, found)) child.remove();
 }
 
 /**

@@ -1,13 +1,17 @@
 // What several pages are made of.
 
 import { h } from "./dom.js";
+import * as format from "./format.js";
+
+/** Stands for a value that applies but is not reported. "None" and "Off" are only for what is known to be absent. */
+export const UNKNOWN = "Not known";
 
 /** @type {[Tone, string[]][]} */
 const STATES = [
   ["good", ["ready", "complete", "streaming", "following"]],
   ["quiet", ["sleeping", "excluded", "unknown", "expired", "detached", "gone"]],
   ["warning", ["degraded", "behind", "repairing", "lagging", "waiting", "restarting"]],
-  ["critical", ["failed", "stopped", "down", "unavailable", "unreachable", "missing", "isolated", "fenced", "lost"]],
+  ["critical", ["failed", "stopped", "down", "unavailable", "unreachable", "unresponsive", "missing", "isolated", "fenced", "lost"]],
 ];
 
 /**
@@ -91,6 +95,22 @@ export const members = (cluster, role) => cluster.members.filter((member) => mem
 export function byZone(all) {
   const zones = [...new Set(all.map((member) => member.zone ?? ""))].sort();
   return zones.map((zone) => [zone, all.filter((member) => (member.zone ?? "") === zone)]);
+}
+
+/**
+ * @param {number | undefined} seconds
+ * @param {number | undefined} bytes
+ */
+export const lag = (seconds, bytes) =>
+  [seconds !== undefined && format.duration(seconds), bytes !== undefined && format.bytes(bytes)].filter(Boolean).join(", ") || UNKNOWN;
+
+/**
+ * What an archive can restore.
+ * @param {Archive} archive
+ */
+export function archiveSpan({ from, to, fromLsn, toLsn }) {
+  if (from && to) return format.span(from, to);
+  return fromLsn ? `LSN ${fromLsn} to ${toLsn}` : UNKNOWN;
 }
 
 /** @param {Member[]} copies */

@@ -1,8 +1,8 @@
 import { follow } from "../lib/api.js";
-import { command } from "../lib/commands.js";
+import { command, createBranch } from "../lib/commands.js";
 import { h, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
-import { badge, card, empty, facts, heading, note, percent, when } from "../lib/parts.js";
+import { archiveSpan, badge, card, empty, facts, heading, lag, note, percent, UNKNOWN, when } from "../lib/parts.js";
 
 /**
  * @param {HTMLElement} view
@@ -13,7 +13,9 @@ export function backups(view, visit) {
   let status = {};
   /** @type {Answer<Snapshot[]>} */
   let snapshots = {};
-  /** The time that the user has chosen; undefined: the latest. @type {number | undefined} */
+  /** @type {Branch[]} */
+  let branches = [];
+  /** The time that the user has chosen; undefined: the archive's end. @type {number | undefined} */
   let target;
 
   function draw() {
@@ -21,15 +23,15 @@ export function backups(view, visit) {
       view,
       heading("Backups", `The points in time that ${visit.about.name} can go back to. Times are in ${format.ZONE}.`),
       when(status, "Asking the cluster…", ({ cluster }) => [
-        timeline(cluster, snapshots.value ?? [], target),
-        h("div.columns.even", {}, archiveCard(cluster, visit.about, target), historyCard(cluster, visit.about)),
+        timeline(cluster, snapshots.value, target),
+        h("div.columns.even", {}, archiveCard(cluster, visit.about, target), historyCard(cluster, visit.about, branches)),
       ]),
       card("Snapshots", undefined, when(snapshots, "Listing the snapshots…", snapshotList)),
     );
   }
 
   view.addEventListener("input", ({ target: slider }) => {
-    if (slider instanceof HTMLInputElement) target = slider.valueAsNumber * 1000;
+    if (slider instanceof HTMLInputElement) target = slider.value === slider.max ? undefined : slider.valueAsNumber * 1000;
     draw();
   });
   visit.onStatus(({ value, error }) => {
@@ -40,27 +42,31 @@ export function backups(view, visit) {
     snapshots = answer;
     draw();
   });
+  follow("branches", {}, 5000, visit.signal, (/** @type {Answer<Branch[]>} */ { value }) => {
+    branches = value ?? branches;
+    draw();
+  });
 }
 
 /**
- * The whole seconds of the archive's window, and the chosen one of them; undefined if it has none.
+ * The slider's positions; undefined if the archive's times are not known. Each is a whole second of the window, but the last, which is
+ * the archive's end: no whole second includes the newest commits and is also known to be archived.
  * @param {Archive | undefined} archive
  * @param {number | undefined} target
  */
 function restorable(archive, target) {
-  const [min, max] = [Math.ceil(Date.parse(archive?.from ?? "") / 1000), Math.floor(Date.parse(archive?.to ?? "") / 1000)];
-  return min <= max ? { min, max, value: Math.max(min, Math.min((target ?? Infinity) / 1000, max)) } : undefined;
+  const [min, max] = [Math.ceil(Date.parse(archive?.from ?? "") / 1000), Math.floor(Date.parse(archive?.to ?? "") / 1000) + 1];
+  return min < max ? { min, max, value: Math.max(min, Math.min((target ?? Infinity) / 1000, max)) } : undefined;
 }
 
 /**
  * @param {Cluster} cluster
- * @param {Snapshot[]} snapshots
+ * @param {Snapshot[] | undefined} snapshots Undefined: they are not known.
  * @param {number | undefined} target
  */
 function timeline({ archive, history }, snapshots, target) {
-  const taken = snapshots.flatMap(({ name, time, state }) => (time && state === "Ready" ? [{ name, time }] : []));
+  const taken = snapshots?.flatMap(({ name, time, state }) => (time && state === "Ready" ? [{ name, time }] : [])) ?? [];
   const starts = [archive?.from, history?.from, ...taken.map(({ time }) => time)].flatMap((time) => (time ? [Date.parse(time)] : []));
-  if (starts.length === 0) return h("div", { hidden: true });
   const [start, now] = [Math.min(...starts), Date.now()];
   const at = (/** @type {string | number} */ time) => (new Date(time).getTime() - start) / Math.max(now - start, 1);
   const bar = (/** @type {string} */ kind, /** @type {string} */ from, /** @type {string | number} */ to) =>
@@ -68,25 +74,26 @@ function timeline({ archive, history }, snapshots, target) {
   const lane = (/** @type {string} */ name, /** @type {string} */ text, /** @type {Child} */ marks) =>
     h("div.lane", {}, h("div", {}, h("strong", {}, name), h("p.muted.small", {}, text)), h("div.track", {}, marks));
   const chosen = restorable(archive, target);
+  const since = history?.from ? `Since ${format.moment(history.from)}` : UNKNOWN;
+  const points = snapshots?.length === 0 ? "None" : format.count(taken.length, "point");
 
   // An idle database's last commit may be long ago, and yet the archive has its present state.
   const isCurrent = !archive?.problem && archive?.lagSeconds === 0;
   return card(
     "Recovery window",
     undefined,
-    archive?.from && archive.to
-      ? lane("Archive", format.span(archive.from, archive.to), [
-          bar("good", archive.from, isCurrent ? now : archive.to),
-          chosen && h("span.needle", { style: `left: ${percent(at(chosen.value * 1000))}` }),
-        ])
-      : lane("Archive", archive ? "No commit is archived yet" : "Off", undefined),
-    lane("History", history?.from ? `Since ${format.moment(history.from)}` : "Off", history?.from && bar("notice", history.from, now)),
+    lane("Archive", archive ? archiveSpan(archive) : "Off", [
+      archive?.from && archive.to && bar("good", archive.from, isCurrent ? now : archive.to),
+      chosen && h("span.needle", { style: `left: ${percent(at(chosen.value * 1000))}` }),
+    ]),
+    lane("History", history ? since : "Off", history?.from && bar("notice", history.from, now)),
     lane(
       "Snapshots",
-      taken.length > 0 ? format.count(taken.length, "point") : "None",
+      snapshots ? points : UNKNOWN,
       taken.map(({ name, time }) => h("span.pin", { title: name, style: `left: ${percent(at(time))}` })),
     ),
-    h("div.lane", {}, h("div"), h("div.ends.muted.small", {}, h("span", {}, format.moment(start)), h("span", {}, "now"))),
+    starts.length > 0 &&
+      h("div.lane", {}, h("div"), h("div.ends.muted.small", {}, h("span", {}, format.moment(start)), h("span", {}, "now"))),
   );
 }
 
@@ -95,7 +102,7 @@ function timeline({ archive, history }, snapshots, target) {
  * @param {About} about
  * @param {number | undefined} target
  */
-function archiveCard({ archive, phase }, about, target) {
+function archiveCard({ archive }, about, target) {
   if (!archive) {
     const how = about.isKubernetes ? "Set spec.objectStore" : "Name an object store";
     return card(
@@ -105,33 +112,24 @@ function archiveCard({ archive, phase }, about, target) {
     );
   }
   const chosen = restorable(archive, target);
-  const time = chosen && format.moment(chosen.value * 1000);
-  const { lagSeconds, estimatedRestoreSeconds: estimate } = archive;
-  const isStopped = phase === "Stopped";
+  const time = chosen && chosen.value < chosen.max ? chosen.value * 1000 : undefined;
+  const what = time ? format.moment(time) : "all that is archived";
+  const label = `Restore ${what} into a new cluster`;
+  const { estimatedRestoreSeconds: estimate } = archive;
+  const state = archive.fromLsn ? badge("Restorable", "good") : badge(UNKNOWN, "quiet");
   return card(
     "Archive",
-    archive.problem
-      ? badge("At risk", "warning")
-      : archive.fromLsn
-        ? badge("Restorable", "good")
-        : badge(isStopped ? "Unknown" : "Starting"),
+    archive.problem ? badge("At risk", "warning") : state,
     h("div", { hidden: !archive.problem }, archive.problem && note(archive.problem, "warning")),
     facts([
       ["Location", archive.url && h("code", {}, archive.url)],
-      ["LSNs", archive.fromLsn && h("code", {}, `${archive.fromLsn} to ${archive.toLsn}`)],
-      ["Lag", lagSeconds !== undefined && format.duration(lagSeconds)],
+      ["LSNs", archive.fromLsn ? h("code", {}, `${archive.fromLsn} to ${archive.toLsn}`) : UNKNOWN],
+      ["Lag", lag(archive.lagSeconds, undefined)],
       ["A restore takes", estimate !== undefined && `about ${format.duration(Math.max(estimate, 1))}`],
     ]),
-    chosen
-      ? [
-          h(
-            "label.action",
-            {},
-            h("span.label", {}, `Restore ${time} into a new cluster`),
-            h("input", { type: "range", ...chosen, "aria-valuetext": time }),
-          ),
-          command("restore", { url: archive.url, key: archive.keyFile, time: format.utc(chosen.value * 1000) }),
-        ]
+    chosen && h("label.action", {}, h("span.label", {}, label), h("input", { type: "range", ...chosen, "aria-valuetext": what })),
+    archive.fromLsn
+      ? command("restore", { url: archive.url, key: archive.keyFile, time: time && format.utc(time) }, chosen ? undefined : label)
       : command("archiveStatus", {}, "Ask what can be restored"),
   );
 }
@@ -139,13 +137,16 @@ function archiveCard({ archive, phase }, about, target) {
 /**
  * @param {Cluster} cluster
  * @param {About} about
+ * @param {Branch[]} branches
  */
-function historyCard({ history, phase }, about) {
+function historyCard({ history, phase }, about, branches) {
   if (!history) {
     const text = `${about.isKubernetes ? "Set spec.history" : "Turn it on"} to branch, compare and undo hours or days back.`;
-    const content =
-      phase === "Stopped" ? empty("Not known", "The cluster is stopped.") : empty("No history window", text, command("keepHistory"));
-    return card("History window", undefined, content);
+    return card("History window", undefined, empty("No history window", text, command("keepHistory")));
+  }
+  if (!history.isReported) {
+    const why = phase === "Stopped" ? "The cluster is stopped." : "Too few copies of storage report it.";
+    return card("History window", undefined, empty(UNKNOWN, why));
   }
   return card(
     "History window",
@@ -153,10 +154,10 @@ function historyCard({ history, phase }, about) {
     history.message && note(history.message, "warning"),
     facts([
       ["Length", history.window],
-      ["Reaches back to", history.from && format.moment(history.from)],
+      ["Reaches back to", history.from ? format.moment(history.from) : UNKNOWN],
       ["Size on each copy", history.bytes !== undefined && format.bytes(history.bytes)],
     ]),
-    command("createBranch", { at: "10 minutes ago" }, "Open a past state as a branch"),
+    createBranch(branches, "Open a past state as a branch", "10 minutes ago"),
   );
 }
 
@@ -167,7 +168,7 @@ function snapshotList(all) {
   const rows = newest.map((snapshot) =>
     h(
       "li",
-      {},
+      { "data-key": `${snapshot.name} ${snapshot.lsn}` },
       h(
         "details",
         {},

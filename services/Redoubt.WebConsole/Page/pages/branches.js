@@ -1,8 +1,8 @@
 import { follow } from "../lib/api.js";
-import { command } from "../lib/commands.js";
+import { command, createBranch } from "../lib/commands.js";
 import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
-import { badge, card, empty, facts, heading, note, when } from "../lib/parts.js";
+import { archiveSpan, badge, card, empty, facts, heading, note, UNKNOWN, when } from "../lib/parts.js";
 
 /**
  * @param {HTMLElement} view
@@ -19,11 +19,13 @@ export function branches(view, visit) {
       view,
       heading("Branches", "A branch is a writable copy that shares its parent's pages until it changes them."),
       when(answer, "Listing the branches…", (all) => {
-        if (all.length === 0) {
+        if (all.length === 0 && wanted === null) {
           const text = "Make one for a test, a migration or a pull request. No data is copied.";
-          return h("section.card", {}, empty("No branches", text, command("createBranch")));
+          return h("section.card", {}, empty("No branches", text, createBranch(all)));
         }
-        const chosen = all.find((branch) => branch.name === wanted) ?? all[0];
+        // The details never pass to another branch by themselves: their commands discard and delete.
+        wanted ??= all[0].name;
+        const chosen = all.find((branch) => branch.name === wanted);
         const root = h("div.node.root", {}, h("strong", {}, visit.about.name), h("span.muted.small", {}, "the cluster"));
         return h(
           "div.columns",
@@ -32,9 +34,9 @@ export function branches(view, visit) {
             format.count(all.length, "branch", "branches"),
             undefined,
             h("div.tree", {}, root, tree(all, chosen)),
-            command("createBranch", {}, "Make another"),
+            createBranch(all, all.length > 0 ? "Make another" : "Make one"),
           ),
-          details(chosen, visit.about),
+          chosen ? details(chosen, visit.about) : card(wanted, undefined, empty("It is gone", "No branch has this name now.")),
         );
       }),
     );
@@ -52,7 +54,7 @@ export function branches(view, visit) {
 
 /**
  * @param {Branch[]} all
- * @param {Branch} chosen
+ * @param {Branch | undefined} chosen
  */
 function tree(all, chosen) {
   const left = new Set(all);
@@ -75,7 +77,7 @@ function tree(all, chosen) {
       badge(branch.state),
     );
     const children = all.filter((child) => child.parent === branch.name && left.has(child));
-    return h("li", {}, node, children.length > 0 && h("ul", {}, children.map(item)));
+    return h("li", { "data-key": branch.name }, node, children.length > 0 && h("ul", {}, children.map(item)));
   }
 
   // A parent may be deleted, and its name may even belong to a descendant by now. Such branches hang from the cluster.
@@ -90,6 +92,9 @@ function tree(all, chosen) {
 function details(branch, about) {
   const subject = { subject: branch.name };
   const { backup } = branch;
+
+  // A branch that is not made yet has reported neither its expiry nor its backup.
+  const absent = (/** @type {string} */ word) => (branch.created ? word : UNKNOWN);
   return card(
     branch.name,
     h("a", { href: link("load", undefined, { branch: branch.name }) }, "Show its load"),
@@ -99,14 +104,14 @@ function details(branch, about) {
       ["Parent", branch.parent ?? about.name],
       ["Branched at", branch.lsn && h("code", {}, branch.lsn)],
       ["Created", branch.created && format.moment(branch.created)],
-      ["Expires", branch.expires ? format.moment(branch.expires) : "Never"],
+      ["Expires", branch.expires ? format.moment(branch.expires) : absent("Never")],
       ["Own data", branch.bytes !== undefined && format.bytes(branch.bytes)],
       ["PostgreSQL", branch.postgres],
-      ["Backup", backup?.from && backup.to ? format.span(backup.from, backup.to) : backup ? "No commit is archived yet" : "None"],
+      ["Backup", backup ? archiveSpan(backup) : absent("None")],
     ]),
     command("branchPsql", subject, "Connect"),
     command("diffBranch", subject, "See what it has changed"),
-    backup?.to && command("restore", { url: backup.url, key: backup.keyFile, branch: branch.name, time: backup.to }, "Restore its backup"),
+    backup?.toLsn && command("restore", { url: backup.url, key: backup.keyFile, branch: branch.name }, "Restore its backup"),
     command("resetBranch", subject, "Discard its changes"),
     command("deleteBranch", subject, "Delete it"),
   );

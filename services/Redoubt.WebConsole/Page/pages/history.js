@@ -1,11 +1,12 @@
-// The link has: table, rows and until for the list, xid for the open transaction, and skip to leave out its conflicts.
+// The link has: table, rows, from and to for the filter, until for a later page, and xid for the open transaction.
+// For that, skip leaves out the conflicts, and columns sets back only the changed columns.
 
 import { ask, latest } from "../lib/api.js";
 import { command } from "../lib/commands.js";
 import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
-import { card, empty, heading, when } from "../lib/parts.js";
-import { transaction } from "./transaction.js";
+import { badge, card, empty, heading, note, when } from "../lib/parts.js";
+import { choose, transaction } from "./transaction.js";
 
 /**
  * @param {HTMLElement} view
@@ -20,28 +21,40 @@ export function history(view, visit) {
   /** Undefined: undo has not refused the transaction. @type {Answer<Diff> | undefined} */
   let diff;
   let refreshes = 0;
+  /** When the list was asked for. */
+  let listedAt = 0;
+  /** Each transaction's newest undo, from all lists of this visit: it may be on an earlier page. @type {Map<number, number>} */
+  const undos = new Map();
   const [nextList, nextUndo, nextDiff] = [latest(visit.signal), latest(visit.signal), latest(visit.signal)];
-  const table = /** @type {HTMLInputElement} */ (h("input", { type: "search", placeholder: "Table", "aria-label": "Table" }));
-  const rows = /** @type {HTMLInputElement} */ (
-    h("input", { type: "number", min: 0, placeholder: "Min. rows", "aria-label": "Minimum rows" })
-  );
-  const form = h("form.controls", {}, table, rows, h("button.button", { type: "submit" }, "Refresh"));
-  const [left, right] = [h("div"), h("div.detail", { tabindex: -1 })];
-  const about = "Committed transactions, the newest first. Reading them wakes no database.";
+  const input = (/** @type {Record<string, string | number>} */ attributes) => /** @type {HTMLInputElement} */ (h("input", attributes));
+  const table = input({ type: "search", placeholder: "Table", "aria-label": "Table" });
+  const rows = input({ type: "number", min: 0, placeholder: "Min. rows", "aria-label": "Minimum rows" });
+  const [from, to] = [input({ type: "datetime-local", step: 1 }), input({ type: "datetime-local", step: 1 })];
+  const labeled = (/** @type {string} */ name, /** @type {Node} */ field) => h("label.controls", {}, h("span.muted", {}, name), field);
+  const submit = h("button.button", { type: "submit" }, "Refresh");
+  const form = h("form.controls", {}, table, rows, labeled("From", from), labeled("To", to), submit);
+  const [left, right] = [h("div", { tabindex: -1 }), h("div.detail", { tabindex: -1 })];
+  const about = `Committed transactions, the newest first. Reading them wakes no database. Times are in ${format.ZONE}.`;
   view.append(h("div.heading-row", {}, heading("History", about), form), h("div.columns.list-first", {}, left, right));
+
+  /** The filter's end includes all of its second. */
+  function filter() {
+    const until = query.get("until") ?? query.get("to")?.replace(/(:\d\d)Z$/, "$1.999999Z");
+    return { table: query.get("table"), rows: query.get("rows"), since: query.get("from"), until };
+  }
 
   function draw() {
     const xid = query.get("xid");
     const awaited = visit.about.isKubernetes ? "Starting a temporary pod that reads the history…" : "Reading the history…";
-    const filter = { table: query.get("table"), rows: query.get("rows") };
     const newest = query.has("until") && h("a", { href: link("history", query, { until: undefined }) }, "Newest");
     render(
       left,
       card(
         "Transactions",
-        newest,
-        when(list, awaited, (value) => entries(value, query)),
-        command("history", filter),
+        [list.value && `As of ${format.day(listedAt)}, ${format.clock(listedAt)}`, list.value && newest && " · ", newest],
+        when(list, awaited, (value) => entries(value, query, undos)),
+        // The command takes only a whole name.
+        !list.value?.matchesPart && command("history", filter()),
       ),
     );
     const hint = "Its rows and the SQL that undoes it are worked out on temporary branches. Nothing is changed.";
@@ -65,18 +78,24 @@ export function history(view, visit) {
   }
 
   function read() {
-    const wanted = { table: query.get("table"), rows: query.get("rows"), until: query.get("until") };
+    const wanted = filter();
     const listSignal = nextList({ ...wanted, refreshes });
     if (listSignal) {
+      // The link that has the focus goes with its list.
+      if (left.contains(document.activeElement)) left.focus({ preventScroll: true });
       list = {};
+      listedAt = Date.now();
       ask("transactions", wanted, listSignal).then((answer) => {
         if (listSignal.aborted) return;
         list = /** @type {Answer<Transactions>} */ (answer);
+        for (const { xid, undoesAll = [] } of list.value?.transactions.toReversed() ?? []) {
+          for (const undone of undoesAll) undos.set(undone, Math.max(xid, undos.get(undone) ?? 0));
+        }
         draw();
       });
     }
 
-    const chosen = { xid: query.get("xid"), skip: query.get("skip") };
+    const chosen = { xid: query.get("xid"), skip: query.get("skip"), columns: query.get("columns") };
     const undoSignal = nextUndo({ ...chosen, refreshes });
     if (undoSignal && chosen.xid) {
       undo = {};
@@ -93,42 +112,66 @@ export function history(view, visit) {
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     refreshes++;
-    const next = link("history", undefined, { table: table.value.trim(), rows: rows.value });
+    const [start, end] = [from, to].map((field) => field.value && format.utc(field.value));
+    const next = link("history", undefined, { table: table.value.trim(), rows: rows.value, from: start, to: end });
     if (next === location.hash) read();
     else location.hash = next;
   });
   visit.onQuery((next) => {
+    const closed = !next.has("xid") && right.contains(document.activeElement) && query.get("xid");
     query = next;
     [table.value, rows.value] = [query.get("table") ?? "", query.get("rows") ?? ""];
+    [from.value, to.value] = ["from", "to"].map((name) => Date.parse(query.get(name) ?? "")).map((ms) => (ms ? format.localInput(ms) : ""));
     read();
+    if (closed) ([...left.querySelectorAll("a")].find((entry) => entry.parentElement?.dataset.key === closed) ?? left).focus();
   });
+}
+
+/**
+ * The undo of a transaction, unless that was taken back.
+ * @param {number} xid
+ * @param {Map<number, number>} undos
+ * @returns {number | undefined}
+ */
+function undoneBy(xid, undos) {
+  const undo = undos.get(xid);
+  return undo !== undefined && undoneBy(undo, undos) === undefined ? undo : undefined;
 }
 
 /**
  * @param {Transactions} list
  * @param {URLSearchParams} query
+ * @param {Map<number, number>} undos
  */
-function entries({ transactions, older }, query) {
+function entries({ transactions, older, matchesPart, note: remark }, query, undos) {
   if (transactions.length === 0) {
-    return empty("No transactions", [
-      "None that matches is kept. ",
-      h("a", { href: link("backups") }, "The history window"),
-      " decides how far back they reach.",
-    ]);
+    const reach = [h("a", { href: link("backups") }, "The history window"), " decides how far back they reach."];
+    return empty("No transactions found", [remark && `${remark} `, reach]);
   }
-  const items = transactions.map((one) =>
-    h(
+  const items = transactions.map((one) => {
+    const undo = undoneBy(one.xid, undos);
+    return h(
       "li",
-      {},
+      { "data-key": one.xid },
       h(
         "a",
-        { href: link("history", query, { xid: one.xid, skip: undefined }), "aria-current": String(one.xid) === query.get("xid") && "true" },
-        h("span.card-top", {}, h("strong", {}, one.xid), h("span.muted.small", {}, `${one.database} · ${format.moment(one.time)}`)),
+        { href: choose(query, one.xid), "aria-current": String(one.xid) === query.get("xid") && "true" },
+        h(
+          "span.card-top",
+          {},
+          h("span.change", {}, h("strong", {}, one.xid), undo && badge(`Undone by ${undo}`, "quiet")),
+          h("span.muted.small", {}, h("bdi", {}, one.database), ` · ${format.moment(one.time)}`),
+        ),
         changes(one),
       ),
-    ),
-  );
-  return [h("ol.transactions", {}, items), older && h("a.button", { href: link("history", query, { until: older }) }, "Older")];
+    );
+  });
+  return [
+    matchesPart && h("p.muted.small", {}, `Tables with “${query.get("table")}” in their names`),
+    h("ol.transactions", {}, items),
+    remark && note(remark),
+    older && h("a.button", { href: link("history", query, { until: older }) }, "Older"),
+  ];
 }
 
 /** @param {Transaction} one */
@@ -156,7 +199,7 @@ function changes(one) {
   const remarks = [
     all.length > 4 && `and ${all.length - 4} more`,
     all.length === 0 && "no rows of tables",
-    one.undoes && `undo of ${one.undoes}`,
+    one.undoesAll && `undo of ${one.undoesAll[0]}${one.undoesAll.length > 1 ? ` and ${one.undoesAll.length - 1} more` : ""}`,
     one.partial && "may have changed more before the history begins",
   ];
   return [all.slice(0, 4), h("span.muted.small", {}, remarks.filter(Boolean).join(" · "))];

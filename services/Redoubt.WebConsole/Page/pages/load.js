@@ -6,7 +6,7 @@ import { command } from "../lib/commands.js";
 import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
 import { metricCharts } from "../lib/metrics.js";
-import { card, empty, heading, note, when } from "../lib/parts.js";
+import { card, empty, heading, note, UNKNOWN, when } from "../lib/parts.js";
 import { blockerList, queryList } from "./queries.js";
 
 const RANGES = { 60: "1m", 300: "5m", 900: "15m", 3600: "1h", 21600: "6h", 86400: "24h", 604800: "7d" };
@@ -167,10 +167,15 @@ function waitsOf(report) {
  */
 function findings(report, palette) {
   const isSampled = report.total.some((total) => total !== null);
-  const unsampled = !isSampled && empty("No samples", "Nothing was recorded in this range.");
-  const queries = report.queries.length > 0 ? queryList(report, palette, 20) : empty("No active session", "The database was idle.");
+  const unsampled = !isSampled && empty(UNKNOWN, "This range has no samples.");
+
+  // While the database sleeps or is stopped, it is known to have no sessions.
+  const isWhole = report.warnings.length === 0 && report.gaps.every(({ reason }) => reason === "asleep" || reason === "stopped");
+  const none = (/** @type {string} */ title, /** @type {string} */ text) =>
+    isWhole ? empty(title, text) : empty(`${title} in the samples`, "A part of this range is not known.");
+  const queries = report.queries.length > 0 ? queryList(report, palette, 20) : none("No active session", "The database was idle.");
   const hint = report.queries.length > 0 && report.metrics?.callsHint && h("p.muted.small", {}, report.metrics.callsHint);
-  const blockers = report.blockers.length > 0 ? blockerList(report.blockers) : empty("No blocker", "No session waited for a lock.");
+  const blockers = report.blockers.length > 0 ? blockerList(report.blockers) : none("No blocker", "No session waited for a lock.");
   return h(
     "div.columns",
     {},

@@ -1,7 +1,6 @@
 import { command } from "../lib/commands.js";
 import { h, render } from "../lib/dom.js";
-import * as format from "../lib/format.js";
-import { badge, card, empty, facts, heading, note, problem, toneOf, when } from "../lib/parts.js";
+import { badge, card, empty, facts, heading, lag, note, problem, toneOf, when } from "../lib/parts.js";
 
 const MOST_TABLES = 30;
 
@@ -28,11 +27,14 @@ export function streams(view, visit) {
 function show(stream) {
   const { lagSeconds, lagBytes, message } = stream;
   const tone = toneOf(stream.state);
-  const lag = [lagSeconds !== undefined && format.duration(lagSeconds), lagBytes !== undefined && format.bytes(lagBytes)];
+
+  // A table's state is the last that the stream has reported, also when that stands still.
+  const isHalted = tone === "warning" || tone === "critical";
+  const stateOf = (/** @type {{state: string}} */ { state }) => (isHalted && state === "Streaming" ? stream.state : state);
   const tables = stream.tables.toSorted((a, b) => Number(a.state === "Streaming") - Number(b.state === "Streaming"));
   const rows = tables
     .slice(0, MOST_TABLES)
-    .map((table) => h("li", {}, h("code", {}, table.name), h("span.muted.small", {}, table.message), badge(table.state)));
+    .map((table) => h("li", {}, h("code", {}, table.name), h("span.muted.small", {}, table.message), badge(stateOf(table))));
   return card(
     stream.name,
     badge(stream.state),
@@ -43,7 +45,7 @@ function show(stream) {
       {},
       facts([
         ["Database", stream.database],
-        ["Lag", lag.filter(Boolean).join(", ")],
+        ["Lag", lag(lagSeconds, lagBytes)],
         ["Destination", stream.destination && h("code", {}, stream.destination)],
       ]),
     ),

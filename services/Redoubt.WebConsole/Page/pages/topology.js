@@ -1,7 +1,7 @@
 import { command } from "../lib/commands.js";
-import { h, render } from "../lib/dom.js";
+import { h, link, render } from "../lib/dom.js";
 import * as format from "../lib/format.js";
-import { badge, byZone, card, complete, empty, facts, heading, members, percent, pips, toneOf, when } from "../lib/parts.js";
+import { badge, byZone, card, complete, empty, facts, heading, lag, members, percent, pips, toneOf, UNKNOWN, when } from "../lib/parts.js";
 
 const ROLES = ["gateway", "primary", "replica", "storage"];
 
@@ -33,18 +33,24 @@ function map(cluster, about) {
   const copies = members(cluster, "storage");
   const candidate = members(cluster, "replica").find((replica) => replica.state === "ready" && !replica.asOf);
   const hasQuorum = complete(copies) >= cluster.writeQuorum;
+  const isReported = copies.length > 0;
+
+  // Both changes need a quorum, and a switchover needs a primary that hands over.
+  const isWritable = hasQuorum && members(cluster, "primary").some(({ state }) => state === "ready" || state === "sleeping");
+  const quorumTone = hasQuorum ? "good" : "critical";
+  const canAdd = !about.isKubernetes || members(cluster, "replica").length === 0;
   return [
     h(
       "div.map",
       {},
       computes.length > 0 && [h("section.zone", {}, h("h2", {}, "Compute"), h("div.members.row", {}, computes.map(box))), h("div.wire")],
       h(
-        `div.quorum.${hasQuorum ? "good" : "critical"}`,
+        `div.quorum.${isReported ? quorumTone : "quiet"}`,
         {},
         pips(copies),
-        h("strong", {}, `${complete(copies)} of ${cluster.copies} copies complete`),
+        h("strong", {}, isReported ? `${complete(copies)} of ${cluster.copies} copies complete` : "The copies are not known"),
         h("span.muted", {}, `quorum ${cluster.writeQuorum}`),
-        cluster.durableLsn && h("span.muted", {}, "durable up to ", h("code", {}, cluster.durableLsn)),
+        h("span.muted", {}, cluster.durableLsn ? ["durable up to ", h("code", {}, cluster.durableLsn)] : "durable LSN not known"),
         cluster.epoch !== undefined && h("span.muted", {}, `epoch ${cluster.epoch}`),
       ),
       h("div.wire"),
@@ -54,8 +60,9 @@ function map(cluster, about) {
       card(
         "Commands",
         undefined,
-        candidate && command("switchover", { subject: candidate.name }, `Make ${candidate.name} the primary`),
-        (!about.isKubernetes || members(cluster, "replica").length === 0) && command("addReplica", {}, "Add a replica"),
+        !isWritable && h("p.muted", {}, "The primary takes no commits now. ", h("a", { href: link("overview") }, "See what to do")),
+        isWritable && candidate && command("switchover", { subject: candidate.name }, `Make ${candidate.name} the primary`),
+        isWritable && canAdd && command("addReplica", {}, "Add a replica"),
         command("logs", {}, "Read the logs"),
       ),
   ];
@@ -77,7 +84,8 @@ function zone([name, all]) {
 /** @param {Member} member */
 function box(member) {
   const { disk, lagMs, lagBytes } = member;
-  const lag = [lagMs !== undefined && format.duration(lagMs / 1000), lagBytes !== undefined && format.bytes(lagBytes)];
+  const isReplica = member.role === "replica";
+  const lsn = member.lsn ? h("code", {}, member.lsn) : UNKNOWN;
   const used = disk && `width: ${percent(1 - disk.free / disk.total)}`;
   return h(
     `article.member.${toneOf(member.state)}`,
@@ -86,8 +94,9 @@ function box(member) {
     facts([
       ["Role", member.role !== "storage" && (member.asOf ? "point-in-time replica" : member.role)],
       ["As of", member.asOf],
-      ["Lag", member.role !== "primary" && !member.asOf && lag.filter(Boolean).join(", ")],
-      [member.role === "storage" ? "WAL up to" : "Replayed", member.role !== "primary" && member.lsn && h("code", {}, member.lsn)],
+      ["Lag", isReplica && !member.asOf && lag(lagMs === undefined ? undefined : lagMs / 1000, lagBytes)],
+      ["WAL up to", member.role === "storage" && lsn],
+      ["Replayed", isReplica && lsn],
       ["Sessions", member.sessions],
       ["Node", member.node],
       ["Restarts", member.restarts > 0 && member.restarts],

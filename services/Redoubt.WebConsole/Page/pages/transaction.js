@@ -4,8 +4,7 @@ import { command, copyButton } from "../lib/commands.js";
 import { h, link } from "../lib/dom.js";
 import * as format from "../lib/format.js";
 import { card, note, scroller, when } from "../lib/parts.js";
-
-const LONGEST_VALUE = 200;
+import { change, preformatted, value } from "../lib/values.js";
 
 /** What the transaction did to a row, by what its undo does. */
 const DEEDS = { insert: ["deleted", "critical"], update: ["updated", "notice"], delete: ["inserted", "good"] };
@@ -21,21 +20,21 @@ export function transaction(xid, listed, undo, diff, query) {
   const time = listed?.time ?? undo.value?.time;
   return card(
     `Transaction ${xid}`,
-    [time && `${format.moment(time)} · `, h("a", { href: link("history", query, { xid: undefined, skip: undefined }) }, "Close")],
-    when(undo, "Rehearsing the undo on temporary branches…", (value) => [
-      value.notes.map((text) => note(text)),
-      rowsOf(value),
-      value.conflictCount > 0 && [
-        note(`${format.count(value.conflictCount, "row")} cannot be undone, because of later changes.`, "warning"),
-        tables(value.conflicts),
-      ],
-      script(xid, value, query),
+    [time && `${format.moment(time)} · `, h("a", { href: choose(query, undefined) }, "Close")],
+    when(undo, "Rehearsing the undo on temporary branches…", (found) => [
+      found.notes.map((text) => note(text)),
+      query.has("columns") &&
+        note(["Only the columns that it changed are set back. ", h("a", { href: choose(query, xid) }, "Compare whole rows")]),
+      !found.isCounted && note("Not all rows were examined, so whether later changes conflict is not known.", "warning"),
+      conflictsOf(found, query),
+      rowsOf(found),
+      script(xid, found, query),
     ]),
     diff &&
       diff.error !== undo.error &&
       when(diff, "Comparing the states before and after it…", ({ from, to, text, isWhole }) => [
         h("h3", {}, "What it changed"),
-        scroller("What it changed", h("pre", {}, text)),
+        scroller("What it changed", preformatted(text)),
         command("diff", { from, to, database: listed?.database }, isWhole ? "The same in a terminal" : "This is only a part; print more"),
       ]),
     listed?.dropped.slice(0, 5).map((table) => command("recover", { table, xid }, `Bring ${table} back`)),
@@ -43,11 +42,39 @@ export function transaction(xid, listed, undo, diff, query) {
   );
 }
 
+/**
+ * The link that opens a transaction, or closes it.
+ * @param {URLSearchParams} query
+ * @param {string | number | undefined} xid
+ */
+export const choose = (query, xid) => link("history", query, { xid, skip: undefined, columns: undefined });
+
+/**
+ * @param {Undo} undo
+ * @param {URLSearchParams} query
+ */
+function conflictsOf({ conflicts, conflictCount, rowCount, columns }, query) {
+  if (conflictCount === 0) return undefined;
+  const mayHelp = !query.has("columns") && (conflictCount > conflicts.length || conflicts.some((row) => row.action === "update"));
+  const verb = conflictCount === 1 ? "is" : "are";
+  return [
+    note(`${format.count(conflictCount, "row")} ${verb} in conflict with later changes.`, "warning"),
+    tables(conflicts, columns),
+    conflictCount > conflicts.length && h("p.muted.small", {}, `These are the first ${conflicts.length}.`),
+    mayHelp && [
+      h("p", {}, "If only other columns have changed since, ", h("code.word", {}, "--changed-columns"), " undoes it and keeps them."),
+      h("a.button", { href: link("history", query, { columns: 1, skip: undefined }) }, "Try only the changed columns"),
+    ],
+    rowCount > 0 && h("h3", {}, `${format.count(rowCount, "other row")} can be undone`),
+  ];
+}
+
 /** @param {Undo} undo */
-function rowsOf({ rows, rowCount, conflictCount, isWhole }) {
-  if (isWhole && rowCount + conflictCount === 0) return h("p.muted", {}, "It changed no rows, so there is nothing to undo.");
-  const total = `${isWhole ? "" : "more than "}${format.count(rowCount, "row")}`;
-  return [tables(rows), rowCount > rows.length && h("p.muted.small", {}, `These are the first ${rows.length} of ${total}.`)];
+function rowsOf({ rows, rowCount, conflictCount, columns, isCounted }) {
+  if (isCounted && rowCount + conflictCount === 0) return h("p.muted", {}, "It changed no rows, so there is nothing to undo.");
+  const total = `${isCounted ? "" : "more than "}${format.count(rowCount, "row")}`;
+  const remark = rows.length > 0 ? `These are the first ${rows.length} of ${total}.` : "The rows are too long for this page.";
+  return [tables(rows, columns), rowCount > rows.length && h("p.muted.small", {}, remark)];
 }
 
 /**
@@ -55,27 +82,32 @@ function rowsOf({ rows, rowCount, conflictCount, isWhole }) {
  * @param {Undo} undo
  * @param {URLSearchParams} query
  */
-function script(xid, { sql, rowCount, conflictCount, isWhole }, query) {
-  if (isWhole && rowCount === 0) return undefined;
-  const apply = conflictCount > 0 ? command("undoRest", { xid }, "Undo only the other rows") : command("undo", { xid }, "Undo it");
+function script(xid, { sql, rowCount, conflictCount, isCounted }, query) {
+  const options = { xid, "changed-columns": query.has("columns"), "skip-conflicts": conflictCount > 0 };
+  if (!isCounted) return command("undo", options, "Examine all rows, and print the SQL");
+  if (rowCount === 0) return undefined;
+  const apply = command("undo", { ...options, apply: true }, conflictCount > 0 ? "Undo only the other rows" : "Undo it");
   if (sql) {
     return [
       h("div.card-top", {}, h("h3", {}, "Undo SQL"), copyButton(sql, "the undo SQL")),
-      scroller("Undo SQL", h("pre", {}, sql)),
+      scroller("Undo SQL", preformatted(sql)),
       apply,
     ];
   }
   if (conflictCount > 0 && !query.has("skip")) {
     return [h("a.button", { href: link("history", query, { skip: 1 }) }, "Show the SQL for the other rows"), apply];
   }
-  return [command(conflictCount > 0 ? "showUndoRest" : "showUndo", { xid }, "The SQL is too long for this page; print it"), apply];
+  return [command("undo", options, "The SQL is too long for this page; print it"), apply];
 }
 
-/** @param {UndoRow[]} rows */
-function tables(rows) {
+/**
+ * @param {UndoRow[]} rows
+ * @param {Undo["columns"]} columnsByTable
+ */
+function tables(rows, columnsByTable) {
   return [...new Set(rows.map((row) => row.table))].map((name) => {
     const own = rows.filter((row) => row.table === name);
-    const columns = Object.keys(own[0].wanted ?? own[0].present ?? {});
+    const columns = columnsByTable[name];
     const head = h(
       "tr",
       {},
@@ -84,11 +116,11 @@ function tables(rows) {
     );
     const body = own.map((row) => {
       const [deed, tone] = DEEDS[row.action];
-      const change = h("td", {}, h(`span.count.${tone}`, {}, deed), row.reason && h("p.muted", {}, row.reason));
+      const what = h("td", {}, h(`span.count.${tone}`, {}, deed), row.reason && h("p.muted", {}, row.reason));
       return h(
         "tr",
         {},
-        change,
+        what,
         columns.map((column) => h("td", {}, cell(row, column))),
       );
     });
@@ -102,12 +134,6 @@ function tables(rows) {
  * @param {string} column
  */
 function cell({ wanted, present }, column) {
-  if (!wanted || !present || wanted[column] === present[column]) return shown((wanted ?? present)?.[column]);
-  return [h("del", {}, shown(wanted[column])), " → ", h("ins", {}, shown(present[column]))];
-}
-
-/** @param {string | null | undefined} text */
-function shown(text) {
-  if (text === null || text === undefined) return h("i.muted", {}, "NULL");
-  return text.length > LONGEST_VALUE ? `${text.slice(0, LONGEST_VALUE)}…` : text;
+  if (!wanted || !present || wanted[column] === present[column]) return value((wanted ?? present)?.[column]);
+  return change(wanted[column], present[column]);
 }

@@ -173,7 +173,18 @@ internal sealed class Story(Database live, int seed, Dictionary<string, int> tal
     {
         var point = Pick(_all);
         var known = await live.TextsAsync("SELECT unnest(ARRAY[txid_current(), 't'::regclass::int8])::text");
-        await new Recovery.Mistake(_timeline.At(point.End), live).RecoverAsync("t", replace: true);
+        try
+        {
+            await new Recovery.Mistake(_timeline.At(point.End), live).RecoverAsync("t", replace: true);
+        }
+        catch (HistoryException e) when (e.Message.Contains("because column \"c\"", StringComparison.Ordinal))
+        {
+            // The added column has been filled, or its first rewrite cannot be told from a conversion.
+            _log.Add($"recover to after {point.Xid} -> {e.Message}");
+            Check(World.TextOf(await live.TextsAsync($"SELECT {Text} FROM t")) == _worlds[0].Text);
+            return;
+        }
+
         await live.RunAsync(Lock);
         var commit = await _timeline.AddAsync(Number(known[0]), [Mark.From(point.End), Mark.Replaced((uint)Number(known[1]))], isDdl: true);
         _undoable.Add(commit);

@@ -68,8 +68,8 @@ objects:
       host: ZGVtby1ydy5kZWZhdWx0LnN2Yw==
       port: NTQzMg==
       dbname: cG9zdGdyZXM=
-      uri: cG9zdGdyZXNxbDovL3Bvc3RncmVzOmtlcHRAZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL3Bvc3RncmVz
-      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL3Bvc3RncmVzP3VzZXI9cG9zdGdyZXMmcGFzc3dvcmQ9a2VwdA==
+      uri: cG9zdGdyZXNxbDovL3Bvc3RncmVzOmtlcHRAZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL3Bvc3RncmVzP3NzbG1vZGU9cmVxdWlyZQ==
+      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL3Bvc3RncmVzP3VzZXI9cG9zdGdyZXMmcGFzc3dvcmQ9a2VwdCZzc2xtb2RlPXJlcXVpcmU=
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
@@ -91,8 +91,8 @@ objects:
       host: ZGVtby1ydy5kZWZhdWx0LnN2Yw==
       port: NTQzMg==
       dbname: YXBw
-      uri: cG9zdGdyZXNxbDovL2FwcDprZXB0QGRlbW8tcncuZGVmYXVsdC5zdmM6NTQzMi9hcHA=
-      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL2FwcD91c2VyPWFwcCZwYXNzd29yZD1rZXB0
+      uri: cG9zdGdyZXNxbDovL2FwcDprZXB0QGRlbW8tcncuZGVmYXVsdC5zdmM6NTQzMi9hcHA/c3NsbW9kZT1yZXF1aXJl
+      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vZGVtby1ydy5kZWZhdWx0LnN2Yzo1NDMyL2FwcD91c2VyPWFwcCZwYXNzd29yZD1rZXB0JnNzbG1vZGU9cmVxdWlyZQ==
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
@@ -120,7 +120,7 @@ objects:
         host  all         all  0.0.0.0/0    scram-sha-256
 
         host  all         all  ::/0         scram-sha-256
-      history-pod.json: '{"metadata":{"annotations":{"redoubt.dev/cache-size":"1024","cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"redoubt","app.kubernetes.io/instance":"demo","app.kubernetes.io/managed-by":"redoubt-operator","redoubt.dev/history-of":"demo","app.kubernetes.io/component":"history","redoubt.dev/role":"history","redoubt.dev/volume":"11111111-2222-3333-4444-555555555555"},"namespace":"default","ownerReferences":[{"apiVersion":"redoubt.dev/v1alpha1","controller":true,"kind":"DatabaseCluster","name":"demo","uid":"11111111-2222-3333-4444-555555555555"}]},"spec":{"activeDeadlineSeconds":86400,"automountServiceAccountToken":false,"containers":[{"command":["/bin/sh","-c","[ -x /redoubt/history.sh ] || exit 5; exec /redoubt/history.sh wait /tmp"],"env":[{"name":"POD_IP","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"status.podIP"}}},{"name":"REDOUBT_VOLUME","value":"11111111-2222-3333-4444-555555555555"},{"name":"REDOUBT_COPIES","value":"6"},{"name":"REDOUBT_WRITE_QUORUM","value":"4"},{"name":"REDOUBT_READ_QUORUM","value":"3"},{"name":"REDOUBT_GROUPS","value":"1"},{"name":"REDOUBT_PG_VERSION","value":"17"},{"name":"REDOUBT_SEGMENTS","value":"storage-0=https://demo-storage-0.demo-storage.default.svc:7000,storage-1=https://demo-storage-1.demo-storage.default.svc:7000,storage-2=https://demo-storage-2.demo-storage.default.svc:7000,storage-3=https://demo-storage-3.demo-storage.default.svc:7000,storage-4=https://demo-storage-4.demo-storage.default.svc:7000,storage-5=https://demo-storage-5.demo-storage.default.svc:7000"},{"name":"REDOUBT_TLS_DIR","value":"/etc/redoubt/tls"},{"name":"DOTNET_EnableDiagnostics","value":"0"},{"name":"REDOUBT_NAME","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"metadata.name"}}},{"name":"REDOUBT_HTTP_LISTEN","value":"$(POD_IP):7101"},{"name":"REDOUBT_PG_BIN","value":"/usr/lib/postgresql/17/bin"},{"name":"REDOUBT_SHIM","value":"/redoubt/pgshim.so"},{"name":"REDOUBT_PORT","value":"5432"},{"name":"REDOUBT_LISTEN_ADDRESSES","value":"$(POD_IP),127.0.0.1"},{"name":"REDOUBT_PARAMETERS_FILE","value":"/etc/redoubt/postgres/parameters.conf"},{"name":"REDOUBT_HBA_FILE","value":"/etc/redoubt/postgres/pg_hba.conf"},{"name":"REDOUBT_CACHE_SIZE_MB","value":"64"},{"name":"REDOUBT_DATA_DIR","value":"/var/lib/redoubt"},{"name":"REDOUBT_DISK_SIZE_FILE","value":"/etc/redoubt/pod/cache-size"},{"name":"REDOUBT_HISTORY_LIVE_HOST","value":"demo-rw.default.svc"},{"name":"REDOUBT_HISTORY_LIVE_PORT","value":"5432"},{"name":"REDOUBT_HISTORY_LIVE_PASSWORD_FILE","value":"/etc/redoubt/live/password"},{"name":"REDOUBT_HISTORY_LIVE_CA_FILE","value":"/etc/redoubt/live/ca.crt"},{"name":"REDOUBT_HISTORY_DATABASE","value":"app"}],"image":"redoubt-compute:1-pg17","imagePullPolicy":"IfNotPresent","name":"compute","resources":{"limits":{"memory":"1Gi","ephemeral-storage":"10Gi"},"requests":{"cpu":"100m","memory":"256Mi","ephemeral-storage":"512Mi"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true,"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},"terminationMessagePolicy":"FallbackToLogsOnError","volumeMounts":[{"mountPath":"/var/lib/redoubt","name":"cache"},{"mountPath":"/etc/redoubt/postgres","name":"config","readOnly":true},{"mountPath":"/etc/redoubt/tls","name":"tls","readOnly":true},{"mountPath":"/etc/redoubt/pod","name":"pod","readOnly":true},{"mountPath":"/tmp","name":"tmp"},{"mountPath":"/dev/shm","name":"shm"},{"mountPath":"/etc/redoubt/live","name":"history-live","readOnly":true}]}],"enableServiceLinks":false,"restartPolicy":"Never","securityContext":{"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":10001,"runAsNonRoot":true,"runAsUser":10001,"seccompProfile":{"type":"RuntimeDefault"}},"serviceAccountName":"demo","terminationGracePeriodSeconds":30,"volumes":[{"emptyDir":{},"name":"cache"},{"configMap":{"defaultMode":292,"name":"demo-postgres"},"name":"config"},{"name":"tls","secret":{"defaultMode":288,"items":[{"key":"ca.crt","path":"ca.crt"},{"key":"compute.crt","path":"tls.crt"},{"key":"compute.key","path":"tls.key"}],"secretName":"demo-tls"}},{"downwardAPI":{"defaultMode":292,"items":[{"fieldRef":{"fieldPath":"metadata.annotations[\u0027redoubt.dev/cache-size\u0027]"},"path":"cache-size"}]},"name":"pod"},{"emptyDir":{},"name":"tmp"},{"emptyDir":{"medium":"Memory"},"name":"shm"},{"name":"history-live","secret":{"defaultMode":288,"items":[{"key":"password","path":"password"},{"key":"ca.crt","path":"ca.crt"}],"secretName":"demo-superuser"}}]}}'
+      history-pod.json: '{"metadata":{"annotations":{"redoubt.dev/cache-size":"1024","cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"redoubt","app.kubernetes.io/instance":"demo","app.kubernetes.io/managed-by":"redoubt-operator","redoubt.dev/history-of":"demo","app.kubernetes.io/component":"history","redoubt.dev/role":"history","redoubt.dev/volume":"11111111-2222-3333-4444-555555555555"},"namespace":"default","ownerReferences":[{"apiVersion":"redoubt.dev/v1alpha1","controller":true,"kind":"DatabaseCluster","name":"demo","uid":"11111111-2222-3333-4444-555555555555"}]},"spec":{"activeDeadlineSeconds":86400,"automountServiceAccountToken":false,"containers":[{"command":["/bin/sh","-c","[ -x /redoubt/history.sh ] || exit 5; exec /redoubt/history.sh wait /tmp"],"env":[{"name":"POD_IP","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"status.podIP"}}},{"name":"REDOUBT_VOLUME","value":"11111111-2222-3333-4444-555555555555"},{"name":"REDOUBT_COPIES","value":"6"},{"name":"REDOUBT_WRITE_QUORUM","value":"4"},{"name":"REDOUBT_READ_QUORUM","value":"3"},{"name":"REDOUBT_GROUPS","value":"1"},{"name":"REDOUBT_PG_VERSION","value":"17"},{"name":"REDOUBT_SEGMENTS","value":"storage-0=https://demo-storage-0.demo-storage.default.svc:7000,storage-1=https://demo-storage-1.demo-storage.default.svc:7000,storage-2=https://demo-storage-2.demo-storage.default.svc:7000,storage-3=https://demo-storage-3.demo-storage.default.svc:7000,storage-4=https://demo-storage-4.demo-storage.default.svc:7000,storage-5=https://demo-storage-5.demo-storage.default.svc:7000"},{"name":"REDOUBT_TLS_DIR","value":"/etc/redoubt/tls"},{"name":"DOTNET_EnableDiagnostics","value":"0"},{"name":"REDOUBT_NAME","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"metadata.name"}}},{"name":"REDOUBT_HTTP_LISTEN","value":"$(POD_IP):7101"},{"name":"REDOUBT_PG_BIN","value":"/usr/lib/postgresql/17/bin"},{"name":"REDOUBT_SHIM","value":"/redoubt/pgshim.so"},{"name":"REDOUBT_PORT","value":"5432"},{"name":"REDOUBT_LISTEN_ADDRESSES","value":"$(POD_IP),127.0.0.1"},{"name":"REDOUBT_PARAMETERS_FILE","value":"/etc/redoubt/postgres/parameters.conf"},{"name":"REDOUBT_HBA_FILE","value":"/etc/redoubt/postgres/pg_hba.conf"},{"name":"REDOUBT_CACHE_SIZE_MB","value":"64"},{"name":"REDOUBT_DATA_DIR","value":"/var/lib/redoubt"},{"name":"REDOUBT_DISK_SIZE_FILE","value":"/etc/redoubt/pod/cache-size"},{"name":"REDOUBT_HISTORY_LIVE_HOST","value":"demo-rw.default.svc"},{"name":"REDOUBT_HISTORY_LIVE_PORT","value":"5432"},{"name":"REDOUBT_HISTORY_LIVE_PASSWORD_FILE","value":"/etc/redoubt/live/password"},{"name":"REDOUBT_HISTORY_LIVE_TLS_DIR","value":"/etc/redoubt/live"},{"name":"REDOUBT_HISTORY_DATABASE","value":"app"}],"image":"redoubt-compute:1-pg17","imagePullPolicy":"IfNotPresent","name":"compute","resources":{"limits":{"memory":"1Gi","ephemeral-storage":"10Gi"},"requests":{"cpu":"100m","memory":"256Mi","ephemeral-storage":"512Mi"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true,"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},"terminationMessagePolicy":"FallbackToLogsOnError","volumeMounts":[{"mountPath":"/var/lib/redoubt","name":"cache"},{"mountPath":"/etc/redoubt/postgres","name":"config","readOnly":true},{"mountPath":"/etc/redoubt/tls","name":"tls","readOnly":true},{"mountPath":"/etc/redoubt/pod","name":"pod","readOnly":true},{"mountPath":"/tmp","name":"tmp"},{"mountPath":"/dev/shm","name":"shm"},{"mountPath":"/etc/redoubt/live","name":"history-live","readOnly":true}]}],"enableServiceLinks":false,"restartPolicy":"Never","securityContext":{"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":10001,"runAsNonRoot":true,"runAsUser":10001,"seccompProfile":{"type":"RuntimeDefault"}},"serviceAccountName":"demo","terminationGracePeriodSeconds":30,"volumes":[{"emptyDir":{},"name":"cache"},{"configMap":{"defaultMode":292,"name":"demo-postgres"},"name":"config"},{"name":"tls","secret":{"defaultMode":288,"items":[{"key":"ca.crt","path":"ca.crt"},{"key":"compute.crt","path":"tls.crt"},{"key":"compute.key","path":"tls.key"}],"secretName":"demo-tls"}},{"downwardAPI":{"defaultMode":292,"items":[{"fieldRef":{"fieldPath":"metadata.annotations[\u0027redoubt.dev/cache-size\u0027]"},"path":"cache-size"}]},"name":"pod"},{"emptyDir":{},"name":"tmp"},{"emptyDir":{"medium":"Memory"},"name":"shm"},{"name":"history-live","secret":{"defaultMode":288,"items":[{"key":"password","path":"password"},{"key":"ca.crt","path":"ca.crt"}],"secretName":"demo-superuser"}}]}}'
     kind: ConfigMap
     metadata:
       labels:
@@ -303,6 +303,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w1
       labels:
@@ -330,6 +332,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w2
       labels:
@@ -357,6 +361,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w3
       labels:
@@ -384,6 +390,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w1
       labels:
@@ -411,6 +419,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w2
       labels:
@@ -438,6 +448,8 @@ objects:
       annotations:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/has-database: yes
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "10737418240"
         redoubt.dev/node: w3
       labels:

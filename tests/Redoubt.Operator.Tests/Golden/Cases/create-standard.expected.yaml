@@ -93,8 +93,8 @@ objects:
       host: b3JkZXJzLXJ3LmRlZmF1bHQuc3Zj
       port: NTQzMg==
       dbname: cG9zdGdyZXM=
-      uri: cG9zdGdyZXNxbDovL3Bvc3RncmVzOmdlbmVyYXRlZEBvcmRlcnMtcncuZGVmYXVsdC5zdmM6NTQzMi9wb3N0Z3Jlcw==
-      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vb3JkZXJzLXJ3LmRlZmF1bHQuc3ZjOjU0MzIvcG9zdGdyZXM/dXNlcj1wb3N0Z3JlcyZwYXNzd29yZD1nZW5lcmF0ZWQ=
+      uri: cG9zdGdyZXNxbDovL3Bvc3RncmVzOmdlbmVyYXRlZEBvcmRlcnMtcncuZGVmYXVsdC5zdmM6NTQzMi9wb3N0Z3Jlcz9zc2xtb2RlPXJlcXVpcmU=
+      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vb3JkZXJzLXJ3LmRlZmF1bHQuc3ZjOjU0MzIvcG9zdGdyZXM/dXNlcj1wb3N0Z3JlcyZwYXNzd29yZD1nZW5lcmF0ZWQmc3NsbW9kZT1yZXF1aXJl
       ca.crt: YXV0aG9yaXR5IG9yZGVycw==
     kind: Secret
     metadata:
@@ -120,8 +120,8 @@ objects:
       host: b3JkZXJzLXJ3LmRlZmF1bHQuc3Zj
       port: NTQzMg==
       dbname: c2hvcA==
-      uri: cG9zdGdyZXNxbDovL2NsZXJrOmdlbmVyYXRlZEBvcmRlcnMtcncuZGVmYXVsdC5zdmM6NTQzMi9zaG9w
-      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vb3JkZXJzLXJ3LmRlZmF1bHQuc3ZjOjU0MzIvc2hvcD91c2VyPWNsZXJrJnBhc3N3b3JkPWdlbmVyYXRlZA==
+      uri: cG9zdGdyZXNxbDovL2NsZXJrOmdlbmVyYXRlZEBvcmRlcnMtcncuZGVmYXVsdC5zdmM6NTQzMi9zaG9wP3NzbG1vZGU9cmVxdWlyZQ==
+      jdbc-uri: amRiYzpwb3N0Z3Jlc3FsOi8vb3JkZXJzLXJ3LmRlZmF1bHQuc3ZjOjU0MzIvc2hvcD91c2VyPWNsZXJrJnBhc3N3b3JkPWdlbmVyYXRlZCZzc2xtb2RlPXJlcXVpcmU=
       ca.crt: YXV0aG9yaXR5IG9yZGVycw==
     kind: Secret
     metadata:
@@ -161,7 +161,7 @@ objects:
         host  all         all  0.0.0.0/0    scram-sha-256
 
         host  all         all  ::/0         scram-sha-256
-      history-pod.json: '{"metadata":{"annotations":{"redoubt.dev/cache-size":"1024","cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"redoubt","app.kubernetes.io/instance":"orders","app.kubernetes.io/managed-by":"redoubt-operator","redoubt.dev/history-of":"orders","app.kubernetes.io/component":"history","redoubt.dev/role":"history","redoubt.dev/volume":"11111111-2222-3333-4444-555555555555"},"namespace":"default","ownerReferences":[{"apiVersion":"redoubt.dev/v1alpha1","controller":true,"kind":"DatabaseCluster","name":"orders","uid":"11111111-2222-3333-4444-555555555555"}]},"spec":{"activeDeadlineSeconds":86400,"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"arch","operator":"In","values":["amd64"]}]}]}}},"automountServiceAccountToken":false,"containers":[{"command":["/bin/sh","-c","[ -x /redoubt/history.sh ] || exit 5; exec /redoubt/history.sh wait /tmp"],"env":[{"name":"POD_IP","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"status.podIP"}}},{"name":"REDOUBT_VOLUME","value":"11111111-2222-3333-4444-555555555555"},{"name":"REDOUBT_COPIES","value":"6"},{"name":"REDOUBT_WRITE_QUORUM","value":"4"},{"name":"REDOUBT_READ_QUORUM","value":"3"},{"name":"REDOUBT_GROUPS","value":"2"},{"name":"REDOUBT_PG_VERSION","value":"18"},{"name":"REDOUBT_SEGMENTS","value":"storage-0=https://orders-storage-0.orders-storage.default.svc:7000,storage-1=https://orders-storage-1.orders-storage.default.svc:7000,storage-2=https://orders-storage-2.orders-storage.default.svc:7000,storage-3=https://orders-storage-3.orders-storage.default.svc:7000,storage-4=https://orders-storage-4.orders-storage.default.svc:7000,storage-5=https://orders-storage-5.orders-storage.default.svc:7000"},{"name":"REDOUBT_TLS_DIR","value":"/etc/redoubt/tls"},{"name":"DOTNET_EnableDiagnostics","value":"0"},{"name":"REDOUBT_NAME","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"metadata.name"}}},{"name":"REDOUBT_HTTP_LISTEN","value":"$(POD_IP):7101"},{"name":"REDOUBT_PG_BIN","value":"/usr/lib/postgresql/18/bin"},{"name":"REDOUBT_SHIM","value":"/redoubt/pgshim.so"},{"name":"REDOUBT_PORT","value":"5432"},{"name":"REDOUBT_LISTEN_ADDRESSES","value":"$(POD_IP),127.0.0.1"},{"name":"REDOUBT_PARAMETERS_FILE","value":"/etc/redoubt/postgres/parameters.conf"},{"name":"REDOUBT_HBA_FILE","value":"/etc/redoubt/postgres/pg_hba.conf"},{"name":"REDOUBT_CACHE_SIZE_MB","value":"128"},{"name":"REDOUBT_DATA_DIR","value":"/var/lib/redoubt"},{"name":"REDOUBT_DISK_SIZE_FILE","value":"/etc/redoubt/pod/cache-size"},{"name":"REDOUBT_HISTORY_LIVE_HOST","value":"orders-rw.default.svc"},{"name":"REDOUBT_HISTORY_LIVE_PORT","value":"5432"},{"name":"REDOUBT_HISTORY_LIVE_PASSWORD_FILE","value":"/etc/redoubt/live/password"},{"name":"REDOUBT_HISTORY_LIVE_CA_FILE","value":"/etc/redoubt/live/ca.crt"},{"name":"REDOUBT_HISTORY_DATABASE","value":"shop"}],"image":"redoubt-compute:1-pg18","imagePullPolicy":"Always","name":"compute","resources":{"limits":{"memory":"1Gi","ephemeral-storage":"10Gi"},"requests":{"cpu":"100m","memory":"256Mi","ephemeral-storage":"512Mi"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true,"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},"terminationMessagePolicy":"FallbackToLogsOnError","volumeMounts":[{"mountPath":"/var/lib/redoubt","name":"cache"},{"mountPath":"/etc/redoubt/postgres","name":"config","readOnly":true},{"mountPath":"/etc/redoubt/tls","name":"tls","readOnly":true},{"mountPath":"/etc/redoubt/pod","name":"pod","readOnly":true},{"mountPath":"/tmp","name":"tmp"},{"mountPath":"/dev/shm","name":"shm"},{"mountPath":"/etc/redoubt/live","name":"history-live","readOnly":true}]}],"enableServiceLinks":false,"imagePullSecrets":[{"name":"registry"}],"nodeSelector":{"disk":"nvme"},"restartPolicy":"Never","securityContext":{"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":10001,"runAsNonRoot":true,"runAsUser":10001,"seccompProfile":{"type":"RuntimeDefault"}},"serviceAccountName":"orders","terminationGracePeriodSeconds":30,"tolerations":[{"effect":"NoSchedule","key":"databases","operator":"Exists"}],"volumes":[{"emptyDir":{},"name":"cache"},{"configMap":{"defaultMode":292,"name":"orders-postgres"},"name":"config"},{"name":"tls","secret":{"defaultMode":288,"items":[{"key":"ca.crt","path":"ca.crt"},{"key":"compute.crt","path":"tls.crt"},{"key":"compute.key","path":"tls.key"}],"secretName":"orders-tls"}},{"downwardAPI":{"defaultMode":292,"items":[{"fieldRef":{"fieldPath":"metadata.annotations[\u0027redoubt.dev/cache-size\u0027]"},"path":"cache-size"}]},"name":"pod"},{"emptyDir":{},"name":"tmp"},{"emptyDir":{"medium":"Memory"},"name":"shm"},{"name":"history-live","secret":{"defaultMode":288,"items":[{"key":"password","path":"password"},{"key":"ca.crt","path":"ca.crt"}],"secretName":"orders-superuser"}}]}}'
+      history-pod.json: '{"metadata":{"annotations":{"redoubt.dev/cache-size":"1024","cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"redoubt","app.kubernetes.io/instance":"orders","app.kubernetes.io/managed-by":"redoubt-operator","redoubt.dev/history-of":"orders","app.kubernetes.io/component":"history","redoubt.dev/role":"history","redoubt.dev/volume":"11111111-2222-3333-4444-555555555555"},"namespace":"default","ownerReferences":[{"apiVersion":"redoubt.dev/v1alpha1","controller":true,"kind":"DatabaseCluster","name":"orders","uid":"11111111-2222-3333-4444-555555555555"}]},"spec":{"activeDeadlineSeconds":86400,"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"arch","operator":"In","values":["amd64"]}]}]}}},"automountServiceAccountToken":false,"containers":[{"command":["/bin/sh","-c","[ -x /redoubt/history.sh ] || exit 5; exec /redoubt/history.sh wait /tmp"],"env":[{"name":"POD_IP","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"status.podIP"}}},{"name":"REDOUBT_VOLUME","value":"11111111-2222-3333-4444-555555555555"},{"name":"REDOUBT_COPIES","value":"6"},{"name":"REDOUBT_WRITE_QUORUM","value":"4"},{"name":"REDOUBT_READ_QUORUM","value":"3"},{"name":"REDOUBT_GROUPS","value":"2"},{"name":"REDOUBT_PG_VERSION","value":"18"},{"name":"REDOUBT_SEGMENTS","value":"storage-0=https://orders-storage-0.orders-storage.default.svc:7000,storage-1=https://orders-storage-1.orders-storage.default.svc:7000,storage-2=https://orders-storage-2.orders-storage.default.svc:7000,storage-3=https://orders-storage-3.orders-storage.default.svc:7000,storage-4=https://orders-storage-4.orders-storage.default.svc:7000,storage-5=https://orders-storage-5.orders-storage.default.svc:7000"},{"name":"REDOUBT_TLS_DIR","value":"/etc/redoubt/tls"},{"name":"DOTNET_EnableDiagnostics","value":"0"},{"name":"REDOUBT_NAME","valueFrom":{"fieldRef":{"apiVersion":"v1","fieldPath":"metadata.name"}}},{"name":"REDOUBT_HTTP_LISTEN","value":"$(POD_IP):7101"},{"name":"REDOUBT_PG_BIN","value":"/usr/lib/postgresql/18/bin"},{"name":"REDOUBT_SHIM","value":"/redoubt/pgshim.so"},{"name":"REDOUBT_PORT","value":"5432"},{"name":"REDOUBT_LISTEN_ADDRESSES","value":"$(POD_IP),127.0.0.1"},{"name":"REDOUBT_PARAMETERS_FILE","value":"/etc/redoubt/postgres/parameters.conf"},{"name":"REDOUBT_HBA_FILE","value":"/etc/redoubt/postgres/pg_hba.conf"},{"name":"REDOUBT_CACHE_SIZE_MB","value":"128"},{"name":"REDOUBT_DATA_DIR","value":"/var/lib/redoubt"},{"name":"REDOUBT_DISK_SIZE_FILE","value":"/etc/redoubt/pod/cache-size"},{"name":"REDOUBT_HISTORY_LIVE_HOST","value":"orders-rw.default.svc"},{"name":"REDOUBT_HISTORY_LIVE_PORT","value":"5432"},{"name":"REDOUBT_HISTORY_LIVE_PASSWORD_FILE","value":"/etc/redoubt/live/password"},{"name":"REDOUBT_HISTORY_LIVE_TLS_DIR","value":"/etc/redoubt/live"},{"name":"REDOUBT_HISTORY_DATABASE","value":"shop"}],"image":"redoubt-compute:1-pg18","imagePullPolicy":"Always","name":"compute","resources":{"limits":{"memory":"1Gi","ephemeral-storage":"10Gi"},"requests":{"cpu":"100m","memory":"256Mi","ephemeral-storage":"512Mi"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true,"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},"terminationMessagePolicy":"FallbackToLogsOnError","volumeMounts":[{"mountPath":"/var/lib/redoubt","name":"cache"},{"mountPath":"/etc/redoubt/postgres","name":"config","readOnly":true},{"mountPath":"/etc/redoubt/tls","name":"tls","readOnly":true},{"mountPath":"/etc/redoubt/pod","name":"pod","readOnly":true},{"mountPath":"/tmp","name":"tmp"},{"mountPath":"/dev/shm","name":"shm"},{"mountPath":"/etc/redoubt/live","name":"history-live","readOnly":true}]}],"enableServiceLinks":false,"imagePullSecrets":[{"name":"registry"}],"nodeSelector":{"disk":"nvme"},"restartPolicy":"Never","securityContext":{"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":10001,"runAsNonRoot":true,"runAsUser":10001,"seccompProfile":{"type":"RuntimeDefault"}},"serviceAccountName":"orders","terminationGracePeriodSeconds":30,"tolerations":[{"effect":"NoSchedule","key":"databases","operator":"Exists"}],"volumes":[{"emptyDir":{},"name":"cache"},{"configMap":{"defaultMode":292,"name":"orders-postgres"},"name":"config"},{"name":"tls","secret":{"defaultMode":288,"items":[{"key":"ca.crt","path":"ca.crt"},{"key":"compute.crt","path":"tls.crt"},{"key":"compute.key","path":"tls.key"}],"secretName":"orders-tls"}},{"downwardAPI":{"defaultMode":292,"items":[{"fieldRef":{"fieldPath":"metadata.annotations[\u0027redoubt.dev/cache-size\u0027]"},"path":"cache-size"}]},"name":"pod"},{"emptyDir":{},"name":"tmp"},{"emptyDir":{"medium":"Memory"},"name":"shm"},{"name":"history-live","secret":{"defaultMode":288,"items":[{"key":"password","path":"password"},{"key":"ca.crt","path":"ca.crt"}],"secretName":"orders-superuser"}}]}}'
     kind: ConfigMap
     metadata:
       labels:
@@ -376,6 +376,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt
@@ -591,6 +592,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt
@@ -806,6 +808,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt
@@ -1021,6 +1024,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt
@@ -1236,6 +1240,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt
@@ -1451,6 +1456,7 @@ objects:
         argocd.argoproj.io/compare-options: IgnoreExtraneous
         argocd.argoproj.io/sync-options: Prune=false,Delete=false
         redoubt.dev/default-history: "true"
+        redoubt.dev/origin-v1: none
         redoubt.dev/spec-size: "21474836480"
       labels:
         app.kubernetes.io/name: redoubt

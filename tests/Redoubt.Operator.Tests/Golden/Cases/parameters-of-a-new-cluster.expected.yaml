@@ -16,20 +16,20 @@ upkeep:
   - Service demo-r
   - PodDisruptionBudget demo-replica
 events:
-  - 'Warning ParametersInvalid: PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+  - 'Warning ParametersInvalid: PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
 status:
   phase: 'Waiting: parameters'
-  message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+  message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: ParametersInvalid
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: Rejected
       status: "False"
@@ -47,13 +47,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: failed: see kubectl logs demo-compute-1; PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: failed: see kubectl logs demo-compute-1; PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". Nobody can log in: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: ParametersInvalid
       status: "True"

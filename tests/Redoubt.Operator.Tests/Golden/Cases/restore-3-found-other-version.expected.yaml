@@ -15,14 +15,14 @@ upkeep:
   - Service demo-r
   - PodDisruptionBudget demo-replica
 events:
-  - 'Warning RestoreDiffers: The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  - "Warning RestoreDiffers: The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
 status:
   phase: 'Waiting: restore'
-  message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  message: "The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: "The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
       observedGeneration: 1
       reason: RestoreDiffers
       status: "False"
@@ -46,13 +46,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: "The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: "The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
       observedGeneration: 1
       reason: RestoreDiffers
       status: "True"
@@ -64,7 +64,7 @@ status:
       status: Unknown
       type: HistoryWindow
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: "The archive is from PostgreSQL 18 in 1 group. Write that into the spec, with its image if you name one: kubectl -n default patch dbc demo --type merge -p 'spec: {postgres: {version: 18}, storage: {groups: 1}}'"
       observedGeneration: 1
       reason: RestoreDiffers
       status: "True"

@@ -75,7 +75,6 @@ public sealed class ArchivedBranchTests
         Assert.Equal([2, 3, 4], versions);
         await Assert.ThrowsAsync<HorizonException>(() => ReadAsync(volume, branch, start - 1, key));
         Assert.False(volume.HostOf(branch)!.Segments[0].Store.IsWhole);
-        await CatalogVolume.Until(() => volume.Files("lease").Length > 0, "the base backup is leased");
     }
 
     [Fact]

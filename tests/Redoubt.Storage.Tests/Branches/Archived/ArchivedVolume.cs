@@ -19,6 +19,9 @@ internal sealed class ArchivedVolume : IAsyncDisposable
     /// <summary>Of the copying of pages, from a server's next start on; 0: no limit.</summary>
     public long BytesPerSecond { get; set; }
 
+    /// <summary>From a server's next start on, without a grace period; zero: everything is kept.</summary>
+    public TimeSpan Retention { get; set; }
+
     public VolumeArchive Archive => new(new FolderStore(_folder), new ObjectSeal(), Cluster.Root);
 
     public static async Task<ArchivedVolume> StartAsync(int copies, int groups = 1, long bytesPerSecond = 0)
@@ -27,7 +30,7 @@ internal sealed class ArchivedVolume : IAsyncDisposable
         var archive = new ArchiveOptions($"file://{made._folder}") { Every = TimeSpan.FromMilliseconds(50) };
         made.Cluster = await CatalogVolume.StartAsync(copies, groups, options => options with
         {
-            Archive = archive,
+            Archive = archive with { Retention = made.Retention, RetirementGrace = TimeSpan.Zero },
             LogRetentionBytes = 1 << 18,
             LogFileBytes = 1 << 18,
             RestoreBytesPerSecond = made.BytesPerSecond,

@@ -144,7 +144,7 @@ internal sealed class TestStore : IDisposable
     public void Hydrate(int chunks = int.MaxValue, long fileBytes = 1)
     {
         var error = Record.Exception(() => Store.Base.Remote?.Copy(
-            _tree.Source!, fileBytes, _ => new CancellationToken(chunks-- == 0).ThrowIfCancellationRequested(), default));
+            _tree.Source!, fileBytes, _ => new CancellationToken(chunks-- == 0).ThrowIfCancellationRequested(), () => false, default));
         Assert.True(error is null or OperationCanceledException, error?.ToString());
     }
 

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Access;
+
+/// <summary>
+/// What the agent has applied of the manifest and the Secrets. It applies only what differs from this, so a change by SQL stays.
+/// The volume keeps it as a <see cref="KeptFile"/> with JSON, which copies inherit along with the roles.
+/// </summary>
+internal sealed class AppliedFacts
+{
+    public const string Path = KeptFile.Statistics + ".applied";
+
+    private readonly Dictionary<Fact, string> _values;
+
+    private AppliedFacts(IEnumerable<Entry> entries) => _values = entries.ToDictionary(entry => entry.Fact, entry => entry.Value);
+
+    /// <summary>Whether the volume's record lacks a change.</summary>
+    public bool IsChanged { get; set; }
+
+    public IReadOnlyList<Fact> All => [.. _values.Keys];
+
+    /// <summary>Reads them from the small files of a volume. There are none without a record.</summary>
+    /// <exception cref="InvalidOperationException">The record is damaged, or of a newer release.</exception>
+    public static AppliedFacts Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
+        new(AccessJson.Find(files, Path, AccessJson.Default.Record)?.Applied ?? []);
+
+    /// <summary>Null if it was never applied.</summary>
+    public string? ValueOf(Fact fact) => _values.GetValueOrDefault(fact);
+
+    public void Set(Fact fact, string value)
+    {
+        IsChanged |= ValueOf(fact) != value;
+        _values[fact] = value;
+    }
+
+    public void Forget(Func<Fact, bool> which)
+    {
+        foreach (var fact in All.Where(which))
+        {
+            IsChanged |= _values.Remove(fact);
+        }
+    }
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(
+        new Record(AccessJson.Format, [.. _values.Select(pair => new Entry(pair.Key, pair.Value))]), AccessJson.Default.Record);
+
+    internal sealed record Record(int Format, IReadOnlyList<Entry> Applied) : IAccessRecord;
+
+    internal sealed record Entry(Fact Fact, string Value);
+}

@@ -1,0 +1,24 @@
+namespace Redoubt.Compute.Access;
+
+/// <summary>Names one thing that a manifest or a Secret asks for.</summary>
+/// <param name="Kind">One of the constants.</param>
+/// <param name="Subject">The role or database.</param>
+/// <param name="Part">The group of a membership, or the extension.</param>
+internal sealed record Fact(string Kind, string Subject, string Part = "")
+{
+    /// <summary>Of the <c>superuser</c> or the <c>app</c>, whatever their names are. Its value is a SCRAM verifier.</summary>
+    public const string Account = "account";
+
+    /// <summary>Of a declared role. Its value is a SCRAM verifier.</summary>
+    public const string Password = "password";
+
+    /// <summary>Its value is <c>LOGIN</c> or <c>NOLOGIN</c>.</summary>
+    public const string Role = "role";
+
+    public const string Membership = "membership";
+
+    /// <summary>Its value is the owner, or empty for any.</summary>
+    public const string Database = "database";
+
+    public const string Extension = "extension";
+}

@@ -1,0 +1,68 @@
+namespace Redoubt.Compute.Branches;
+
+/// <summary>Statistics, materialized views and indexes hold copies of values that a script may have masked.</summary>
+internal static class DerivedData
+{
+    /// <summary>
+    /// After the commit, because rows that a transaction has deleted are not dead before. <c>EXPLAIN ANALYZE</c> counts their index
+    /// entries for any role, which spells their keys out.
+    /// </summary>
+    public const string Vacuum = "VACUUM (INDEX_CLEANUP ON)";
+
+    // Nothing tells which rows a statistic or a view has come from, so all are rebuilt.
+    private const string Rebuild = """
+        DO $$
+        DECLARE
+            stale regclass[];
+            waiting regclass[];
+            target regclass;
+        BEGIN
+            -- A BRIN summary only ever widens. The transaction's locks name the tables that it has written, and the vacuum summarizes them.
+            PERFORM brin_desummarize_range(indexrelid, block)
+            FROM pg_index JOIN pg_class i ON i.oid = indexrelid JOIN pg_am ON pg_am.oid = relam, generate_series(
+                0, pg_relation_size(indrelid) / 8192,
+                coalesce((SELECT option_value::int FROM pg_options_to_table(reloptions) WHERE option_name = 'pages_per_range'), 128)) block
+            WHERE amname = 'brin' AND relkind = 'i' AND indisvalid AND indrelid = ANY (ARRAY(
+                SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'relation' AND mode <> 'AccessShareLock'));
+
+            -- ANALYZE alone keeps the old values of an empty table, and of a column whose statistics are turned off.
+            DELETE FROM pg_statistic WHERE starelid >= 16384;
+            DELETE FROM pg_statistic_ext_data;
+            FOR target IN SELECT oid FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p') AND NOT relispartition LOOP
+                BEGIN
+                    EXECUTE format('ANALYZE %s', target);
+                EXCEPTION WHEN SQLSTATE '08000' OR SQLSTATE 'HV000' THEN
+                    NULL; -- it has a foreign partition, which a branch cannot reach
+                END;
+            END LOOP;
+
+            -- All are emptied first. One that reads another then fails until that is refreshed, even through a function.
+            stale := ARRAY(SELECT oid FROM pg_class WHERE relkind = 'm' AND relispopulated ORDER BY oid);
+            FOREACH target IN ARRAY stale LOOP
+                EXECUTE format('REFRESH MATERIALIZED VIEW %s WITH NO DATA', target);
+            END LOOP;
+            WHILE stale <> '{}' LOOP
+                waiting := '{}';
+                FOREACH target IN ARRAY stale LOOP
+                    BEGIN
+                        EXECUTE format('REFRESH MATERIALIZED VIEW %s', target);
+                        EXECUTE format('ANALYZE %s', target);
+                    EXCEPTION WHEN OTHERS THEN
+                        waiting := waiting || target;
+                        IF SQLSTATE <> '55000' OR waiting = stale THEN
+                            RAISE USING ERRCODE = SQLSTATE, MESSAGE = format('%s: %s', target, SQLERRM);
+                        END IF;
+                    END;
+                END LOOP;
+                stale := waiting;
+            END LOOP;
+        END $$
+        """;
+
+    /// <summary>The end of a script's transaction. The first ones undo what it has set.</summary>
+    public static readonly IReadOnlyList<string> Statements =
+    [
+        "CLOSE ALL", "RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL",
+        "SET search_path = pg_catalog, pg_temp", "SET event_triggers = off", Rebuild,
+    ];
+}

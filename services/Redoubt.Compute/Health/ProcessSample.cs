@@ -1,0 +1,60 @@
+using System.Globalization;
+
+namespace Redoubt.Compute.Health;
+
+/// <summary>What the kernel says of a process with one thread (proc_pid_status(5)).</summary>
+/// <param name="State">The letter of its state.</param>
+/// <param name="Switches">Its context switches. They stay the same only while it does not run, or never leaves the CPU.</param>
+/// <param name="PendingSignals">Bit n − 1 is set while it has not taken signal n.</param>
+internal readonly record struct ProcessSample(char State, ulong Switches, ulong PendingSignals)
+{
+    /// <summary>By a signal, or by a debugger.</summary>
+    public bool IsStopped => State is 'T' or 't';
+
+    /// <summary>It runs, or waits for a CPU.</summary>
+    public bool IsRunnable => State == 'R';
+
+    /// <summary>Null when the process is gone. A field that the kernel lacks is 0.</summary>
+    public static ProcessSample? Of(int pid)
+    {
+        if (Read(pid, "status") is not { } text || Field(text, "\nState:\t") is not [var state, ..])
+        {
+            return null;
+        }
+
+        ulong switches = Number(text, "\nvoluntary_ctxt_switches:\t", NumberStyles.None)
+            + Number(text, "\nnonvoluntary_ctxt_switches:\t", NumberStyles.None);
+        return new ProcessSample(state, switches, Number(text, "\nShdPnd:\t", NumberStyles.HexNumber));
+    }
+
+    public static int[] ChildrenOf(int pid) => Array.ConvertAll(
+        Read(pid, $"task/{pid}/children")?.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) ?? [],
+        child => int.Parse(child, CultureInfo.InvariantCulture));
+
+    /// <summary>What <c>ps</c> shows; null when the process is gone.</summary>
+    public static string? TitleOf(int pid) => Read(pid, "cmdline");
+
+    public bool IsPending(int signal) => (PendingSignals & (1UL << (signal - 1))) != 0;
+
+    private static ulong Number(string text, string name, NumberStyles style) =>
+        ulong.TryParse(Field(text, name), style, CultureInfo.InvariantCulture, out ulong number) ? number : 0;
+
+    private static ReadOnlySpan<char> Field(string text, string name)
+    {
+        int at = text.IndexOf(name, StringComparison.Ordinal);
+        var rest = at < 0 ? [] : text.AsSpan(at + name.Length);
+        return rest[..Math.Max(0, rest.IndexOf('\n'))];
+    }
+
+    private static string? Read(int pid, string file)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/{file}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}

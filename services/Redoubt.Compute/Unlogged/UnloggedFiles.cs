@@ -1,0 +1,76 @@
+using System.Buffers.Binary;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Unlogged;
+
+/// <summary>The local side of the unlogged relations: their files, and the list that stays beside a cleanly stopped directory.</summary>
+internal sealed class UnloggedFiles(string root, PgVersion version)
+{
+    /// <summary>From pgshim's session_unlogged.c, relative to the data directory.</summary>
+    public const string GenerationPath = "pg_stat_tmp/redoubt.generation";
+
+    /// <summary>The time of a file that storage has. Any write replaces it, however coarse the clock is.</summary>
+    private static readonly DateTime StoredMark = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    private readonly string _list = root + ".unlogged";
+    private readonly string _unsaved = Path.Combine(Path.GetDirectoryName(root)!, Control.Environments.ComputeEnvironment.UnsavedMark);
+
+    public static bool IsMarkedStored(string path) => File.GetLastWriteTimeUtc(path) == StoredMark;
+
+    public static void MarkStored(string path) => File.SetLastWriteTimeUtc(path, StoredMark);
+
+    public string NameOf(in PageKey fork, uint segment) => RelPath.RelationFile(version, fork.Rel, fork.Fork, segment);
+
+    public string PathOf(in PageKey fork, uint segment) => Path.Combine(root, NameOf(fork, segment));
+
+    /// <summary>Null if the fork has no file.</summary>
+    public uint? BlocksOf(in PageKey fork)
+    {
+        uint? blocks = null;
+        for (uint segment = 0; (blocks ?? 0) == segment * RelPath.SegmentBlocks; segment++)
+        {
+            var file = new FileInfo(PathOf(fork, segment));
+            if (!file.Exists)
+            {
+                break;
+            }
+
+            blocks = (blocks ?? 0) + (uint)(file.Length / PageRedo.PageSize);
+        }
+
+        return blocks;
+    }
+
+    /// <summary>Empty if pgshim has written none.</summary>
+    public byte[] ReadGeneration() =>
+        Path.Combine(root, GenerationPath) is var path && File.Exists(path) ? File.ReadAllBytes(path) : [];
+
+    /// <summary>Keeps the list for a start that finds <paramref name="checkpoint"/> as the last record.</summary>
+    public void Leave(UnloggedList list, Lsn checkpoint)
+    {
+        byte[] position = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(position, checkpoint.Value);
+        File.WriteAllBytes(_list + ".new", [.. position, .. list.Encode()]);
+        File.Move(_list + ".new", _list, overwrite: true);
+        if (!list.IsComplete)
+        {
+            File.WriteAllBytes(_unsaved, []);
+        }
+    }
+
+    /// <summary>The list of a reused directory; null if it was left at another record than <paramref name="last"/>.</summary>
+    public UnloggedList? Take(Lsn last)
+    {
+        byte[] file = File.Exists(_list) ? File.ReadAllBytes(_list) : [];
+        Forget();
+        return file.Length > sizeof(ulong) && BinaryPrimitives.ReadUInt64LittleEndian(file) == last.Value
+            ? UnloggedList.Decode(file[sizeof(ulong)..])
+            : null;
+    }
+
+    public void Forget()
+    {
+        File.Delete(_list);
+        File.Delete(_unsaved);
+    }
+}

@@ -1,0 +1,92 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Unlogged;
+
+/// <summary>Makes the records that bring storage's copy of the unlogged relations up to date after a clean stop.</summary>
+internal sealed class UnloggedSave
+{
+    private static readonly Fork[] Forks = [Fork.Main, Fork.FreeSpaceMap, Fork.VisibilityMap];
+
+    private readonly UnloggedFiles _files;
+    private readonly List<(PageKey Key, uint Blocks)> _local = [];
+    private readonly Dictionary<PageKey, StoredFork> _stored = [];
+    private bool _isCut;
+
+    /// <summary>Finds the files. <paramref name="before"/> is what storage had when the run began.</summary>
+    public UnloggedSave(UnloggedFiles files, LogFacts facts, UnloggedList? before)
+    {
+        _files = files;
+        foreach (var rel in facts.Relations().InitForks().Select(fork => fork.Rel).Where(rel => !facts.Holds(rel, ulong.MaxValue)))
+        {
+            foreach (var key in Forks.Select(fork => new PageKey(rel, fork, 0)))
+            {
+                if (files.BlocksOf(key) is not { } blocks)
+                {
+                    continue;
+                }
+
+                _local.Add((key, blocks));
+
+                // A new relation can have the number of a dropped one, whose pages storage has freed.
+                if (!facts.IsNewUnlogged(rel) && before?.Forks.GetValueOrDefault(key) is { } stored)
+                {
+                    _stored.Add(key, stored);
+                }
+            }
+        }
+    }
+
+    /// <summary>Bytes of pages in the records so far.</summary>
+    public long Written { get; private set; }
+
+    /// <summary>Each record is made when the one before has been applied. They end early once <paramref name="mustEnd"/> is true.</summary>
+    public IEnumerable<MadeRecord> Records(ControlState control, Func<bool> mustEnd)
+    {
+        byte[] buffer = new byte[StoredFork.ChunkLength];
+        foreach (var (key, blocks) in _local)
+        {
+            var before = _stored.GetValueOrDefault(key);
+            var fork = _stored[key] = (before ?? new StoredFork(0, [])).Resized(blocks);
+            if (before is null || blocks < before.Blocks)
+            {
+                yield return KeptPages.Truncate(control, key.Rel, key.Fork, blocks);
+            }
+
+            foreach (var segment in Enumerable.Range(0, fork.Hashes.Length).GroupBy(StoredFork.SegmentOf))
+            {
+                string path = _files.PathOf(key, segment.Key);
+                if (UnloggedFiles.IsMarkedStored(path) && segment.All(chunk => fork.Hashes[chunk] != UInt128.Zero))
+                {
+                    continue;
+                }
+
+                using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
+                foreach (int chunk in segment)
+                {
+                    _isCut = mustEnd();
+                    if (_isCut)
+                    {
+                        yield break;
+                    }
+
+                    var pages = buffer.AsMemory(0, fork.PagesOf(chunk) * PageRedo.PageSize);
+                    file.ReadExactly(pages.Span);
+                    var hash = StoredFork.Hash(pages.Span);
+                    if (hash != fork.Hashes[chunk])
+                    {
+                        fork.Hashes[chunk] = hash;
+                        Written += pages.Length;
+                        yield return KeptPages.Store(control, key with { Block = (uint)chunk * StoredFork.ChunkPages }, pages.Span);
+                    }
+                }
+
+                UnloggedFiles.MarkStored(path);
+            }
+        }
+    }
+
+    /// <summary>What storage has after all of <see cref="Records"/>; null if there is no unlogged relation.</summary>
+    public UnloggedList? ToList(string volume, ControlState control) =>
+        _local.Count == 0 ? null : new UnloggedList(volume, !_isCut, control.UnloggedLsn, _files.ReadGeneration(), _stored);
+}

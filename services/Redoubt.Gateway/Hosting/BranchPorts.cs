@@ -1,0 +1,48 @@
+using System.Net;
+using System.Net.Sockets;
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>Listens on the ports that serve one branch each. Thread-safe.</summary>
+/// <param name="address">On which they listen.</param>
+/// <param name="serve">Gets a client, and the branch of its port.</param>
+/// <param name="logger">For failures to accept.</param>
+internal sealed class BranchPorts(IPAddress address, Func<Socket, string, Task> serve, ILogger logger) : IDisposable
+{
+    private readonly Dictionary<(int Port, string Branch), Listener> _listeners = [];
+
+    /// <summary>Opens the ports of these routes, and closes all others.</summary>
+    /// <returns>Why one is not open; null: all are.</returns>
+    public string? Open(IEnumerable<BranchRoute> routes)
+    {
+        var wanted = routes.Where(route => route.Port is not null).Select(route => (Port: route.Port!.Value, route.Name)).ToHashSet();
+        string? problem = null;
+        lock (_listeners)
+        {
+            foreach (var closed in _listeners.Keys.Except(wanted).ToList())
+            {
+                _listeners[closed].Dispose();
+                _listeners.Remove(closed);
+            }
+
+            foreach (var (port, branch) in wanted.Except(_listeners.Keys).ToList())
+            {
+                try
+                {
+                    var listener = _listeners[(port, branch)] = new Listener(new IPEndPoint(address, port), $"branch {branch}", logger);
+                    _ = listener.RunAsync(socket => serve(socket, branch));
+                }
+                catch (IOException e)
+                {
+                    problem ??= e.Message;
+                }
+            }
+        }
+
+        return problem;
+    }
+
+    public void Dispose() => Open([]);
+}

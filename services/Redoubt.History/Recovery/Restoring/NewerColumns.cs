@@ -1,0 +1,63 @@
+using Npgsql;
+using Redoubt.History.Rows;
+using Redoubt.History.Servers;
+using Redoubt.Postgres.Queries;
+
+namespace Redoubt.History.Recovery.Restoring;
+
+/// <summary>
+/// The columns that a replaced table has gained. A migration may have filled one, and the past does not tell with what. So each must
+/// hold one value in all present rows, which the old rows get too.
+/// </summary>
+internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken cancellation)
+{
+    private readonly List<(Table Table, Column Column, string? Value)> _expected = [];
+
+    /// <summary>Call it under the lock, before the rows are deleted.</summary>
+    /// <exception cref="HistoryException">One has values of its own.</exception>
+    public async Task ReadAsync(Table then, Table now)
+    {
+        bool isSame = then.Oid == now.Oid;
+        foreach (var column in now.Columns.Where(column => column.Generated == 0))
+        {
+            bool hasOldName = then.Columns.Any(old => old.Name == column.Name && !(isSame && now.Column(old.Number) is not null));
+            if (isSame ? then.Column(column.Number) is not null : hasOldName)
+            {
+                continue;
+            }
+
+            // One that has taken a dropped column's name gets its values, which is right only if nobody has filled it.
+            var values = await ValuesAsync(now, column);
+            if (values.Count > 1 || (hasOldName && values is [{ } value] && value != column.Missing))
+            {
+                throw Refusal(now, column);
+            }
+
+            if (!hasOldName && (values.Count > 0 || column.Missing is not null))
+            {
+                _expected.Add((now, column, values is [var only] ? only : column.Missing));
+            }
+        }
+    }
+
+    /// <summary>Call it after the load.</summary>
+    /// <exception cref="HistoryException">A column's default has given the old rows another value.</exception>
+    public async Task CheckAsync()
+    {
+        foreach (var (table, column, expected) in _expected)
+        {
+            if ((await ValuesAsync(table, column)).Exists(value => value != expected))
+            {
+                throw Refusal(table, column);
+            }
+        }
+    }
+
+    private static HistoryException Refusal(Table table, Column column) => HistoryException.WithRemedies(
+        $"Nothing was replaced, because column {column.Sql} of {table.Display} is newer than that point, and its values for the old "
+        + "rows are not known; drop it first if you do not need them.");
+
+    private Task<List<string?>> ValuesAsync(Table table, Column column) => live.RowsAsync(
+        $"SELECT DISTINCT {SqlText.TextOf($"t.{column.Sql}")} FROM {(table.Kind == 'p' ? "" : "ONLY ")}{table.Sql} t LIMIT 2",
+        row => row.GetValue(0) as string, cancellation, 0);
+}

@@ -1,0 +1,87 @@
+using Redoubt.Control.Branches;
+using Redoubt.Local.Toolchain;
+using Redoubt.Local.Toolchain.Postgres;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// The PostgreSQL build of a cluster. Another build may lack its extensions, or sort text differently, so only the user changes it.
+/// </summary>
+internal static class ClusterBuild
+{
+    /// <summary>
+    /// The folder of programs for the next start: the user's choice, else the last start's, else that of the cluster that it is restored
+    /// from, else this machine's default. That also takes the place of a deleted download, and of a build that no release has recorded.
+    /// </summary>
+    /// <exception cref="CliException">It is gone or in doubt, the chosen one has another version, or a download failed.</exception>
+    public static async Task<string> ResolveAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
+    {
+        int major = spec.Postgres;
+        var folders = PostgresFolders.OfThisMachine;
+        if (folders.Chosen(major) is not null
+            || (Last(spec, paths) ?? OfSource(spec, paths)) is not { } last
+            || (!PostgresFolders.HasServer(last) && (folders.IsDownload(last) || IsUnrecorded(last))))
+        {
+            return await PostgresBinaries.EnsureAsync(major, say, cancellation);
+        }
+
+        return PostgresFolders.HasServer(last) ? last : throw new CliException(
+            $"{spec.Name} runs on the PostgreSQL in {last}, which is gone; put it back, or choose a build with the same extensions, "
+            + $"and repeat the command after: export REDOUBT_PG_BIN_{major}=$(./redoubt bindir --postgres {major})");
+
+        bool IsUnrecorded(string bin) => spec.BuildOf(major) is null && bin == LastRun(spec, paths);
+    }
+
+    /// <summary>A line for the user; null: the next start has the build of the last one.</summary>
+    public static async Task<string?> DescribeChangeAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation) =>
+        Last(spec, paths) is { } last && await ResolveAsync(spec, paths, _ => { }, cancellation) is var next && !Same(last, next)
+            ? $"{spec.Name} changes from the PostgreSQL in {last}{(PostgresFolders.HasServer(last) ? "" : ", which is gone,")} "
+                + $"to that in {next}."
+            : null;
+
+    /// <summary>The folder that the user has chosen, if the cluster has run on another one.</summary>
+    public static string? Change(ClusterSpec spec) => PostgresFolders.OfThisMachine.Chosen(spec.Postgres) is var (_, chosen)
+        && spec.BuildOf(spec.Postgres) is { } last && !Same(last, chosen) ? chosen : null;
+
+    private static string? Last(ClusterSpec spec, ClusterPaths paths) => spec.BuildOf(spec.Postgres) ?? LastRun(spec, paths);
+
+    private static bool Same(string left, string right) => left.TrimEnd('/') == right.TrimEnd('/');
+
+    /// <summary>An archive does not name the build, but the cluster that has written it may be on this machine.</summary>
+    private static string? OfSource(ClusterSpec spec, ClusterPaths paths)
+    {
+        if (spec.RestoredFrom is not { IsOwn: false } from)
+        {
+            return null;
+        }
+
+        var candidates = from.Folder is { } folder ? [new ClusterPaths(folder)] : paths.Neighbours();
+        List<string> builds =
+        [
+            .. candidates.Select(other => other.TryLoad()).OfType<ClusterSpec>()
+                .Where(source => source.Has(from.ClusterVolume) || BacksUpBranchesTo(source, from.Cluster))
+                .Select(source => source.BuildOf(spec.Postgres)).OfType<string>().Distinct(),
+        ];
+        return builds.Count <= 1 ? builds.FirstOrDefault() : throw new CliException(
+            $"The source of {spec.Name} may have run on the PostgreSQL in {string.Join(" or ", builds)}; "
+            + $"set REDOUBT_PG_BIN_{spec.Postgres} to its folder, and repeat the command.");
+    }
+
+    /// <summary>By the URL, because a branch's backup outlasts the branch and its record.</summary>
+    private static bool BacksUpBranchesTo(ClusterSpec source, string url) => source.Archive is { } archive
+        && url.StartsWith(BranchArchive.UrlOf(archive, "").Split('?')[0], StringComparison.Ordinal);
+
+    /// <summary>Up to release 0.4.0, only the primary's <c>postmaster.opts</c> has the build.</summary>
+    private static string? LastRun(ClusterSpec spec, ClusterPaths paths)
+    {
+        string data = Path.Combine(paths.For(spec).DataOf(spec.Primary), "pgdata");
+        string options = Path.Combine(data, "postmaster.opts"), version = Path.Combine(data, "PG_VERSION");
+        if (!File.Exists(options) || !File.Exists(version) || File.ReadAllText(version).Trim() != $"{spec.Postgres}")
+        {
+            return null;
+        }
+
+        // The program's path, then its quoted arguments (CreateOptsFile in postmaster.c).
+        return Path.GetDirectoryName(File.ReadAllText(options).Split(" \"")[0]) is { Length: > 0 } bin ? bin : null;
+    }
+}

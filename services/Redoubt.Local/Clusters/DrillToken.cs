@@ -1,0 +1,31 @@
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>What proves to local storage that a drill comes from its owner. Every user of the machine can reach its HTTP port.</summary>
+internal static class DrillToken
+{
+    /// <summary>One for the home folder, because a pool's nodes take drills from the supervisors of its clusters.</summary>
+    public static string FilePath => Path.Combine(RepositoryLayout.Home, "drill-token");
+
+    /// <summary>The token. The first drill creates it.</summary>
+    public static string Read()
+    {
+        if (!File.Exists(FilePath))
+        {
+            string own = $"{FilePath}.{Path.GetRandomFileName()}";
+            BranchFolder.WritePrivate(own, ClusterLogins.NewPassword(), isDurable: true);
+            try
+            {
+                File.Move(own, FilePath, overwrite: false);
+            }
+            catch (IOException) when (File.Exists(FilePath))
+            {
+                // Another drill was first.
+                File.Delete(own);
+            }
+        }
+
+        return File.ReadAllText(FilePath);
+    }
+}

@@ -1,0 +1,35 @@
+using Redoubt.Control.Values;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>Whom a local cluster admits after the rules of its manifest: <c>up --auth</c>.</summary>
+internal static class LocalAuth
+{
+    public const string Password = "password", Trust = "trust", Variable = "REDOUBT_AUTH";
+
+    private const string TrustRules = "host all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
+
+    /// <summary>The spec with the rules that its cluster was started with, by whichever release.</summary>
+    public static ClusterSpec AsStarted(ClusterSpec spec, ClusterPaths paths) =>
+        spec with { Trusts = SecretFolder.Read(paths.Hba)?.EndsWith(TrustRules, StringComparison.Ordinal) ?? spec.Trusts };
+
+    /// <summary>The spec with which a cluster starts: with its own choice, or else with that of <see cref="Variable"/>.</summary>
+    /// <exception cref="CliException">The variable has another value.</exception>
+    public static ClusterSpec AtStart(ClusterSpec spec) => (spec.Auth ?? Environment.GetEnvironmentVariable(Variable)) switch
+    {
+        null or "" or Password => spec with { Trusts = false },
+        Trust => spec with { Trusts = true },
+        var other => throw new CliException($"{Variable} is {UserText.Quote(other)}; use {Password} or {Trust}.", CliException.WrongUsage),
+    };
+
+    /// <summary>The lines of pg_hba.conf that follow the manifest's.</summary>
+    /// <param name="spec">The cluster.</param>
+    /// <param name="ownRoles">Those that a branch gives passwords of their own, which it always asks for.</param>
+    public static string Rules(ClusterSpec spec, params string[] ownRoles)
+    {
+        string quoted = string.Join(',', ownRoles.Select(role => $"\"{role}\""));
+        return spec.Trusts ? (quoted.Length == 0 ? "" : PasswordRule(quoted)) + TrustRules : PasswordRule("all");
+    }
+
+    private static string PasswordRule(string roles) => $"host all,replication {roles} all scram-sha-256\n";
+}

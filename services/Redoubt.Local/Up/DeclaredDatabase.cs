@@ -1,0 +1,39 @@
+using Npgsql;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>The agent makes <c>spec.database</c> and its owner only together with the cluster, and does not look for them again.</summary>
+internal static class DeclaredDatabase
+{
+    /// <summary>The sentence for a database or owner that the manifest names and the serving primary lacks; otherwise null.</summary>
+    public static async Task<string?> MissingAsync(Manifest? manifest, ClusterStatus status, CancellationToken cancellation)
+    {
+        if (manifest?.Has("spec.database") != true || status.Endpoints?.Primary is null
+            || !status.Processes.Any(process => process is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }))
+        {
+            return null;
+        }
+
+        var (name, owner) = (manifest.Has("spec.database.name") ? manifest.Spec.Database.Name : null, manifest.Spec.Database.Owner);
+        try
+        {
+            await using var session = new NpgsqlConnection(LocalDatabase.ConnectionString(status, name ?? "postgres"));
+            await session.OpenAsync(cancellation);
+            await using var role = new NpgsqlCommand("SELECT 1 FROM pg_catalog.pg_roles WHERE rolname = $1", session);
+            _ = role.Parameters.AddWithValue(owner);
+            return manifest.Has("spec.database.owner") && await role.ExecuteScalarAsync(cancellation) is null
+                ? $"Missing: The role '{owner}' of spec.database.owner does not exist; create it by SQL."
+                : null;
+        }
+        catch (NpgsqlException e)
+        {
+            // The manifest's own rules may reject this login.
+            return name is not null && e.SqlState == PostgresErrorCodes.InvalidCatalogName
+                ? $"Missing: The database '{name}' does not exist; create it by SQL, or bring it back with ./redoubt recover database."
+                : null;
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using Npgsql;
+
+namespace Redoubt.Postgres.Queries;
+
+/// <summary>How a server proves to Redoubt's own connections that it is the cluster, before it gets a password or a statement.</summary>
+internal static class ServerProof
+{
+    public const string AuthoritiesFile = "ca.crt";
+
+    /// <summary>Requires TLS, and a certificate of the CA in a folder.</summary>
+    /// <remarks>
+    /// A user's own certificate comes without a CA, and may have only the names that clients use. The server must then show by SCRAM that
+    /// it has the role's verifier. Channel binding ties that to this TLS connection, so it cannot be relayed.
+    /// </remarks>
+    /// <param name="settings">With their host.</param>
+    /// <param name="folder">May have <see cref="AuthoritiesFile"/>; null: the cluster runs without TLS or passwords.</param>
+    public static NpgsqlConnectionStringBuilder RequireProof(this NpgsqlConnectionStringBuilder settings, string? folder)
+    {
+        if (folder is null)
+        {
+            return settings;
+        }
+
+        // GSSAPI encryption would take the place of TLS.
+        settings.GssEncryptionMode = GssEncryptionMode.Disable;
+        string authorities = Path.Combine(folder, AuthoritiesFile);
+        if (File.Exists(authorities) && File.ReadAllBytes(authorities).Length > 0)
+        {
+            // A local cluster's CA signs nothing else, and its branches' certificates do not have the address.
+            settings.SslMode = settings.Host == "127.0.0.1" ? SslMode.VerifyCA : SslMode.VerifyFull;
+            settings.RootCertificate = authorities;
+            return settings;
+        }
+
+        settings.SslMode = SslMode.Require;
+        settings.ChannelBinding = ChannelBinding.Require;
+        settings.RequireAuth = "ScramSHA256";
+        return settings;
+    }
+
+    /// <summary>The variables with which libpq asks for the same proof.</summary>
+    public static IEnumerable<(string Name, string Value)> ProofVariables(this NpgsqlConnectionStringBuilder settings) => settings switch
+    {
+        { RootCertificate: { } file } =>
+            [("PGSSLMODE", settings.SslMode == SslMode.VerifyFull ? "verify-full" : "verify-ca"), ("PGSSLROOTCERT", file)],
+        { ChannelBinding: ChannelBinding.Require } => [("PGSSLMODE", "require"), ("PGCHANNELBINDING", "require")],
+        _ => [],
+    };
+}

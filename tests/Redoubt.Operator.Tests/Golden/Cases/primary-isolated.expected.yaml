@@ -1,0 +1,111 @@
+steps: []
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+  - PodDisruptionBudget demo-replica
+events:
+  - 'Warning ComputeNotReady: PostgreSQL in demo-compute-1 has not become ready for a long time: waiting for storage: group 0: 0 of 3: see kubectl logs demo-compute-1'
+status:
+  phase: 'Unavailable: quorum'
+  message: 'Unavailable: the primary demo-compute-1 reaches no write quorum'
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Unavailable: the primary demo-compute-1 reaches no write quorum'
+      observedGeneration: 1
+      reason: Recovering
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not validated the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The primary demo-compute-1 reaches no write quorum
+      observedGeneration: 1
+      reason: QuorumMissing
+      status: "False"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Starting PostgreSQL in demo-compute-1 (waiting for storage: group 0: 0 of 3)'
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: waiting for storage: group 0: 0 of 3: see kubectl logs demo-compute-1'
+      observedGeneration: 1
+      reason: ComputeNotReady
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The cluster survives the loss of a zone
+      observedGeneration: 1
+      reason: SurvivesZone
+      status: "True"
+      type: FaultTolerant
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: waiting for storage: group 0: 0 of 3: see kubectl logs demo-compute-1'
+      observedGeneration: 1
+      reason: ComputeNotReady
+      status: "True"
+      type: Stalled
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 1
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  postgresVersion: 17
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  survives: Zone
+  segmentsReady: 3/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000

@@ -1,0 +1,117 @@
+steps: []
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+  - PodDisruptionBudget demo-replica
+events:
+  - "Warning ComputeSilent: In demo-compute-2, PostgreSQL's postmaster is stopped"
+status:
+  phase: 'Degraded: PostgreSQL'
+  message: In demo-compute-2, PostgreSQL's postmaster is stopped
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      observedGeneration: 1
+      reason: AcceptingConnections
+      status: "True"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL accepts all parameters
+      observedGeneration: 1
+      reason: Accepted
+      status: "True"
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The cluster matches its spec
+      observedGeneration: 1
+      reason: UpToDate
+      status: "False"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: In demo-compute-2, PostgreSQL's postmaster is stopped
+      observedGeneration: 1
+      reason: ComputeSilent
+      status: "True"
+      type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The cluster survives the loss of a zone
+      observedGeneration: 1
+      reason: SurvivesZone
+      status: "True"
+      type: FaultTolerant
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: In demo-compute-2, PostgreSQL's postmaster is stopped
+      observedGeneration: 1
+      reason: ComputeSilent
+      status: "True"
+      type: Reconciling
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 2
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  postgresVersion: 17
+  service: demo-rw
+  replicas: 1
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/1
+  replicaPods:
+    - name: demo-compute-2
+      node: w2
+      state: unresponsive
+      replayLsn: 0/1F00000
+      lagBytes: 1048576
+  survives: Zone
+  segmentsReady: 3/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
