@@ -83,7 +83,7 @@ public sealed class TlsTests
         }
 
         Assert.True(await IsRefusedAsync(volume, null, credentials), $"gRPC with a {what} certificate was served");
-        Assert.Equal(Magics.Length + 1, volume.Server(0).Metrics.RefusedFor(Refusals.Certificate));
+        await CertificateRefusals.ReachAsync(volume.Server(0).Metrics, Magics.Length + 1);
         Assert.Contains(says, volume.Server(0).Refusals.Last, StringComparison.Ordinal);
     }
 

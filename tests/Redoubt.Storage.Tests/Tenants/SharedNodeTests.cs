@@ -207,7 +207,7 @@ public sealed class SharedNodeTests : IAsyncLifetime
             double refused = _server.Metrics.RefusedFor(Refusals.Certificate);
             using var asVictim = TlsStream.Connect(_server.GrpcEndpoint.Port, magic, forged);
             Assert.True(asVictim.IsClosed());
-            Assert.Equal(refused + 1, _server.Metrics.RefusedFor(Refusals.Certificate));
+            await CertificateRefusals.ReachAsync(_server.Metrics, refused + 1);
         }
 
         await victim.CommitAsync();
