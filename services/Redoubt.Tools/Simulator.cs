@@ -18,7 +18,7 @@ internal static class Simulator
 
         return await RunProcessAsync(
             [
-                Path.Combine(project, "bin", "Release", "net11.0", "Redoubt.Simulation.dll"),
+                Path.Combine(RepositoryLayout.BuildOutput(project), "Redoubt.Simulation.dll"),
                 "--profile",
                 profile,
                 .. seed is { } s ? ["--seed", s.ToString(CultureInfo.InvariantCulture)] : Array.Empty<string>(),

@@ -43,10 +43,13 @@ public static class RepositoryLayout
             Environment.GetEnvironmentVariable(PublishedVariable) is { Length: > 0 } published ? published : null,
         ];
         return folders.OfType<string>().Select(f => Path.GetFullPath(Path.Combine(f, project, project)))
-            .Append(Path.Combine(Root, "services", project, "bin", "Release", "net11.0", project))
+            .Append(Path.Combine(BuildOutput(Path.Combine(Root, "services", project)), project))
             .FirstOrDefault(File.Exists)
             ?? throw new CliException($"{project} is not built; run ./redoubt at the top of the project, which builds it.");
     }
+
+    /// <summary>Where <c>dotnet build -c Release</c> puts the project of this folder.</summary>
+    public static string BuildOutput(string projectFolder) => Path.Combine(projectFolder, "bin", "Release", "net11.0");
 
     /// <summary>The dotnet host that runs us.</summary>
     public static string DotnetHost =>

@@ -23,7 +23,7 @@ internal sealed record TestSuite(string Name, string Folder)
         [.. Untimed, Cluster, "Redoubt.Operator.Tests", "Redoubt.Storage.Tests", "Redoubt.Compute.Tests"];
 
     /// <summary>The executable.</summary>
-    public string Assembly => Path.Combine(Folder, "bin", "Release", "net11.0", Name + ".dll");
+    public string Assembly => Path.Combine(RepositoryLayout.BuildOutput(Folder), Name + ".dll");
 
     /// <summary>
     /// Whether its tests start whole clusters. Those are in the quick tier only when marked; all others are unless marked.
