@@ -49,6 +49,18 @@ public sealed class DeclaredStateTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("database: {name: shop}")]
+    [InlineData("databases: [{name: shop}]")]
+    public async Task Up_fails_for_a_database_that_was_dropped_before_a_sleep(string declared)
+    {
+        string manifest = _user.Manifest(Name, $"{{{declared}}}"), uri = await _user.UpAsync(Name, "-f", manifest, "--gateway");
+        await SqlAsync(uri, "DROP DATABASE shop (FORCE)", server => server.Database = "postgres");
+        await _user.OnAsync(Name, "sleep");
+
+        await RefusedAsync("database 'shop'", "up", "-f", manifest);
+    }
+
+    [Theory]
     [InlineData(true, "{name: other}", "database 'other' does not exist")]
     [InlineData(false, "{name: shop, owner: other}", "role 'other'")]
     public async Task A_restore_fails_when_its_data_lacks_what_the_manifest_declares(bool fromArchive, string database, string reason)

@@ -164,7 +164,7 @@ internal static class UpCommand
                 throw new CliException($"{spec.Name} is being upgraded to PostgreSQL {major}; run this again when that has ended.");
             }
 
-            var status = await RunningCluster.ApplyAsync(existing, spec, secrets, paths, cancellation);
+            var status = await RunningCluster.ApplyAsync(existing, spec, request.Manifest, secrets, paths, cancellation);
             if (existing.Gateway is null)
             {
                 ClusterStart.NoticeGatewayPort(spec, status);

@@ -4,6 +4,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
 using Redoubt.Processes;
 
@@ -17,7 +18,8 @@ internal static class RunningCluster
     /// <returns>The status afterwards.</returns>
     /// <exception cref="CliException">A replica does not start, or the primary does not read its new files.</exception>
     public static async Task<ClusterStatus> ApplyAsync(
-        ClusterSpec before, ClusterSpec spec, DesiredSecrets? secrets, ClusterPaths paths, CancellationToken cancellation)
+        ClusterSpec before, ClusterSpec spec, Manifest? manifest, DesiredSecrets? secrets, ClusterPaths paths,
+        CancellationToken cancellation)
     {
         Console.WriteLine($"{spec.Name} is running already.");
         await DesiredLayout.ApplyAsync(before, spec, paths, cancellation);
@@ -44,7 +46,9 @@ internal static class RunningCluster
             await ApplyGatewayAsync(before, spec, paths, cancellation);
         }
 
-        if (before.Gateway is not null && (reloads || hasNewSecrets || spec.Declared != before.Declared))
+        // Only a running PostgreSQL can show that the manifest's roles and databases exist.
+        bool declares = manifest is not null && (spec.Declared is not null || manifest.Has("spec.database"));
+        if (before.Gateway is not null && (reloads || hasNewSecrets || declares || spec.Declared != before.Declared))
         {
             _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
         }
@@ -73,7 +77,7 @@ internal static class RunningCluster
             Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
         }
 
-        // An object may have been installed or dropped since the agent's last look. Nothing changes in a sleep.
+        // An object may have been installed or dropped since the agent's last look.
         var status = await ControlClient.StatusAsync(paths, cancellation);
         bool applies = spec.Declared != before.Declared
             || (spec.Declared is not null && status.Processes.Any(p => p is { Role: ProcessRoles.Primary, State: ProcessStates.Ready }));
