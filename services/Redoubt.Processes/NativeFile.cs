@@ -90,6 +90,15 @@ public static partial class NativeFile
     /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
     public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;
 
+    /// <summary>The absolute path without symbolic links.</summary>
+    /// <exception cref="IOException">It is not there.</exception>
+    public static string RealPath(string path)
+    {
+        string? resolved = Resolve(path, buffer: 0);
+        Check(resolved is null ? -1 : 0, "resolve", path);
+        return resolved!;
+    }
+
     /// <summary>What is free where a path is: bytes, bytes in all, and files, which is null where they are not counted.</summary>
     /// <exception cref="IOException">It cannot be found out.</exception>
     public static unsafe (long Free, long Size, long? Files) Room(string path)
@@ -181,6 +190,10 @@ public static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int StatX(int folder, string path, int flags, uint mask, byte* result);
+
+    /// <remarks>Without a buffer it allocates the result, which the marshaller frees.</remarks>
+    [LibraryImport("libc", EntryPoint = "realpath", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial string? Resolve(string path, nint buffer);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint EffectiveUser();

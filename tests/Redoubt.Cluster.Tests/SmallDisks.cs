@@ -109,7 +109,7 @@ internal sealed class SmallDisks(int mib, params IEnumerable<string> processes) 
         }
     }
 
-    private static void Run(string program, params string[] arguments)
+    public static void Run(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
         string error = process.StandardError.ReadToEnd();

@@ -31,7 +31,7 @@ internal static class ClusterStart
         }
 
         StoredFormats.RemoveSharedSecret(paths);
-        spec = spec with { FormerArchive = null };
+        spec = spec with { FormerArchive = null, ArchiveDisk = ArchiveDisk.Of(spec, paths) };
         spec.Save(paths.Spec);
         return detach ? await DetachAsync(spec, manifest, paths, cancellation) : await FollowAsync(spec, manifest, paths, cancellation);
     }

@@ -98,6 +98,9 @@ public sealed record ClusterSpec
     /// <summary>URL of the archive that storage writes all the time; null: none.</summary>
     public string? Archive { get; init; }
 
+    /// <summary>The file system of an archive in a folder; null: it has none of its own.</summary>
+    public ArchiveDisk? ArchiveDisk { get; init; }
+
     /// <summary>The archive that it had when an in-place restore put it aside; null once it has run again.</summary>
     public string? FormerArchive { get; init; }
 

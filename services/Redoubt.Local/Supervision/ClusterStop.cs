@@ -50,6 +50,12 @@ internal static class ClusterStop
         string? archive = spec?.Archive ?? (status is null ? spec?.FormerArchive : null);
         bool mustDrain = !force && spec is not null && archive is not null
             && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
+        if (mustDrain && ArchiveDisk.Unmounted(spec! with { Archive = archive }) is { } mountPoint)
+        {
+            throw new CliException($"{spec.Name} is not deleted, because its archive is on the disk at {mountPoint}, which is not "
+                + "mounted; mount it and repeat the command, or add --force to give up the WAL that it lacks.");
+        }
+
         if (status?.SupervisorPid is { } pid)
         {
             var answer = await ControlClient.TryAskAsync(paths, new ControlRequest("down") { Drain = mustDrain }, cancellation);

@@ -20,6 +20,12 @@ internal static class Prerequisites
             throw new CliException($"{setpriv} does not support --pdeathsig; install util-linux 2.33 or later.");
         }
 
+        if (ArchiveDisk.Unmounted(spec) is { } mountPoint)
+        {
+            throw new CliException($"The archive of {spec.Name} is on the disk at {mountPoint}, which is not mounted; mount it and repeat "
+                + $"the command. To give that archive up, run \"./redoubt up {paths.Options(spec.Name)} --archive none --detach\".");
+        }
+
         try
         {
             // Closed at every start: its user or an earlier release may have made it.
