@@ -46,17 +46,8 @@ internal sealed record Family(IReadOnlyList<Table> Members)
         return families;
     }
 
-    public static async Task<Family> ReadAsync(NpgsqlConnection connection, uint root, CancellationToken cancellation)
-    {
-        var oids = await connection.RowsAsync(
-            """
-            WITH RECURSIVE family (oid) AS (SELECT $1::oid UNION SELECT inhrelid FROM family JOIN pg_inherits ON inhparent = family.oid)
-            SELECT oid FROM family
-            """,
-            row => row.GetFieldValue<uint>(0), cancellation, (long)root);
-        var tables = await TableCatalog.ReadAsync(connection, oids, cancellation);
-        return new Family([.. tables.Values.OrderBy(table => table.Oid != root).ThenBy(table => table.Oid)]);
-    }
+    public static async Task<Family> ReadAsync(NpgsqlConnection connection, uint root, CancellationToken cancellation) =>
+        new(await Inheritance.FamilyAsync(connection, root, cancellation));
 
     public bool Has(uint oid) => Members.Any(table => table.Oid == oid);
 

@@ -13,13 +13,15 @@ internal static class Sequences
 
     private const string SetValue = "SELECT setval($1::oid, $2, $3)";
 
-    /// <summary>The sequences that the table $1 owns or has in its defaults, by column.</summary>
+    /// <summary>The sequences that the table $1, or one that it is a partition of, owns or has in its defaults, by column.</summary>
     private const string OfColumns = """
-        SELECT number::int4, s.oid FROM (
-            SELECT refobjsubid, objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = $1::oid
+        SELECT DISTINCT own.attnum::int4, s.oid
+        FROM (SELECT $1::oid UNION SELECT relid::oid FROM pg_partition_ancestors($1::oid)) tables (t), LATERAL (
+            SELECT refobjsubid, objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = t
             UNION SELECT adnum, refobjid FROM pg_attrdef d JOIN pg_depend ON (classid, objid) = (d.tableoid, d.oid)
-              WHERE adrelid = $1::oid AND refclassid = 'pg_class'::regclass) used (number, oid)
-          JOIN pg_class s ON s.oid = used.oid AND relkind = 'S'
+              WHERE adrelid = t AND refclassid = 'pg_class'::regclass) used (number, oid)
+          JOIN pg_class s ON s.oid = used.oid AND relkind = 'S', pg_attribute a, pg_attribute own
+        WHERE (a.attrelid, a.attnum) = (t, number) AND (own.attrelid, own.attname) = ($1::oid, a.attname)
         """;
 
     /// <summary>Advances, in the past state, the plan's sequences that have been dropped to where they were when that happened.</summary>

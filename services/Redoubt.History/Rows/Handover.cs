@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Postgres.Queries;
+using static Redoubt.History.Rows.TableCatalog;
 
 namespace Redoubt.History.Rows;
 
@@ -60,8 +61,6 @@ internal sealed record Handover(string Reason, (uint Table, int Column) Then, (u
                select new Handover(old.First().Reason, old.First().Target, now[old.Key].First()),
         ];
     }
-
-    private static string Oids(IEnumerable<uint> tables) => $"{{{string.Join(',', tables)}}}";
 
     private static (string Name, (uint Table, int Column) Target, string Reason) Read(NpgsqlDataReader row) =>
         (row.GetString(0), (row.GetFieldValue<uint>(1), row.GetInt32(2)), row.GetString(3));

@@ -72,7 +72,10 @@ internal static class TableCatalog
     /// <summary>By OID: those of <paramref name="oids"/> that exist, which may be catalogs.</summary>
     public static Task<Dictionary<uint, Table>> ReadAsync(
         NpgsqlConnection connection, IEnumerable<uint> oids, CancellationToken cancellation) =>
-        QueryAsync(connection, $"{{{string.Join(',', oids)}}}", cancellation);
+        QueryAsync(connection, Oids(oids), cancellation);
+
+    /// <summary>The argument for <c>$1::text::oid[]</c>.</summary>
+    public static string Oids(IEnumerable<uint> oids) => $"{{{string.Join(',', oids)}}}";
 
     /// <summary>A table and its partitions and inheritance children at any depth.</summary>
     public static HashSet<uint> Family(IReadOnlyDictionary<uint, Table> tables, uint oid)

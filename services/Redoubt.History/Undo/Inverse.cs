@@ -50,6 +50,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
 
                 var oids = filled.ConvertAll(stage => stage.Oid);
                 await RefuseHandoverAsync(reader, filled, cancellation);
+                await RefuseConvertedKeyAsync(reader, filled, cancellation);
                 await Suspension.RefuseNewerAsync(reader.Before, oids, workspace.Session, oids, cancellation);
                 foreach (var stage in filled)
                 {
@@ -149,10 +150,22 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         {
             if (await Handover.FindAsync(past, workspace.Session, stages.Select(stage => stage.Oid), cancellation) is [var first, ..])
             {
-                throw stages is [var only] ? order.TableRefusal(first.Reason, only.Pair.Before!.Display) : order.Refusal(first.Reason);
+                throw Refusal(first.Reason, stages);
             }
         }
     }
+
+    private async Task RefuseConvertedKeyAsync(RowReader reader, List<Stage> stages, CancellationToken cancellation)
+    {
+        var tables = stages.Select(stage => stage.Oid);
+        if (await Conversion.OfReferencedKeysAsync(reader.Before, workspace.Session, tables, restored: [], cancellation) is { } conversion)
+        {
+            throw Refusal(conversion.Reason, stages);
+        }
+    }
+
+    private HistoryException Refusal(string reason, List<Stage> stages) =>
+        stages is [var only] ? order.TableRefusal(reason, only.Pair.Before!.Display) : order.Refusal(reason);
 
     private async Task FindLostLargeObjectsAsync(RowReader reader, TableChanges table, CancellationToken cancellation)
     {

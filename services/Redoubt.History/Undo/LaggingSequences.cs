@@ -10,6 +10,9 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal sealed class LaggingSequences
 {
+    /// <summary>Beyond every sequence's range, as <see cref="Reached"/> gives it.</summary>
+    private const decimal Unknown = 1e19m;
+
     private const string Query = """
         SELECT a.attname::text, attnum::int4, seqrelid, seqrelid::regclass::text, quote_literal(seqrelid::regclass::text), seqincrement
         FROM pg_attribute a, LATERAL (
@@ -50,19 +53,25 @@ internal sealed class LaggingSequences
             foreach (var use in await UsesAsync(session, table, cancellation))
             {
                 var (at, column) = table.Target.Written.Index().FirstOrDefault(each => each.Item.Column.Name == use.Column);
-                if (column?.BaseType is not ("smallint" or "integer" or "bigint" or "numeric"))
+                bool isNumber = column?.BaseType is "smallint" or "integer" or "bigint" or "numeric";
+                decimal reached = _reached.GetValueOrDefault(use.Oid, Unknown);
+                if (column is null || (!isNumber && reached >= Unknown))
                 {
                     continue;
                 }
 
+                // A key such as 'INV-' || nextval() has the number among its digits.
+                string values = isNumber
+                    ? $"CAST(wanted[{at + 1}] AS numeric) v"
+                    : $"regexp_matches(wanted[{at + 1}], '[0-9]{{1,19}}', 'g') digits, CAST(digits[1] AS numeric) v";
                 behind.AddRange(await session.RowsAsync(
                     $"""
                     SELECT most FROM (
-                        SELECT floor(max(v * $2)) FROM {table.Stage}, CAST(wanted[{at + 1}] AS numeric) v, pg_sequence
+                        SELECT floor(max(v * $2)) FROM {table.Stage}, {values}, pg_sequence
                         WHERE seqrelid = '{use.Oid}' AND v BETWEEN seqmin AND seqmax AND v * $2 <= $1) s (most), {use.Name} q
                     WHERE most > q.last_value::numeric * $2 - CASE WHEN q.is_called THEN 0 ELSE 1 END
                     """,
-                    found => (use, found.GetDecimal(0)), cancellation, _reached.GetValueOrDefault(use.Oid, decimal.MaxValue), use.Sign));
+                    found => (use, found.GetDecimal(0)), cancellation, reached, use.Sign));
             }
         }
 

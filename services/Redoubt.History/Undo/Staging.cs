@@ -119,9 +119,7 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
     {
         foreach (var column in added)
         {
-            // The partition itself may have no row left.
-            string rows = table.Root == table.Oid
-                ? $"ONLY {table.Sql}" : (await Relation.FindAsync(workspace.Session, table.Root, cancellation))!.Sql;
+            string rows = await Inheritance.RowsSharingAsync(workspace.Session, table, column, cancellation);
             string value = SqlText.TextOf($"t.{column.Sql}{column.TextCast}");
             if (await workspace.Session.ScalarAsync<bool>(
                 $"SELECT EXISTS (SELECT FROM {rows} t WHERE {value} IS DISTINCT FROM {SqlText.Literal(column.Missing)})", cancellation))

@@ -54,17 +54,18 @@ public sealed class DroppedDatabaseTests(StockServers servers)
         await StockServers.DropAsync(kept);
     }
 
-    [Theory]
-    [InlineData("DELETE FROM t", "true")]
-    [InlineData("REVOKE ALL ON t FROM PUBLIC", "false")]
-    public async Task A_copy_gives_no_access_that_its_database_has_lost(string since, string admits)
+    [Fact]
+    public async Task A_copy_admits_only_superusers_until_the_printed_statements_are_run()
     {
-        await using var mistake = await Mistake.MakeAsync(servers, "CREATE TABLE t (); GRANT SELECT ON t TO PUBLIC", since);
+        await using var mistake = await Mistake.MakeAsync(servers, "CREATE TABLE t (); GRANT SELECT ON t TO PUBLIC", "DELETE FROM t");
         var copy = mistake.Live with { Name = $"{mistake.Live.Name}_copy" };
+        string admits = $"SELECT has_database_privilege('public', '{copy.Name}', 'CONNECT')";
 
-        await RecoverAsync(mistake.Before, $"{mistake.Live.Name} --as {copy.Name}");
+        var report = await RecoverAsync(mistake.Before, $"{mistake.Live.Name} --as {copy.Name}");
 
-        Assert.Equal(admits, await mistake.ReadAsync($"SELECT has_database_privilege('public', '{copy.Name}', 'CONNECT')"));
+        Assert.Equal("false", await mistake.ReadAsync(admits));
+        await mistake.Live.RunAsync(Assert.Single(report.LeftOut).Sql!);
+        Assert.Equal("true", await mistake.ReadAsync(admits));
         await StockServers.DropAsync(copy);
     }
 

@@ -70,7 +70,9 @@ public sealed class DroppedSchemaTests(StockServers servers)
         Assert.Contains("user's schema", await mistake.RefusalAsync("schema pg_catalog"), StringComparison.Ordinal);
         var report = await mistake.RunAsync("schema public --as copy");
 
-        Assert.Equal("trigger stamp on copy.t", Assert.Single(report.LeftOut.Concat(report.Dependents)).Name);
+        Assert.Equal(
+            ["owner and privileges of schema public", "trigger stamp on copy.t"],
+            report.LeftOut.Concat(report.Dependents).Select(left => left.Name));
         Assert.Contains(("public.t", "copy.t"), report.Tables.Select(table => (table.Source, table.Table)));
         Assert.Equal("A42", await mistake.ReadAsync("SELECT c::text || nextval('copy.tickets') FROM copy.v"));
         await mistake.Live.RunAsync("DROP SCHEMA copy CASCADE");

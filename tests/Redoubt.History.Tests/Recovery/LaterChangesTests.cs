@@ -8,11 +8,16 @@ public sealed class LaterChangesTests(StockServers servers)
 {
     private const string Prices = "CREATE TABLE t (id int, v int); INSERT INTO t VALUES (1, 20)";
     private const string Cents = "ALTER TABLE t ALTER v TYPE int USING v * 100";
+    private const string Security = "ALTER TABLE t ENABLE ROW LEVEL SECURITY";
     private const string Open = "GRANT USAGE ON SCHEMA s TO PUBLIC";
 
     private const string Partitioned = """
         CREATE TABLE t (id int, v int) PARTITION BY LIST (id); CREATE TABLE a PARTITION OF t FOR VALUES IN (1); INSERT INTO t VALUES (1, 20)
         """;
+
+    private const string Sibling = "CREATE TABLE b PARTITION OF t DEFAULT; INSERT INTO t VALUES (2, 35)";
+    private const string Inherited = $"{Prices}; CREATE TABLE a () INHERITS (t); INSERT INTO a VALUES (2, 35)";
+    private const string Filled = "ALTER TABLE t ADD c int DEFAULT 0; UPDATE t SET c = v * 100";
 
     private const string Linked = """
         CREATE TABLE a (id int PRIMARY KEY, k int UNIQUE); INSERT INTO a VALUES (1, 2), (2, 1);
@@ -54,14 +59,23 @@ public sealed class LaterChangesTests(StockServers servers)
     [InlineData(Linked, "DROP TABLE t; ALTER TABLE a DROP id; ALTER TABLE a RENAME k TO id", "table t", "name id")]
     [InlineData(Linked, "DROP TABLE t; ALTER TABLE a ALTER id TYPE int USING k", "table t", "USING")]
     [InlineData(Linked, "ALTER TABLE t DROP CONSTRAINT t_a_fkey, ADD FOREIGN KEY (a) REFERENCES a (k)", "table t --replace", "t_a_fkey")]
+    [InlineData(Linked, "DELETE FROM t; ALTER TABLE a ALTER id TYPE int USING k", "table t --replace", "USING")]
+    [InlineData(
+        $"{Partitioned}; {Sibling}", $"DROP TABLE a; {Cents}; CREATE TABLE a PARTITION OF t FOR VALUES IN (1)", "table a --replace",
+        "USING")]
+    [InlineData(Prices, $"BEGIN; DROP TABLE t; {Prices}; COMMIT; {Cents}", "table t --replace", "USING")]
+    [InlineData($"{Partitioned}; {Sibling}", $"DELETE FROM a; {Filled}", "table a --replace", "is newer")]
+    [InlineData(Inherited, $"DELETE FROM a; {Filled}", "table a --replace", "is newer")]
+    [InlineData(Inherited, $"DROP TABLE a; {Filled}", "table a", "is newer")]
     [InlineData(Secured, "DROP POLICY p ON t", "table t --replace", "restrictive policy p")]
+    [InlineData($"{Secured}; CREATE TABLE a () INHERITS (t)", "DROP POLICY p ON t; DROP TABLE a", "table a", "restrictive policy p")]
     [InlineData(
         "CREATE TYPE file AS (body oid); CREATE TABLE t AS SELECT ROW(lo_create(5001))::file", "DROP TABLE t; SELECT lo_unlink(5001)",
         "table t", "large object 5001")]
     public async Task Values_that_may_mean_something_else_are_refused(string setup, string since, string command, string reason)
     {
         await using var mistake = await Mistake.MakeAsync(servers, setup, since);
-        mistake.WasDroppedFirst = false;
+        mistake.WasDroppedFirst = since.StartsWith("BEGIN; DROP", StringComparison.Ordinal);
         string dump = await Mistake.DumpAsync(mistake.Live);
 
         var refusal = await Assert.ThrowsAsync<HistoryException>(() => mistake.RunAsync(command));
@@ -86,19 +100,28 @@ public sealed class LaterChangesTests(StockServers servers)
         Assert.Equal(1, (await mistake.RunAsync("table t --replace")).Rows);
     }
 
-    [Fact]
-    public async Task A_new_trigger_is_refused_until_it_is_disabled()
+    [Theory]
+    [InlineData(Prices, "DELETE FROM t", "table t --replace")]
+    [InlineData(Partitioned, "DROP TABLE a", "table a")]
+    public async Task A_new_trigger_is_refused_until_it_is_disabled(string setup, string since, string command)
     {
-        await using var mistake = await Mistake.MakeAsync(servers, Prices, $"DELETE FROM t; {Trigger}");
-        Assert.Contains("trigger same on public.t is new", await mistake.RefusalAsync("table t --replace"), StringComparison.Ordinal);
+        await using var mistake = await Mistake.MakeAsync(servers, setup, $"{since}; {Trigger}");
+        Assert.Contains("trigger same on public.t is new", await mistake.RefusalAsync(command), StringComparison.Ordinal);
 
         await mistake.Live.RunAsync("ALTER TABLE t DISABLE TRIGGER same");
 
-        Assert.Equal(1, (await mistake.RunAsync("table t --replace")).Rows);
+        Assert.Equal(1, (await mistake.RunAsync(command)).Rows);
     }
 
     [Theory]
     [InlineData(Prices, "ALTER TABLE t DROP v; GRANT SELECT ON t TO PUBLIC", "table t --replace")]
+    [InlineData(Prices, "ALTER TABLE t DROP v, ADD v int; GRANT SELECT (v) ON t TO PUBLIC", "table t --replace")]
+    [InlineData(Prices, "DROP TABLE t; CREATE TABLE t (id int, v int); GRANT SELECT ON t TO PUBLIC", "table t --replace")]
+    [InlineData(
+        $"{Prices}; GRANT SELECT ON t TO pg_monitor WITH GRANT OPTION",
+        "ALTER TABLE t DROP v; SET ROLE pg_monitor; GRANT SELECT ON t TO PUBLIC; RESET ROLE", "table t --replace")]
+    [InlineData($"{Partitioned}; {Security}", "ALTER TABLE t DISABLE ROW LEVEL SECURITY; DELETE FROM t", "table a --replace")]
+    [InlineData($"{Partitioned}; {Security}", "ALTER TABLE t DISABLE ROW LEVEL SECURITY; DROP TABLE a", "table a")]
     [InlineData(Secured, "ALTER TABLE t DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY; DELETE FROM t", "table t --replace")]
     [InlineData(
         $"REVOKE ALL ON SCHEMA public FROM PUBLIC; {Prices}",
@@ -137,7 +160,7 @@ public sealed class LaterChangesTests(StockServers servers)
     [InlineData("", "DROP SCHEMA s CASCADE", "table s.t --as public.t", "public.t", "false")]
     [InlineData(Open, "DELETE FROM s.t", "table s.t --as public.t", "public.t", "true")]
     [InlineData(Open, "REVOKE ALL ON s.t FROM PUBLIC; ALTER TABLE s.t RENAME TO u", "table s.t", "s.t", "false")]
-    [InlineData(Open, "DELETE FROM s.t", "schema s --as c", "c.t", "true")]
+    [InlineData(Open, "ALTER VIEW s.v SET (security_invoker)", "schema s --as c", "c.v", "false")]
     [InlineData(Open, "REVOKE ALL ON SCHEMA s FROM PUBLIC", "schema s --as c", "c.t", "false")]
     [InlineData(Open, "REVOKE ALL ON s.v FROM PUBLIC", "schema s --as c", "c.v", "false")]
     public async Task Rows_get_no_new_way_to_them(string grant, string since, string command, string made, string isReadable)
@@ -151,6 +174,34 @@ public sealed class LaterChangesTests(StockServers servers)
         Assert.Equal(isReadable, await mistake.ReadAsync(
             "SELECT has_table_privilege('public', oid, 'SELECT') AND has_schema_privilege('public', relnamespace, 'USAGE') "
             + $"FROM pg_class WHERE oid = '{made}'::regclass"));
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_schema_names_the_statements_that_open_it()
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, $"CREATE SCHEMA s; CREATE TABLE s.t (); {Open}", "DELETE FROM s.t");
+
+        await mistake.Live.RunAsync(Assert.Single((await mistake.RunAsync("schema s --as c")).LeftOut).Sql!);
+
+        Assert.Equal("true", await mistake.ReadAsync("SELECT has_schema_privilege('public', 'c', 'USAGE')"));
+    }
+
+    [Theory]
+    [InlineData("TRUNCATE t RESTART IDENTITY", "table a --replace")]
+    [InlineData("DROP TABLE a; TRUNCATE t RESTART IDENTITY", "table a")]
+    public async Task The_sequence_of_a_parent_continues_after_the_rows_of_its_partition(string since, string command)
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers,
+            """
+            CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE a PARTITION OF t DEFAULT;
+            INSERT INTO t DEFAULT VALUES
+            """,
+            since);
+
+        await mistake.RunAsync(command);
+
+        Assert.Equal("true", await mistake.ReadAsync("INSERT INTO t DEFAULT VALUES RETURNING id > 1"));
     }
 
     [Theory]

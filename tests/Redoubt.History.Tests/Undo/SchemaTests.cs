@@ -132,6 +132,34 @@ public sealed class SchemaTests(StockServers servers)
         Assert.Contains("foreign key t_a_fkey", refusal, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(
+        "CREATE TABLE p (k int PRIMARY KEY); INSERT INTO p VALUES (1), (2); CREATE TABLE a (k int REFERENCES p); INSERT INTO a VALUES (2)",
+        "ALTER TABLE p ALTER k TYPE int USING k + 1", "column \"k\" of public.p has changed")]
+    [InlineData(
+        "CREATE TABLE p (k int); INSERT INTO p VALUES (1); CREATE TABLE a () INHERITS (p); INSERT INTO a VALUES (2)",
+        "ALTER TABLE p ADD w int; UPDATE p SET w = k", "was added and filled")]
+    public async Task A_migration_of_a_referenced_or_inherited_table_is_refused(string setup, string since, string reason)
+    {
+        await using var mistake = await Mistake.MakeAsync(servers, setup, "DELETE FROM a", since);
+        Assert.Contains(reason, Text(await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_sequence_that_is_behind_a_key_of_text_is_refused_with_its_statement()
+    {
+        await using var mistake = await Mistake.MakeAsync(
+            servers, "CREATE SEQUENCE n; CREATE TABLE t (k text PRIMARY KEY DEFAULT '2027-' || nextval('n')); INSERT INTO t DEFAULT VALUES",
+            "DELETE FROM t", "ALTER SEQUENCE n RESTART");
+
+        string refusal = (await Assert.ThrowsAsync<HistoryException>(() => mistake.UndoAsync())).Message;
+        await mistake.Live.RunAsync(refusal.Split("first run ")[1]);
+        await mistake.UndoAsync();
+        await mistake.Live.RunAsync("INSERT INTO t DEFAULT VALUES");
+
+        Assert.Equal("t(2027-1) t(2027-2)", await mistake.RowsAsync());
+    }
+
     private static string Text(HistoryException refusal) =>
         string.Join(' ', refusal.Remedies!.Select(remedy => remedy.Command).Prepend(refusal.Message));
 }

@@ -7,29 +7,26 @@ namespace Redoubt.History.Recovery.Restoring;
 /// <summary>Keeps a copy from giving access that its original does not give. Such a copy becomes the superuser's alone.</summary>
 internal static class CopyRights
 {
-    /// <summary>Of the row <c>c</c> of <c>pg_class</c>. It has no OID of a part, so that a successor can be equal.</summary>
-    private const string OfRelation = """
-        concat_ws(' ', relowner, relacl, relrowsecurity, relforcerowsecurity,
+    /// <summary>It has no OID of a part, so that a successor can be equal.</summary>
+    private const string OfTable = """
+        SELECT concat_ws(' ', relowner, relacl, relrowsecurity, relforcerowsecurity,
           ARRAY(SELECT (attname, attacl) FROM pg_attribute WHERE attrelid = c.oid AND attacl IS NOT NULL AND NOT attisdropped
             ORDER BY attname),
           ARRAY(SELECT (polcmd, polpermissive, polroles, pg_get_expr(polqual, polrelid)) FROM pg_policy WHERE polrelid = c.oid
             ORDER BY polname))
+        FROM pg_class c WHERE oid = $1::oid
         """;
 
-    private const string OfTable = $"SELECT {OfRelation} FROM pg_class c WHERE oid = $1::oid";
-
-    /// <summary>The identifier, name and rights of the schema $1 and its contents; for 0, of the database and its contents.</summary>
-    private const string OfAll = $"""
-        SELECT concat(class, '/', id), concat(class, '/', (pg_identify_object(class, id, 0)).identity),
-          concat(home::regnamespace, ' ', rights)
+    /// <summary>The statements that give the name $3 the owner and privileges of the schema or database ($1) with the OID $2.</summary>
+    private const string Opening = """
+        SELECT concat_ws(E'\n', format('ALTER %s %I OWNER TO %s;', kind, $3, owner::regrole), (
+            SELECT string_agg(format('GRANT %s ON %s %I TO %s;', privilege_type, kind, $3,
+              CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END), E'\n')
+            FROM aclexplode(CASE WHEN cardinality(acl) > 0 THEN acl END) WHERE grantee <> owner))
         FROM (
-            SELECT tableoid, oid, relnamespace, {OfRelation} FROM pg_class c
-              WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND relpersistence <> 't'
-            UNION ALL SELECT tableoid, oid, pronamespace, concat_ws(' ', proowner, proacl) FROM pg_proc
-            UNION ALL SELECT tableoid, oid, oid, concat_ws(' ', nspowner, nspacl) FROM pg_namespace) o (class, id, home, rights)
-          WHERE $1::oid IN (0, home)
-        UNION ALL SELECT 'this', 'database', concat_ws(' ', datdba, datacl) FROM pg_database
-          WHERE datname = current_database() AND $1::oid = 0
+            SELECT 'SCHEMA', oid, nspowner, nspacl FROM pg_namespace
+            UNION ALL SELECT 'DATABASE', oid, datdba, coalesce(datacl, acldefault('d', datdba)) FROM pg_database) o (kind, id, owner, acl)
+        WHERE (kind, id) = ($1, $2::oid)
         """;
 
     /// <summary>Closes, in the past state, the tables that are copies or that exist under another name. Call it first.</summary>
@@ -62,40 +59,26 @@ internal static class CopyRights
         }
     }
 
-    /// <summary>Closes a schema in the past state, if any right in it has changed. Call it before the schema is renamed.</summary>
-    public static async Task CloseSchemaAsync(Sessions sessions, uint schema, RecoveryReport report, CancellationToken cancellation)
+    /// <summary>Closes a schema in the past state. Its views and functions may have been narrowed since, which no grant shows.</summary>
+    public static async Task CloseSchemaAsync(
+        NpgsqlConnection past, uint schema, string copy, RecoveryReport report, CancellationToken cancellation)
     {
-        if (await HaveChangedAsync(sessions, schema, cancellation))
-        {
-            await sessions.Past.ApplyResultsAsync(
-                "SELECT format('ALTER SCHEMA %s OWNER TO CURRENT_USER', $1::oid::regnamespace)", cancellation, (long)schema);
-            await sessions.Past.ExecuteAsync("UPDATE pg_namespace SET nspacl = NULL WHERE oid = $1::oid", cancellation, (long)schema);
-            report.LeftOut.Add(Withheld($"schema {report.Source}"));
-        }
+        string? opening = await past.ScalarAsync<string>(Opening, cancellation, "SCHEMA", (long)schema, copy);
+        await past.ApplyResultsAsync(
+            "SELECT format('ALTER SCHEMA %s OWNER TO CURRENT_USER', $1::oid::regnamespace)", cancellation, (long)schema);
+        await past.ExecuteAsync("UPDATE pg_namespace SET nspacl = NULL WHERE oid = $1::oid", cancellation, (long)schema);
+        report.LeftOut.Add(Withheld($"schema {report.Source}") with { Sql = opening });
     }
 
-    /// <summary>Closes a live database.</summary>
+    /// <summary>Closes a live database. The rules of <c>pg_hba.conf</c> that name the original do not cover it.</summary>
     public static async Task CloseDatabaseAsync(NpgsqlConnection admin, string name, RecoveryReport report, CancellationToken cancellation)
     {
         uint oid = await admin.ScalarAsync<uint>("SELECT oid FROM pg_database WHERE datname = $1", cancellation, name);
+        string? opening = await admin.ScalarAsync<string>(Opening, cancellation, "DATABASE", (long)oid, report.Target!);
         await admin.ApplyAsync($"ALTER DATABASE {SqlText.Name(name)} OWNER TO CURRENT_USER", cancellation);
         await Privileges.ResetAsync(admin, new CatalogObject(CatalogObject.Databases, oid), cancellation);
         await admin.ApplyAsync($"REVOKE ALL ON DATABASE {SqlText.Name(name)} FROM PUBLIC", cancellation);
-        report.LeftOut.Add(Withheld($"database {report.Source}"));
-    }
-
-    /// <summary>Whether a live object has other rights than the past one with its OID or its name.</summary>
-    /// <param name="sessions">The past state must be unchanged.</param>
-    /// <param name="schema">The OID of a past schema, or 0 for the whole database.</param>
-    /// <param name="cancellation">Stops it.</param>
-    public static async Task<bool> HaveChangedAsync(Sessions sessions, uint schema, CancellationToken cancellation)
-    {
-        var now = await ReadAsync(sessions.Live, 0);
-        return (await ReadAsync(sessions.Past, schema)).Any(then => now[then.Key].Except(then).Any());
-
-        async Task<ILookup<string, string>> ReadAsync(NpgsqlConnection state, uint within) =>
-            (await state.TableAsync(OfAll, cancellation, (long)within))
-                .SelectMany(row => row.Take(2), (row, key) => (Key: key, Rights: row[2])).ToLookup(each => each.Key, each => each.Rights);
+        report.LeftOut.Add(Withheld($"database {report.Source}") with { Sql = opening });
     }
 
     /// <summary>Whether a past table in a live schema could admit roles that its present self or its successor does not.</summary>

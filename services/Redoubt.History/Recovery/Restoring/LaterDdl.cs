@@ -1,5 +1,5 @@
-using Redoubt.History.Changes;
 using Redoubt.History.Rows;
+using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
@@ -8,13 +8,6 @@ namespace Redoubt.History.Recovery.Restoring;
 /// <summary>DDL since the point that has changed which rows a replaced table shows, or what their values mean.</summary>
 internal static class LaterDdl
 {
-    /// <summary>The parents of the tables $1, and the tables that they reference, with the key's columns.</summary>
-    private const string Neighbours = """
-        SELECT inhparent, NULL::text[] FROM pg_inherits WHERE inhrelid = ANY ($1::oid[]) AND inhparent <> ALL ($1::oid[])
-        UNION SELECT confrelid, ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = confrelid AND attnum = ANY (confkey))
-        FROM pg_constraint WHERE conrelid = ANY ($1::oid[]) AND contype = 'f' AND conparentid = 0 AND confrelid <> ALL ($2::oid[])
-        """;
-
     /// <summary>The rows of an attached partition would be deleted, and those of a detached one would exist twice.</summary>
     /// <exception cref="HistoryException">A table with rows exists in both states, and is a partition in only one.</exception>
     public static async Task RefuseMovedPartitionsAsync(Sessions sessions, Family then, Family now, CancellationToken cancellation)
@@ -67,53 +60,50 @@ internal static class LaterDdl
         }
     }
 
-    /// <summary><c>ALTER TYPE … USING</c> can keep the type and change every value, and no state shows the expression.</summary>
-    /// <param name="sessions">Have the two families.</param>
-    /// <param name="then">The past one.</param>
-    /// <param name="now">The live one.</param>
-    /// <param name="named">The transaction of <c>--before</c>. Its own conversion is the mistake that the user takes back.</param>
-    /// <param name="only">The past names of the columns that matter; null for all.</param>
-    /// <param name="cancellation">Stops it.</param>
-    /// <exception cref="HistoryException">A column may have been converted.</exception>
+    /// <summary>Refuses a <see cref="Conversion"/> of a replaced table, but for one by the transaction of <c>--before</c>.</summary>
     public static async Task RefuseConvertedAsync(
-        Sessions sessions, Family then, Family now, ulong? named, string[]? only, CancellationToken cancellation)
-    {
-        var pairs = then.Members.Join(now.Members, table => table.Oid, table => table.Oid, (old, table) => (old, table)).ToList();
+        Sessions sessions, Family then, Family now, ulong? named, CancellationToken cancellation) => Refuse(
+        await Conversion.FindAsync((sessions.Past, then.Members), (sessions.Live, now.Members), named, only: null, cancellation));
 
-        // Only a file shows a rewrite. If no partition is left of that time, any altered column counts.
-        bool hasFile = pairs.Exists(pair => pair.old.File is not null);
-        foreach (var (old, table) in pairs)
+    /// <summary>The same for the keys that any of the plan's tables reference, and the parents of those that were dropped.</summary>
+    /// <remarks>Call it before the past is changed.</remarks>
+    public static async Task RefuseConvertedNeighboursAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
+    {
+        var tables = plan.AllTables.Members;
+        HashSet<uint> own = [.. tables.Select(table => table.Oid)];
+        Refuse(await Conversion.OfReferencedKeysAsync(sessions.Past, sessions.Live, own, restored: own, cancellation));
+
+        // A table that has stayed shows its parent's conversion itself.
+        var stayed = await TableCatalog.ReadAsync(sessions.Live, own, cancellation);
+        var created = plan.AllCreated;
+        var parents = tables.Where(table => created.Has(table.Oid) || !stayed.ContainsKey(table.Oid))
+            .SelectMany(table => table.Parents.Where(parent => created.Has(table.Oid) ? !created.Has(parent) : !own.Contains(parent)));
+        foreach (uint parent in parents.Distinct())
         {
-            var earlier = hasFile ? old : old with { File = default(FileId) };
-            var rewrite = await Rewrite.ReadAsync(sessions.Past, earlier, sessions.Live, table, cancellation);
-            var columns = old.Columns.Where(column => only is null || only.Contains(column.Name));
-            foreach (var column in columns.Where(column => rewrite.Unknown.Contains(column.Number)))
+            Refuse(await Conversion.FindAsync(sessions.Past, sessions.Live, parent, only: null, cancellation));
+        }
+    }
+
+    /// <summary>A partition is loaded before it is attached, so no trigger of its parent sees the rows.</summary>
+    /// <remarks>Call it before the past is changed.</remarks>
+    public static async Task RefuseNewerTriggersOfParentsAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
+    {
+        var partitions = plan.Created.Select(table => table.Family.Root).Where(table => table.Root != table.Oid);
+        foreach (uint oid in partitions.SelectMany(table => table.Parents).Distinct())
+        {
+            var parent = (await Relation.FindAsync(sessions.Past, oid, cancellation))!;
+            if (await parent.SuccessorAsync(sessions.Live, cancellation) is { } live)
             {
-                var present = table.Column(column.Number)!;
-                string? writer = await sessions.Live.ScalarAsync<string>(
-                    "SELECT xmin::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum = $2", cancellation,
-                    (long)table.Oid, column.Number);
-                if (writer != $"{(uint?)named}" || present.Type != column.Type)
-                {
-                    throw HistoryException.WithRemedies(
-                        $"Nothing was recovered, because column {present.Sql} of {now.Root.Display} has changed since and the table was "
-                        + "rewritten, as by ALTER TYPE ... USING, so the old values may not fit.");
-                }
+                await Suspension.RefuseNewerAsync(sessions.Past, [oid], sessions.Live, [live.Oid], cancellation);
             }
         }
     }
 
-    /// <summary>The same for the parents that recreated tables return to, and the keys that they reference.</summary>
-    /// <remarks>Call it before the past is changed.</remarks>
-    public static async Task RefuseConvertedNeighboursAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
+    private static void Refuse(Conversion? conversion)
     {
-        foreach (var (oid, only) in await sessions.Past.RowsAsync(
-            Neighbours, row => (row.GetFieldValue<uint>(0), row.GetValue(1) as string[]), cancellation,
-            plan.AllCreated.Oids, plan.AllTables.Oids))
+        if (conversion is not null)
         {
-            var then = await Family.ReadAsync(sessions.Past, oid, cancellation);
-            var now = await Family.ReadAsync(sessions.Live, oid, cancellation);
-            await RefuseConvertedAsync(sessions, then, now, named: null, only, cancellation);
+            throw HistoryException.WithRemedies($"Nothing was recovered, because {conversion.Reason}.");
         }
     }
 

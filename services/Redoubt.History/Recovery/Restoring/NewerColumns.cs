@@ -6,14 +6,16 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>
-/// The columns that a replaced table has gained. A migration may have filled one, and the past does not tell with what. So each must
-/// hold one value in all present rows, which the old rows get too.
+/// The columns that a table or its parent has gained. A migration may have filled one, and the past does not tell with what. So each
+/// must hold one value in all present rows that have it, which the old rows get too.
 /// </summary>
 internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken cancellation)
 {
-    private readonly List<(Table Table, Column Column, string? Value)> _expected = [];
+    /// <summary>Both by the subquery of a column's rows, which the children of one parent share.</summary>
+    private readonly Dictionary<string, List<string?>> _present = [];
+    private readonly Dictionary<string, (Table Table, Column Column, string? Value)> _expected = [];
 
-    /// <summary>Call it under the lock, before the rows are deleted.</summary>
+    /// <summary>Call it under the lock, before any row is deleted or loaded.</summary>
     /// <exception cref="HistoryException">One has values of its own.</exception>
     public async Task ReadAsync(Table then, Table now)
     {
@@ -27,7 +29,8 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
             }
 
             // One that has taken a dropped column's name gets its values, which is right only if nobody has filled it.
-            var values = await ValuesAsync(now, column);
+            string rows = await Inheritance.RowsSharingAsync(live, now, column, cancellation);
+            var values = _present[rows] = _present.GetValueOrDefault(rows) ?? await ValuesAsync(rows, column);
             if (values.Count > 1 || (hasOldName && values is [{ } value] && value != column.Missing))
             {
                 throw Refusal(now, column);
@@ -35,7 +38,7 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
 
             if (!hasOldName && (values.Count > 0 || column.Missing is not null))
             {
-                _expected.Add((now, column, values is [var only] ? only : column.Missing));
+                _expected[rows] = (now, column, values is [var only] ? only : column.Missing);
             }
         }
     }
@@ -44,9 +47,9 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
     /// <exception cref="HistoryException">A column's default has given the old rows another value.</exception>
     public async Task CheckAsync()
     {
-        foreach (var (table, column, expected) in _expected)
+        foreach (var (rows, (table, column, expected)) in _expected)
         {
-            if ((await ValuesAsync(table, column)).Exists(value => value != expected))
+            if ((await ValuesAsync(rows, column)).Exists(value => value != expected))
             {
                 throw Refusal(table, column);
             }
@@ -54,10 +57,10 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
     }
 
     private static HistoryException Refusal(Table table, Column column) => HistoryException.WithRemedies(
-        $"Nothing was replaced, because column {column.Sql} of {table.Display} is newer than that point, and its values for the old "
+        $"Nothing was recovered, because column {column.Sql} of {table.Display} is newer than that point, and its values for the old "
         + "rows are not known; drop it first if you do not need them.");
 
-    private Task<List<string?>> ValuesAsync(Table table, Column column) => live.RowsAsync(
-        $"SELECT DISTINCT {SqlText.TextOf($"t.{column.Sql}")} FROM {(table.Kind == 'p' ? "" : "ONLY ")}{table.Sql} t LIMIT 2",
+    private Task<List<string?>> ValuesAsync(string rows, Column column) => live.RowsAsync(
+        $"SELECT DISTINCT {SqlText.TextOf($"t.{column.Sql}")} FROM {rows} t LIMIT 2",
         row => row.GetValue(0) as string, cancellation, 0);
 }

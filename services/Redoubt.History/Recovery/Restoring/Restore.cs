@@ -37,6 +37,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         {
             await LaterDdl.RefuseConvertedNeighboursAsync(sessions, plan, cancellation);
             await LaterDdl.RefuseHandoversAsync(sessions, plan, host, cancellation);
+            await LaterDdl.RefuseNewerTriggersOfParentsAsync(sessions, plan, cancellation);
             await ColumnReaders.RefuseNewAsync(sessions, plan, cancellation);
         }
 

@@ -25,6 +25,9 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
         var all = Family.Union(created);
         var targets = all.Members.ToDictionary(table => table.Sql);
         var checks = await UnvalidatedChecks.DropAsync(_live, all, cancellation);
+
+        // An inheritance child gets the columns that its parent has now.
+        var newer = new NewerColumns(_live, cancellation);
         foreach (var source in plan.Created.Select(table => table.Family.Root))
         {
             var renamed = await Family.ReadAsync(sessions.Past, source.Oid, cancellation);
@@ -33,6 +36,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
             {
                 if (targets.Remove(table.Sql, out var target))
                 {
+                    await newer.ReadAsync(table, target);
                     Loads.Add(await RowLoad.PlanAsync(sessions, table, target, cancellation));
                     rows += table.HasRows ? await Loads[^1].RunAsync(sessions, source.Schema, freeze: true, report, cancellation) : 0;
                 }
@@ -41,6 +45,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
             report.Tables.Add(new RecoveredTable(source.Display, renamed.Root.Display, rows));
         }
 
+        await newer.CheckAsync();
         await _live.ApplyAsync(checks, cancellation);
     }
 

@@ -44,7 +44,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
             }
 
             await LaterDdl.RefuseMovedPartitionsAsync(sessions, then, now, cancellation);
-            await LaterDdl.RefuseConvertedAsync(sessions, then, now, named, only: null, cancellation);
+            await LaterDdl.RefuseConvertedAsync(sessions, then, now, named, cancellation);
 
             // Two tables may share an inheritance child.
             var pairs = Pair(then, now).FindAll(pair => !_written.Exists(table => table.Oid == pair.Target));

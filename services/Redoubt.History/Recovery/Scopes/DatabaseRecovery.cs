@@ -71,7 +71,6 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
         var (locale, limits, tablespace) = (await source.RowsAsync(
             Properties, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation))[0];
         bool hasTablespace = await admin.ScalarAsync<bool>("SELECT true FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
-        bool closes = request.As is not null && await HaveRightsChangedAsync(source, past, beside);
         long key = RandomNumberGenerator.GetInt32(int.MaxValue);
         string temporary = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{key}");
         await admin.ExecuteAsync("SELECT pg_advisory_lock($1)", cancellation, key);
@@ -88,7 +87,11 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
                 report.Notes.Add($"Tablespace {SqlText.Name(tablespace)} no longer exists, so the database is in the default one.");
             }
 
-            await (closes ? CopyRights.CloseDatabaseAsync(admin, temporary, report, cancellation) : Task.CompletedTask);
+            if (request.As is not null)
+            {
+                await CopyRights.CloseDatabaseAsync(admin, temporary, report, cancellation);
+            }
+
             await PublishAsync(temporary, limits, report);
             return report;
         }
@@ -97,24 +100,6 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
             await DropAsync(temporary);
             throw;
         }
-    }
-
-    /// <summary>In the live database that has the past one's OID or name. One that allows no connections counts as changed.</summary>
-    private async Task<bool> HaveRightsChangedAsync(NpgsqlConnection source, Database past, Database beside)
-    {
-        long oid = await source.ScalarAsync<long>("SELECT oid::int8 FROM pg_database WHERE datname = current_database()", cancellation);
-        foreach (var (name, isOpen) in await admin.RowsAsync(
-            "SELECT datname::text, datallowconn FROM pg_database WHERE (oid = $1::oid OR datname = $2) AND datconnlimit <> -2",
-            row => (row.GetString(0), row.GetBoolean(1)), cancellation, oid, request.Recovered[0]))
-        {
-            await using var sessions = isOpen ? await Sessions.OpenAsync(past, beside with { Name = name }, cancellation) : null;
-            if (sessions is null || await CopyRights.HaveChangedAsync(sessions, schema: 0, cancellation))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private async Task PublishAsync(string temporary, string limits, RecoveryReport report)

@@ -18,6 +18,8 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
         WHERE oid = $1::oid AND relrowsecurity AND is_on
         """;
 
+    private const string Policies = "SELECT tableoid, oid FROM pg_policy WHERE polrelid = $1::oid";
+
     private const string Restricts = """
         SELECT EXISTS (SELECT FROM pg_policy p JOIN pg_class c ON c.oid = polrelid
           WHERE (p.tableoid, p.oid) = ($1::oid, $2::oid) AND relrowsecurity AND NOT polpermissive)
@@ -39,6 +41,7 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
     public async Task AddAsync()
     {
         await ExplainAttributesAsync();
+        await RefuseOpenedAncestorsAsync();
         var relations = await PresentAsync();
         var parts = (await sessions.Past.RowsAsync(Family.Parts, CatalogObject.Read, cancellation, Statements.Oids(relations)))
             .Except(relations.Select(oid => new CatalogObject(CatalogObject.Relations, oid))).Except(plan.Objects.Keys).ToHashSet();
@@ -72,16 +75,39 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             }
 
             present.Add(oid);
-            if ((await sessions.Past.TextsAsync(Security, cancellation, (long)oid))
-                .Except(await sessions.Live.TextsAsync(Security, cancellation, (long)now.Oid)).ToList() is [_, ..] lacking)
-            {
-                throw HistoryException.WithRemedies(
-                    $"Nothing was recovered, because row security no longer protects {now.Display} as it did then; first run "
-                    + $"ALTER TABLE {now.Display} {string.Join(", ", lacking)};");
-            }
+            await RefuseLostSecurityAsync(oid, now);
         }
 
         return present;
+    }
+
+    /// <summary>A query of a parent shows its children's rows under the parent's own row security.</summary>
+    private async Task RefuseOpenedAncestorsAsync()
+    {
+        foreach (uint oid in await Inheritance.AncestorsAsync(sessions.Past, plan.AllTables.Members.Select(t => t.Oid), cancellation))
+        {
+            var then = (await Relation.FindAsync(sessions.Past, oid, cancellation))!;
+            if (await then.SuccessorAsync(sessions.Live, cancellation) is not { } now)
+            {
+                continue;
+            }
+
+            await RefuseLostSecurityAsync(oid, now);
+            var parts = (await sessions.Past.RowsAsync(Policies, CatalogObject.Read, cancellation, (long)oid)).ToHashSet();
+            var policies = (await Dependents.ReadAsync(sessions, parts, cancellation)).Where(each => parts.Contains(each.Item));
+            await RefuseLostRestrictionAsync(await Dependents.MissingAsync(sessions, policies, cancellation));
+        }
+    }
+
+    private async Task RefuseLostSecurityAsync(uint then, Relation now)
+    {
+        if ((await sessions.Past.TextsAsync(Security, cancellation, (long)then))
+            .Except(await sessions.Live.TextsAsync(Security, cancellation, (long)now.Oid)).ToList() is [_, ..] lacking)
+        {
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because row security no longer protects {now.Display} as it did then; first run "
+                + $"ALTER TABLE {now.Display} {string.Join(", ", lacking)};");
+        }
     }
 
     /// <summary>Without a restrictive policy, the others show more of the old rows than they did.</summary>

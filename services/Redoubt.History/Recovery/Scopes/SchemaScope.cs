@@ -167,7 +167,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
             throw new HistoryException($"The name {report.Target} is taken by a schema; give a free one to --as.");
         }
 
-        await CopyRights.CloseSchemaAsync(sessions, schema.Oid, report, cancellation);
+        await CopyRights.CloseSchemaAsync(sessions.Past, schema.Oid, name, report, cancellation);
         if (await FindAsync(sessions.Past, name, cancellation) is not null)
         {
             await sessions.Past.ApplyAsync($"ALTER SCHEMA {SqlText.Name(name)} RENAME TO {Renames.Unused()}", cancellation);

@@ -1,0 +1,127 @@
+using Npgsql;
+using Redoubt.History.Changes;
+using Redoubt.Postgres.Queries;
+using static Redoubt.History.Rows.TableCatalog;
+
+namespace Redoubt.History.Rows;
+
+/// <summary>
+/// A column whose values may have another meaning than they had. <c>ALTER TYPE … USING</c> can keep the type and change every value,
+/// and no state shows the expression.
+/// </summary>
+/// <param name="Table">The present one that was asked about. A partition of it may have shown the rewrite.</param>
+/// <param name="Column">The present one.</param>
+internal sealed record Conversion(Table Table, Column Column)
+{
+    /// <summary>The columns that the tables $1 or their ancestors reference, each with the version of its definition.</summary>
+    private const string Referenced = """
+        WITH RECURSIVE own (t) AS (SELECT unnest($1::text::oid[]) UNION SELECT inhparent FROM own JOIN pg_inherits ON inhrelid = t)
+        SELECT DISTINCT attrelid, attname::text, concat_ws(' ', attrelid, attnum, a.xmin)
+        FROM pg_constraint JOIN pg_attribute a ON attrelid = confrelid AND attnum = ANY (confkey)
+        WHERE conrelid = ANY (ARRAY(TABLE own)) AND contype = 'f' AND conparentid = 0
+        """;
+
+    private const string Versions =
+        "SELECT concat_ws(' ', attrelid, attnum, xmin) FROM pg_attribute WHERE attrelid = ANY ($1::text::oid[])";
+
+    /// <summary>The columns of the table $1 that were altered after its creation, which alone writes a system column's row.</summary>
+    private const string AlteredSinceCreation = """
+        SELECT a.attname::text FROM pg_attribute a JOIN pg_attribute s ON (s.attrelid, s.attnum) = (a.attrelid, -1)
+        WHERE a.attrelid = $1::oid AND a.attnum > 0 AND a.xmin <> s.xmin AND pg_relation_filenode(a.attrelid) <> a.attrelid
+        """;
+
+    /// <summary>Completes "because".</summary>
+    public string Reason => $"column {Column.Sql} of {Table.Display} has changed since and the table was rewritten, as by "
+        + "ALTER TYPE ... USING, so the old values may not fit";
+
+    /// <summary>Compares a table and its partitions or children in two states.</summary>
+    /// <param name="past">The earlier state, with the family of <see cref="Inheritance.FamilyAsync"/>.</param>
+    /// <param name="live">The later one. Its table may be a successor of the same name.</param>
+    /// <param name="named">A transaction whose own conversion is the mistake that the user takes back.</param>
+    /// <param name="only">The past names of the columns that matter; null for all.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public static async Task<Conversion?> FindAsync(
+        (NpgsqlConnection State, IReadOnlyList<Table> Family) past, (NpgsqlConnection State, IReadOnlyList<Table> Family) live,
+        ulong? named, string[]? only, CancellationToken cancellation)
+    {
+        var pairs = past.Family.Join(live.Family, table => table.Oid, table => table.Oid, (old, table) => (old, table)).ToList();
+
+        // Only a file shows a rewrite. If no partition is left of that time, any altered column counts.
+        bool hasFile = pairs.Exists(pair => pair.old.File is not null);
+        foreach (var (old, table) in pairs)
+        {
+            var earlier = hasFile ? old : old with { File = default(FileId) };
+            var rewrite = await Rewrite.ReadAsync(past.State, earlier, live.State, table, cancellation);
+            var columns = old.Columns.Where(column => only is null || only.Contains(column.Name));
+            foreach (var column in columns.Where(column => rewrite.Unknown.Contains(column.Number)))
+            {
+                var present = table.Column(column.Number)!;
+                string? writer = await live.State.ScalarAsync<string>(
+                    "SELECT xmin::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum = $2", cancellation,
+                    (long)table.Oid, column.Number);
+                if (writer != $"{(uint?)named}" || present.Type != column.Type)
+                {
+                    return new Conversion(live.Family[0], present);
+                }
+            }
+        }
+
+        return live.Family is [var root, ..] && root.Oid != past.Family[0].Oid
+            ? await OfSuccessorAsync(past.Family[0], live.State, live.Family, cancellation)
+            : null;
+    }
+
+    /// <summary>Compares the family of one table that both states may have.</summary>
+    public static async Task<Conversion?> FindAsync(
+        NpgsqlConnection past, NpgsqlConnection live, uint table, string[]? only, CancellationToken cancellation) => await FindAsync(
+        (past, await Inheritance.FamilyAsync(past, table, cancellation)), (live, await Inheritance.FamilyAsync(live, table, cancellation)),
+        named: null, only, cancellation);
+
+    /// <summary>Looks at the keys that past tables reference. After a conversion there, the old rows would get other parents.</summary>
+    /// <param name="past">The earlier state.</param>
+    /// <param name="live">The later one.</param>
+    /// <param name="tables">The referencing tables.</param>
+    /// <param name="restored">Tables that get their old keys back too.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public static async Task<Conversion?> OfReferencedKeysAsync(
+        NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, HashSet<uint> restored, CancellationToken cancellation)
+    {
+        var keys = await past.RowsAsync(
+            Referenced, row => (Table: row.GetFieldValue<uint>(0), Name: row.GetString(1), Version: row.GetString(2)), cancellation,
+            Oids(tables));
+        keys.RemoveAll(key => restored.Contains(key.Table));
+        if (keys.Count == 0)
+        {
+            return null;
+        }
+
+        var unaltered = (await live.TextsAsync(Versions, cancellation, Oids(keys.Select(key => key.Table)))).ToHashSet();
+        foreach (var altered in keys.Where(key => !unaltered.Contains(key.Version)).GroupBy(key => key.Table, key => key.Name))
+        {
+            if (await FindAsync(past, live, altered.Key, [.. altered], cancellation) is { } conversion)
+            {
+                return conversion;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A table that was created again has no earlier state, so it is compared with its own creation.</summary>
+    private static async Task<Conversion?> OfSuccessorAsync(
+        Table old, NpgsqlConnection live, IReadOnlyList<Table> family, CancellationToken cancellation)
+    {
+        foreach (var table in family.Where(table => table.HasRows))
+        {
+            var altered = await live.TextsAsync(AlteredSinceCreation, cancellation, (long)table.Oid);
+            var names = altered.Intersect(old.Columns.Select(column => column.Name)).ToList();
+            if (table.Columns.FirstOrDefault(column => column.Generated == 0 && names.Contains(column.Name)) is { } column
+                && await live.ScalarAsync<bool>($"SELECT EXISTS (TABLE ONLY {table.Sql})", cancellation, 0))
+            {
+                return new Conversion(family[0], column);
+            }
+        }
+
+        return null;
+    }
+}
