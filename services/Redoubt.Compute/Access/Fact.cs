@@ -21,4 +21,7 @@ internal sealed record Fact(string Kind, string Subject, string Part = "")
     public const string Database = "database";
 
     public const string Extension = "extension";
+
+    /// <summary>Its value is the volume whose manifest last had the entry. Its part is that entry's kind.</summary>
+    public const string Declarer = "declarer";
 }

@@ -26,7 +26,7 @@ internal sealed class Declarations(ComputeOptions options, AgentLogin login, Acc
     /// <summary>True when there is nothing to do and nothing to tell.</summary>
     /// <remarks>A branch gets no declarations. It keeps its parent's record, for a cluster that is made of it.</remarks>
     public bool AreNone => Read() is ({ Roles: null or [], Databases: null or [] }, "")
-        && (options.Branch is not null || applied.All.All(fact => fact.Kind == Fact.Account));
+        && (options.Branch is not null || !applied.All.Any(IsOwnEntry));
 
     public async Task<Findings> ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
@@ -40,14 +40,7 @@ internal sealed class Declarations(ComputeOptions options, AgentLogin login, Acc
 
         await connection.ExecuteAsync(LockTimeout, cancellationToken).ConfigureAwait(false);
         var (roles, databases) = (declared.Roles ?? [], declared.Databases ?? []);
-        applied.Forget(fact => fact.Kind switch
-        {
-            Fact.Role or Fact.Password or Fact.Membership => roles.All(role => role.Name != fact.Subject),
-            Fact.Database => databases.All(database => database.Name != fact.Subject),
-            Fact.Extension => !databases.Any(database => database.Name == fact.Subject && database.Extensions?.Contains(fact.Part) == true),
-            _ => false,
-        });
-
+        ForgetRemoved(roles, databases);
         foreach (var role in roles)
         {
             await TryAsync($"role '{role.Name}'", () => KeepAsync(connection, role, findings, cancellationToken), findings).ConfigureAwait(false);
@@ -55,7 +48,7 @@ internal sealed class Declarations(ComputeOptions options, AgentLogin login, Acc
 
         // Removals come first: a membership that is turned round would otherwise be a cycle.
         foreach (var fact in applied.All.Where(fact => fact.Kind == Fact.Membership
-            && !roles.Any(role => role.Name == fact.Subject && role.MemberOf?.Contains(fact.Part) == true)))
+            && roles.Any(role => role.Name == fact.Subject && role.MemberOf?.Contains(fact.Part) != true)))
         {
             await TryAsync($"role '{fact.Subject}'", () => LeaveAsync(connection, fact, cancellationToken), findings).ConfigureAwait(false);
         }
@@ -90,6 +83,34 @@ internal sealed class Declarations(ComputeOptions options, AgentLogin login, Acc
     private static Task<string?> OwnerAsync(NpgsqlConnection connection, string database, CancellationToken cancellationToken) =>
         connection.ScalarAsync<string>(
             "SELECT pg_catalog.pg_get_userbyid(datdba)::text FROM pg_catalog.pg_database WHERE datname = $1", cancellationToken, database);
+
+    private bool IsOwnEntry(Fact fact) => fact.Kind == Fact.Declarer && applied.ValueOf(fact) == options.Volume;
+
+    /// <summary>
+    /// Forgets the entries that this volume's manifest has lost, so that they are applied anew when they return. What a copy has inherited
+    /// stays: its source's manifest may come later, and must not undo what SQL has changed.
+    /// </summary>
+    private void ForgetRemoved(IReadOnlyList<DeclaredObjects.Role> roles, IReadOnlyList<DeclaredObjects.Database> databases)
+    {
+        HashSet<Fact> entries =
+        [
+            .. roles.Select(role => new Fact(Fact.Declarer, role.Name, Fact.Role)),
+            .. databases.Select(database => new Fact(Fact.Declarer, database.Name, Fact.Database)),
+        ];
+        var removed = applied.All.Where(IsOwnEntry).Except(entries).ToHashSet();
+        applied.Forget(fact => fact.Kind switch
+        {
+            Fact.Role or Fact.Password or Fact.Membership => removed.Contains(new Fact(Fact.Declarer, fact.Subject, Fact.Role)),
+            Fact.Database or Fact.Extension => removed.Contains(new Fact(Fact.Declarer, fact.Subject, Fact.Database)),
+            _ => removed.Contains(fact),
+        });
+        applied.Forget(fact => fact.Kind == Fact.Extension
+            && databases.Any(database => database.Name == fact.Subject && database.Extensions?.Contains(fact.Part) != true));
+        foreach (var entry in entries)
+        {
+            applied.Set(entry, options.Volume);
+        }
+    }
 
     private (DeclaredObjects Declared, string Problem) Read()
     {
