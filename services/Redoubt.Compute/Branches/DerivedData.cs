@@ -9,10 +9,27 @@ internal static class DerivedData
     /// </summary>
     public const string Vacuum = "VACUUM (INDEX_CLEANUP ON)";
 
+    /// <summary>
+    /// Statements for after the commit. A dropped column's large values stay in the TOAST table until a rewrite, and members of
+    /// <c>pg_read_all_data</c> may read that table.
+    /// </summary>
+    public const string Rewrites = """
+        SELECT pg_catalog.format('VACUUM FULL %I.%I', nspname, relname)
+        FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+        WHERE c.oid IN (SELECT attrelid FROM pg_catalog.pg_attribute WHERE attisdropped AND attlen = -1)
+          AND relkind = 'r' AND relpersistence <> 't' AND pg_catalog.pg_relation_size(reltoastrelid) > 0
+          AND EXISTS (SELECT FROM pg_catalog.pg_auth_members WHERE roleid = 'pg_read_all_data'::pg_catalog.regrole)
+        """;
+
+    /// <summary>For the other databases. Each has statistics of its own for the catalogs that all share.</summary>
+    public const string ForgetShared =
+        "DELETE FROM pg_catalog.pg_statistic WHERE starelid IN (SELECT oid FROM pg_catalog.pg_class WHERE relisshared)";
+
     // Nothing tells which rows a statistic or a view has come from, so all are rebuilt.
     private const string Rebuild = """
         DO $$
         DECLARE
+            analyzed oid[];
             stale regclass[];
             waiting regclass[];
             target regclass;
@@ -26,9 +43,13 @@ internal static class DerivedData
                 SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'relation' AND mode <> 'AccessShareLock'));
 
             -- ANALYZE alone keeps the old values of an empty table, and of a column whose statistics are turned off.
-            DELETE FROM pg_statistic WHERE starelid >= 16384;
+            -- A catalog's statistics have values too, such as settings and large objects.
+            analyzed := ARRAY(SELECT DISTINCT starelid FROM pg_statistic);
+            DELETE FROM pg_statistic;
             DELETE FROM pg_statistic_ext_data;
-            FOR target IN SELECT oid FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p') AND NOT relispartition LOOP
+            FOR target IN
+                SELECT oid FROM pg_class WHERE (oid >= 16384 OR oid = ANY (analyzed)) AND relkind IN ('r', 'p') AND NOT relispartition
+            LOOP
                 BEGIN
                     EXECUTE format('ANALYZE %s', target);
                 EXCEPTION WHEN SQLSTATE '08000' OR SQLSTATE 'HV000' THEN

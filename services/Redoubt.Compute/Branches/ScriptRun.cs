@@ -43,8 +43,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
                 // Also after a script that has committed in an earlier run, which may have ended before this.
                 try
                 {
-                    using var session = await OpenAsync(script.Database, cancellation).ConfigureAwait(false);
-                    await session.RunAsync(DerivedData.Vacuum, cancellation).ConfigureAwait(false);
+                    await CleanUpAsync(script, connection, cancellation).ConfigureAwait(false);
                 }
                 catch (Npgsql.PostgresException e) when (!IsOfServer(e))
                 {
@@ -142,6 +141,26 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         catch (Npgsql.PostgresException e) when (!IsOfServer(e))
         {
             return $"{whose} failed {(running is null ? place : $"at line {running.LineAt(e.Position)}")}: {Describe(e)}";
+        }
+    }
+
+    /// <summary>Removes the copies of originals that a script's own transaction cannot reach.</summary>
+    private async Task CleanUpAsync(BranchScript script, NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        const string Open = "SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
+        foreach (string database in await connection.TextsAsync(Open, cancellation).ConfigureAwait(false))
+        {
+            using var session = await OpenAsync(database, cancellation).ConfigureAwait(false);
+            foreach (string sql in database == script.Database ? await VacuumsAsync().ConfigureAwait(false) : [DerivedData.ForgetShared])
+            {
+                await session.RunAsync(sql, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        async Task<List<string>> VacuumsAsync()
+        {
+            await using var inside = await login.OpenInAsync(script.Database, cancellation).ConfigureAwait(false);
+            return [.. await inside.TextsAsync(DerivedData.Rewrites, cancellation).ConfigureAwait(false), DerivedData.Vacuum];
         }
     }
 
