@@ -7,7 +7,7 @@ namespace Redoubt.Compute.Health;
 /// Reports a frozen PostgreSQL, then continues it, and kills it if that does not help (docs/internals/compute.md#a-frozen-postgresql).
 /// It counts rounds and not time, so the pause of a whole machine is one round.
 /// </summary>
-internal sealed partial class FreezeWatch(PostgresServer server, string data, ServerStatus status, ILogger logger)
+internal sealed partial class FreezeWatch(PostgresServer server, string data, string socket, ServerStatus status, ILogger logger)
 {
     private const int ReportAfter = 2, ContinueAfter = 5, KillAfter = 14;
 
@@ -18,15 +18,17 @@ internal sealed partial class FreezeWatch(PostgresServer server, string data, Se
     private static readonly string[] NeededFiles =
         ["PG_VERSION", "global/pg_control", "global/pg_filenode.map", "base", "pg_xact", "pg_wal"];
 
+    private int _roundsWithoutSocket;
+
     /// <summary>Ends with the postmaster.</summary>
     public async Task RunAsync()
     {
         var probe = new FreezeProbe(server.Pid);
         for (int rounds = 0; await WaitForRoundAsync().ConfigureAwait(false);)
         {
-            if (Array.Find(NeededFiles, name => !Path.Exists(Path.Combine(data, name))) is { } missing)
+            if (FindDeletion() is { } deletion)
             {
-                server.Output.NoteKill($"{missing} was deleted from its data directory");
+                server.Output.NoteKill(deletion);
                 server.Kill();
                 return;
             }
@@ -59,6 +61,18 @@ internal sealed partial class FreezeWatch(PostgresServer server, string data, Se
 
     [LoggerMessage(5710, LogLevel.Warning, "{Problem}; {Action}")]
     private static partial void Frozen(ILogger logger, string problem, string action);
+
+    private string? FindDeletion()
+    {
+        if (Array.Find(NeededFiles, name => !Path.Exists(Path.Combine(data, name))) is { } missing)
+        {
+            return $"{missing} was deleted from its data directory";
+        }
+
+        // The gateway and the agent connect there. A postmaster that stops removes it just before it exits.
+        _roundsWithoutSocket = server.Output.IsServing && !Path.Exists(socket) ? _roundsWithoutSocket + 1 : 0;
+        return _roundsWithoutSocket > ReportAfter ? $"its socket {socket} was deleted" : null;
+    }
 
     /// <returns>False when the postmaster has ended.</returns>
     private async Task<bool> WaitForRoundAsync()

@@ -144,7 +144,7 @@ internal sealed class ReplicaLife(
         var switches = Purpose?.Switches(_files, Parameters());
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, switches, status).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
-        _ = new FreezeWatch(_server, options.PgData, status, logger).RunAsync();
+        _ = new FreezeWatch(_server, options.PgData, _files.ServerSocket, status, logger).RunAsync();
         await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
         if (_files.SaysReady)
         {

@@ -36,7 +36,7 @@ internal sealed class Postmaster
         _server = await PostgresServer.StartAsync(_run.Options, _run.Account, _run.Files, log, Switches(), _run.Status)
             .ConfigureAwait(false);
         _run.Status.PostgresPid = _server.Pid;
-        _ = new FreezeWatch(_server, _run.Options.PgData, _run.Status, _run.Logger).RunAsync();
+        _ = new FreezeWatch(_server, _run.Options.PgData, _run.Files.ServerSocket, _run.Status, _run.Logger).RunAsync();
         if (_run.Failures.Fenced.IsCompleted)
         {
             _server.Kill();

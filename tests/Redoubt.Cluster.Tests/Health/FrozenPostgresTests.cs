@@ -81,6 +81,19 @@ public sealed class FrozenPostgresTests
     }
 
     [Fact]
+    public async Task A_compute_whose_socket_is_deleted_starts_again()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
+        int postmaster = (await cluster.StatusAsync()).Processes[0].PostgresPid!.Value;
+        string folder = await cluster.QueryAsync<string>("SHOW unix_socket_directories");
+
+        Array.ForEach(Directory.GetFiles(folder, ".s.PGSQL.*"), File.Delete);
+
+        await cluster.WaitForAsync("a new postmaster", s => s.Phase == ClusterPhases.Ready && s.Processes[0].PostgresPid != postmaster);
+        Assert.NotEmpty(Directory.GetFiles(folder, ".s.PGSQL.*"));
+    }
+
+    [Fact]
     public async Task A_stopped_branch_is_listed_so_and_continued()
     {
         await using var cluster = new BranchCluster();
