@@ -173,6 +173,21 @@ public sealed class DeclaredStateTests : IAsyncDisposable
         Assert.False(Path.Exists(Dir));
     }
 
+    [Fact]
+    public async Task A_deletion_names_the_data_that_stays_behind_a_link()
+    {
+        await _user.Clusters.PlaceAsync(Name);
+        string link = Path.Combine(Dir, "storage-0"), disk = _user.Clusters.Dir("disk");
+        Directory.Move(link, disk);
+        Directory.CreateSymbolicLink(link, disk);
+
+        var run = await _user.TryAsync(Name, "down", "--destroy");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains($"{disk} stays with its data", run.Error, StringComparison.Ordinal);
+        Assert.NotEmpty(Directory.GetFileSystemEntries(disk));
+    }
+
     public ValueTask DisposeAsync() => _user.DisposeAsync();
 
     private async Task RefusedAsync(string reason, params string[] arguments)

@@ -43,6 +43,13 @@ internal static partial class ClusterFolder
     /// <summary>Whether an entry of that name in a cluster's folder is the folder of a process.</summary>
     public static bool IsOfProcess(string name) => ProcessFolder().IsMatch(name);
 
+    /// <summary>Where the folders of processes are links to. A deletion follows no link, since a copy of the cluster shares it.</summary>
+    public static List<string> LinkedFolders(ClusterPaths paths) =>
+    [
+        .. new DirectoryInfo(paths.Folder).EnumerateDirectories().Where(entry => IsOfProcess(entry.Name))
+            .Select(entry => entry.ResolveLinkTarget(returnFinalTarget: true)?.FullName).OfType<string>(),
+    ];
+
     /// <summary>Deletes what Redoubt has made in the folder, and the folder if nothing else is in it.</summary>
     /// <returns>What stays: mount points, emptied, and the names of entries that are not Redoubt's.</returns>
     /// <exception cref="IOException">Something cannot be deleted.</exception>

@@ -104,7 +104,13 @@ internal static class ClusterStop
                 throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted; remove it by hand if it is yours.");
             }
 
+            var linked = ClusterFolder.LinkedFolders(paths);
             var (mounts, foreign) = ClusterFolder.Destroy(paths);
+            foreach (string folder in linked)
+            {
+                Console.Error.WriteLine($"{folder} stays with its data, because the cluster had only a link to it; delete it yourself.");
+            }
+
             foreach (string mount in mounts)
             {
                 Console.Error.WriteLine($"{mount} is a mount point: it stays, empty.");
