@@ -74,7 +74,8 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
 
         var entry = await NewEntryAsync(chain, topic, root, commit, cancellation);
         var shape = await describe();
-        entry = entry with { Key = [.. shape.KeyForms(stream.IncludeSchema)], IsLeaving = entry.IsLeaving || !HasKey(entry.Layout, shape) };
+        bool needsSnapshot = entry.IsLeaving || !Matches(entry.Layout, shape);
+        entry = entry with { Key = [.. shape.KeyForms(stream.IncludeSchema)], IsLeaving = needsSnapshot };
         List<TableState> added = [entry];
         if (root is null || earlier is not { IsRetired: false } || earlier.Oid != root)
         {
@@ -105,10 +106,14 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
             || chain.Select(link => link.Oid).Any(names.BearersIn(state.Tables.Values).ContainsKey);
     }
 
-    /// <summary>The layout is later than the first change, and the table may have got its key in between.</summary>
-    private static bool HasKey(TableLayout? layout, TableShape shape) =>
-        layout?.Columns.Where(column => column.IsKey).Select(column => column.Name)
-            .SequenceEqual(shape.Columns.Where(column => column.IsKey).Select(column => column.Name)) == true;
+    /// <summary>
+    /// The layout is later than the first change. In between, the table may have got its key, or a published column with values, as by
+    /// <c>DROP EXPRESSION</c>.
+    /// </summary>
+    private static bool Matches(TableLayout? layout, TableShape shape) =>
+        layout is not null && layout.Columns.Count == shape.Columns.Count
+        && layout.Columns.Where(column => column.IsKey).Select(column => column.Name)
+            .SequenceEqual(shape.Columns.Where(column => column.IsKey).Select(column => column.Name));
 
     /// <summary>A topic that has had events needs a truncate event and a snapshot. What its table has been waiting for stays.</summary>
     private static TableState Succeeding(TableState owner, TableState? earlier) => earlier switch

@@ -37,6 +37,8 @@ public sealed class NewTableTests(EngineCluster cluster)
             ("lapsed", "CREATE TABLE @ (id int PRIMARY KEY); INSERT INTO @ VALUES (1) | ALTER TABLE @ SET UNLOGGED; UPDATE @ SET id = 2; "
                 + "ALTER TABLE @ SET LOGGED", "ctr"),
             ("defaulted", "CREATE TABLE @ (id int PRIMARY KEY); INSERT INTO @ VALUES (1) | ALTER TABLE @ ADD z int DEFAULT 5", "ctr"),
+            ("computed", "CREATE TABLE @ (id int PRIMARY KEY, v int GENERATED ALWAYS AS (id + 1) STORED); INSERT INTO @ VALUES (1); "
+                + "ALTER TABLE @ ALTER v DROP EXPRESSION", major == 17 ? "ctr" : "c"),
             ("owned", "GRANT CREATE ON SCHEMA public TO pg_monitor; SET ROLE pg_monitor; CREATE TABLE @ (id int PRIMARY KEY); "
                 + "INSERT INTO @ VALUES (1)", "c"),
             ("replica", "SET session_replication_role = replica; CREATE TABLE @ (id int PRIMARY KEY); INSERT INTO @ VALUES (1)", "c"),
