@@ -13,16 +13,15 @@ namespace Redoubt.History.Rows;
 /// <param name="Column">The present one.</param>
 internal sealed record Conversion(Table Table, Column Column)
 {
-    /// <summary>The columns that the tables $1 or their ancestors reference, each with the version of its definition.</summary>
+    /// <summary>The table and number of each column that the tables $1 or their ancestors reference.</summary>
     private const string Referenced = """
         WITH RECURSIVE own (t) AS (SELECT unnest($1::text::oid[]) UNION SELECT inhparent FROM own JOIN pg_inherits ON inhrelid = t)
-        SELECT DISTINCT attrelid, attname::text, concat_ws(' ', attrelid, attnum, a.xmin)
-        FROM pg_constraint JOIN pg_attribute a ON attrelid = confrelid AND attnum = ANY (confkey)
+        SELECT confrelid, unnest(confkey)::int4 FROM pg_constraint
         WHERE conrelid = ANY (ARRAY(TABLE own)) AND contype = 'f' AND conparentid = 0
         """;
 
     private const string Versions =
-        "SELECT concat_ws(' ', attrelid, attnum, xmin) FROM pg_attribute WHERE attrelid = ANY ($1::text::oid[])";
+        "SELECT attrelid, attnum::int4, attname::text, xmin::text FROM pg_attribute WHERE attrelid = ANY ($1::text::oid[])";
 
     /// <summary>The columns of the table $1 that were altered after its creation, which alone writes a system column's row.</summary>
     private const string AlteredSinceCreation = """
@@ -86,25 +85,31 @@ internal sealed record Conversion(Table Table, Column Column)
     public static async Task<Conversion?> OfReferencedKeysAsync(
         NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, HashSet<uint> restored, CancellationToken cancellation)
     {
-        var keys = await past.RowsAsync(
-            Referenced, row => (Table: row.GetFieldValue<uint>(0), Name: row.GetString(1), Version: row.GetString(2)), cancellation,
-            Oids(tables));
-        keys.RemoveAll(key => restored.Contains(key.Table));
+        // A foreign key that is newer than the rows tells what their values have meant too.
+        var keys = (await KeysAsync(past)).Concat(await KeysAsync(live)).Where(key => !restored.Contains(key.Table)).ToHashSet();
         if (keys.Count == 0)
         {
             return null;
         }
 
-        var unaltered = (await live.TextsAsync(Versions, cancellation, Oids(keys.Select(key => key.Table)))).ToHashSet();
-        foreach (var altered in keys.Where(key => !unaltered.Contains(key.Version)).GroupBy(key => key.Table, key => key.Name))
+        var altered = (await VersionsAsync(past)).Except(await VersionsAsync(live)).Where(column => keys.Contains(column.Key));
+        foreach (var names in altered.GroupBy(column => column.Key.Table, column => column.Name))
         {
-            if (await FindAsync(past, live, altered.Key, [.. altered], cancellation) is { } conversion)
+            if (await FindAsync(past, live, names.Key, [.. names], cancellation) is { } conversion)
             {
                 return conversion;
             }
         }
 
         return null;
+
+        static (uint Table, int Column) Key(NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetInt32(1));
+
+        Task<List<(uint Table, int Column)>> KeysAsync(NpgsqlConnection state) =>
+            state.RowsAsync(Referenced, Key, cancellation, Oids(tables));
+
+        Task<List<((uint Table, int Column) Key, string Name, string Xmin)>> VersionsAsync(NpgsqlConnection state) => state.RowsAsync(
+            Versions, row => (Key(row), row.GetString(2), row.GetString(3)), cancellation, Oids(keys.Select(key => key.Table)));
     }
 
     /// <summary>A table that was created again has no earlier state, so it is compared with its own creation.</summary>

@@ -137,6 +137,9 @@ public sealed class SchemaTests(StockServers servers)
         "CREATE TABLE p (k int PRIMARY KEY); INSERT INTO p VALUES (1), (2); CREATE TABLE a (k int REFERENCES p); INSERT INTO a VALUES (2)",
         "ALTER TABLE p ALTER k TYPE int USING k + 1", "column \"k\" of public.p has changed")]
     [InlineData(
+        "CREATE TABLE p (k int PRIMARY KEY); INSERT INTO p VALUES (1), (2); CREATE TABLE a (k int); INSERT INTO a VALUES (2)",
+        "ALTER TABLE a ADD FOREIGN KEY (k) REFERENCES p; ALTER TABLE p ALTER k TYPE int USING k + 1", "of public.p has changed")]
+    [InlineData(
         "CREATE TABLE p (k int); INSERT INTO p VALUES (1); CREATE TABLE a () INHERITS (p); INSERT INTO a VALUES (2)",
         "ALTER TABLE p ADD w int; UPDATE p SET w = k", "was added and filled")]
     public async Task A_migration_of_a_referenced_or_inherited_table_is_refused(string setup, string since, string reason)
