@@ -21,6 +21,25 @@ internal static class DerivedData
           AND EXISTS (SELECT FROM pg_catalog.pg_auth_members WHERE roleid = 'pg_read_all_data'::pg_catalog.regrole)
         """;
 
+    /// <summary>For the end of a script's transaction. A rewrite copies a composite value whole, with its dropped attributes.</summary>
+    public const string RefuseDroppedAttributes = """
+        DO $$
+        DECLARE
+            altered regtype;
+        BEGIN
+            FOR altered IN
+                SELECT t.oid FROM pg_attribute a JOIN pg_type t ON typrelid = attrelid
+                WHERE attisdropped AND attlen = -1 AND age(a.xmin) <= 0
+                    AND EXISTS (SELECT FROM pg_auth_members WHERE roleid = 'pg_read_all_data'::regrole)
+                    AND EXISTS (
+                        SELECT FROM pg_depend WHERE refclassid = t.tableoid AND refobjid IN (t.oid, typarray) AND deptype = 'n'
+                            AND classid IN (t.tableoid, 'pg_class'::regclass))
+            LOOP
+                RAISE 'members of pg_read_all_data could read the dropped attribute of type %; set it to NULL instead', altered;
+            END LOOP;
+        END $$
+        """;
+
     /// <summary>For the other databases. Each has statistics of its own for the catalogs that all share.</summary>
     public const string ForgetShared =
         "DELETE FROM pg_catalog.pg_statistic WHERE starelid IN (SELECT oid FROM pg_catalog.pg_class WHERE relisshared)";

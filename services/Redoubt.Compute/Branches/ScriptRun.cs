@@ -126,7 +126,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
             }
 
             place = "at its commit";
-            foreach (string sql in OrdinaryRole.Statements(options.AppUser).Append("COMMIT"))
+            foreach (string sql in OrdinaryRole.Statements(options.AppUser).Append(DerivedData.RefuseDroppedAttributes).Append("COMMIT"))
             {
                 await session.RunAsync(sql, cancellation).ConfigureAwait(false);
             }

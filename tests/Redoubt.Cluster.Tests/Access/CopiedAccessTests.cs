@@ -68,5 +68,23 @@ public sealed class CopiedAccessTests : IAsyncDisposable
         static Task<string?> InTemplateAsync(string uri, string sql) => SqlAsync(uri, sql, server => server.Database = "template1");
     }
 
+    [Fact]
+    public async Task A_script_fails_if_a_dropped_attribute_would_stay_readable()
+    {
+        await _user.Clusters.PlaceAsync(Name);
+        await SqlAsync(await _user.UpAsync(Name), """
+            CREATE ROLE analyst IN ROLE pg_read_all_data; CREATE TYPE ident AS (name text, scan text);
+            CREATE TABLE people AS SELECT ROW('a', 'real')::ident AS who
+            """);
+
+        var run = await _user.TryAsync(Name, Masked("dropped", "ALTER TYPE ident DROP ATTRIBUTE scan"));
+
+        Assert.Contains("dropped attribute of type public.ident; set it to NULL", run.Error, StringComparison.Ordinal);
+        string uri = FirstUri(await _user.OnAsync(Name, Masked("emptied", "UPDATE people SET who.scan = NULL")));
+        Assert.Equal("(a,)", await SqlAsync(uri, "SELECT who::text FROM people"));
+
+        string[] Masked(string branch, string sql) => ["branch", "create", branch, "--start", "--script", _user.Write("mask.sql", sql)];
+    }
+
     public ValueTask DisposeAsync() => _user.DisposeAsync();
 }
