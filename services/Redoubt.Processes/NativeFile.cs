@@ -90,14 +90,8 @@ public static partial class NativeFile
     /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
     public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;
 
-    /// <summary>The absolute path without symbolic links.</summary>
-    /// <exception cref="IOException">It is not there.</exception>
-    public static string RealPath(string path)
-    {
-        string? resolved = Resolve(path, buffer: 0);
-        Check(resolved is null ? -1 : 0, "resolve", path);
-        return resolved!;
-    }
+    /// <summary>The absolute path without symbolic links; null if it cannot be reached.</summary>
+    public static string? RealPath(string path) => Resolve(path, buffer: 0);
 
     /// <summary>What is free where a path is: bytes, bytes in all, and files, which is null where they are not counted.</summary>
     /// <exception cref="IOException">It cannot be found out.</exception>

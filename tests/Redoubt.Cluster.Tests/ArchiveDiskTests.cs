@@ -1,4 +1,4 @@
-using Redoubt.Local.Children;
+using Redoubt.Processes;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;
@@ -20,7 +20,10 @@ public sealed class ArchiveDiskTests : IAsyncDisposable
         await StartAsync();
         Unmount();
         await _clusters.SqlAsync(Name, "INSERT INTO t VALUES (2)");
+        await Wait.UntilAsync(
+            "storage to report the disk", () => _clusters.Logs(Name).Contains("which is not mounted", StringComparison.Ordinal));
 
+        Assert.Empty(Directory.GetFileSystemEntries(MountPoint));
         await RefusedAsync("down", "--destroy");
         Mount();
         await _clusters.OnAsync(Name, "down", "--destroy");
@@ -46,7 +49,7 @@ public sealed class ArchiveDiskTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (Folders.IsMountPoint(MountPoint))
+        if (Mounts.IsMountPoint(MountPoint))
         {
             Unmount();
         }

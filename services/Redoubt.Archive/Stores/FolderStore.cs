@@ -9,6 +9,8 @@ public sealed class FolderStore(string root) : IObjectStore
 {
     private const string Unfinished = ".part";
 
+    private readonly string _mountPoint = Mounts.PointOf(Path.GetFullPath(root));
+
     /// <summary>The folder.</summary>
     public string Root => root;
 
@@ -19,7 +21,12 @@ public sealed class FolderStore(string root) : IObjectStore
         try
         {
             string folder = Path.GetDirectoryName(path)!;
-            Directory.CreateDirectory(folder);
+            if (!Directory.Exists(folder))
+            {
+                RequireMounted();
+                Directory.CreateDirectory(folder);
+            }
+
             using (var file = File.OpenHandle(temporary, FileMode.CreateNew, FileAccess.Write, preallocationSize: contents.Length))
             {
                 await RandomAccess.WriteAsync(file, contents, 0, cancellation).ConfigureAwait(false);
@@ -48,6 +55,7 @@ public sealed class FolderStore(string root) : IObjectStore
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
+            RequireMounted();
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -113,11 +121,26 @@ public sealed class FolderStore(string root) : IObjectStore
     {
         try
         {
-            return Directory.Exists(folder) ? list() : [];
+            if (Directory.Exists(folder))
+            {
+                return list();
+            }
+
+            RequireMounted();
+            return [];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new ObjectStoreException($"{root} cannot be listed: {e.Message}", e);
+        }
+    }
+
+    /// <summary>What seems absent may be on a disk that has been unmounted. Objects in its place would be hidden when it returns.</summary>
+    private void RequireMounted()
+    {
+        if (_mountPoint != "/" && !Mounts.IsMountPoint(_mountPoint))
+        {
+            throw new ObjectStoreException($"{root} is on the disk at {_mountPoint}, which is not mounted");
         }
     }
 

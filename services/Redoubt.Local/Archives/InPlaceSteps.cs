@@ -151,7 +151,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
 
     private void RequireMovable(ArchivePoint point)
     {
-        if (Folders.IsMountPoint(paths.Folder))
+        if (Mounts.IsMountPoint(paths.Folder))
         {
             throw new CliException($"{paths.Folder} is a mount point, and cannot be renamed; restore a new cluster, with --as.");
         }

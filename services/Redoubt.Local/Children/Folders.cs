@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Local.Children;
 
 /// <summary>Deletes folders of which some may be mount points: those stay, empty.</summary>
@@ -19,7 +21,7 @@ internal static class Folders
             Directory.Delete(folder);
             return kept;
         }
-        catch (IOException) when (IsMountPoint(folder))
+        catch (IOException) when (Mounts.IsMountPoint(folder))
         {
             return [folder];
         }
@@ -45,8 +47,4 @@ internal static class Folders
 
         return kept;
     }
-
-    /// <remarks>In /proc/self/mountinfo, where the fifth field is the mount point with octal escapes.</remarks>
-    public static bool IsMountPoint(string folder) =>
-        File.ReadLines("/proc/self/mountinfo").Any(l => l.Split(' ')[4].Replace("\\040", " ", StringComparison.Ordinal) == Path.GetFullPath(folder));
 }
