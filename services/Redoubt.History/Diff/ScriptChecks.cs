@@ -116,7 +116,7 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
     /// <summary>The block <c>end</c>, once the copy has the later schema.</summary>
     public Task<string> EndAsync() => BlockAsync("end", [], diff.Reader.After, "has not become as it is in the later state");
 
-    private static string Oids(List<Table> tables) => CatalogRows.Oids(tables.ConvertAll(table => table.Oid));
+    private static string Oids(List<Table> tables) => TableCatalog.Oids(tables.ConvertAll(table => table.Oid));
 
     /// <summary>A past state has the position in the WAL, which is ahead of a running server's by the reserved values.</summary>
     private async Task<string[]> PositionAsync(Table sequence)

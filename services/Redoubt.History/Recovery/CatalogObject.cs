@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
@@ -21,8 +22,8 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
     /// <summary>For <c>unnest($1::oid[], $2::oid[], $3::int4[])</c>.</summary>
     public static object[] ArgumentsOf(IReadOnlyCollection<CatalogObject> items) =>
     [
-        Statements.Oids(items.Select(item => item.Catalog)), Statements.Oids(items.Select(item => item.Oid)),
-        Statements.Oids(items.Select(item => (uint)item.Column)),
+        TableCatalog.Oids(items.Select(item => item.Catalog)), TableCatalog.Oids(items.Select(item => item.Oid)),
+        TableCatalog.Oids(items.Select(item => (uint)item.Column)),
     ];
 
     /// <summary>From the first three columns.</summary>

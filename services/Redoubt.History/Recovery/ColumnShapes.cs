@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
@@ -40,7 +41,7 @@ internal static partial class ColumnShapes
     /// <summary>By the column's name. One of an empty composite type is absent.</summary>
     public static async Task<Dictionary<string, string>> ReadAsync(
         NpgsqlConnection connection, uint table, CancellationToken cancellation) =>
-        (await connection.RowsAsync(Shapes, row => (row.GetString(0), row.GetString(1)), cancellation, Statements.Oids([table])))
+        (await connection.RowsAsync(Shapes, row => (row.GetString(0), row.GetString(1)), cancellation, TableCatalog.Oids([table])))
             .ToDictionary();
 
     /// <summary>Every value of the earlier shape is the same value in the later one.</summary>

@@ -23,7 +23,7 @@ internal sealed record Family(IReadOnlyList<Table> Members)
         """;
 
     /// <summary>The members, as an argument.</summary>
-    public string Oids => Statements.Oids(Members.Select(table => table.Oid));
+    public string Oids => TableCatalog.Oids(Members.Select(table => table.Oid));
 
     /// <summary>The table, unless it is a union.</summary>
     public Table Root => Members[0];

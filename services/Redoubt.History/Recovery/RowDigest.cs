@@ -31,7 +31,7 @@ internal readonly record struct RowDigest(long Rows, Int128 Sum)
         NpgsqlConnection connection, Table table, IEnumerable<Column> columns, IEnumerable<string> sources, CancellationToken cancellation)
     {
         var withXml = await connection.TextsAsync(
-            $"{ColumnShapes.Within} SELECT name FROM within WHERE type = 'xml'::regtype", cancellation, Statements.Oids([table.Oid]));
+            $"{ColumnShapes.Within} SELECT name FROM within WHERE type = 'xml'::regtype", cancellation, TableCatalog.Oids([table.Oid]));
         List<string> values = [];
         foreach (var column in columns)
         {

@@ -31,7 +31,7 @@ internal static class SchemaArchive
             throw new HistoryException($"A recovery needs pg_dump in {past.Bin}; install PostgreSQL with its client programs.");
         }
 
-        string filter = string.Concat(await sessions.Past.TextsAsync(Unrelated, cancellation, Statements.Oids(tables)));
+        string filter = string.Concat(await sessions.Past.TextsAsync(Unrelated, cancellation, TableCatalog.Oids(tables)));
         return await DumpArchive.DumpAsync(past, ["--no-subscriptions", "--filter=-"], filter, sessions.IsBytes, cancellation);
     }
 

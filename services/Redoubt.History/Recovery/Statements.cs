@@ -6,9 +6,6 @@ namespace Redoubt.History.Recovery;
 /// <summary>Runs statements that hold a user's names and definitions.</summary>
 internal static class Statements
 {
-    /// <summary>OIDs as an argument that SQL reads with <c>$1::oid[]</c>.</summary>
-    public static string Oids(IEnumerable<uint> oids) => $"{{{string.Join(',', oids)}}}";
-
     /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>
     public static Task ApplyAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
         connection.ExecuteAsync(sql, cancellation, 0);

@@ -77,7 +77,7 @@ internal static class Ties
     {
         foreach (var (name, alter, expression) in await sessions.Past.RowsAsync(
             SharedDefaults, row => (row.GetString(0), row.GetString(1), row.GetString(2)), cancellation, plan.AllCreated.Oids,
-            Statements.Oids(plan.Sequences)))
+            TableCatalog.Oids(plan.Sequences)))
         {
             await sessions.Past.ApplyAsync($"{alter} DROP DEFAULT", cancellation);
             report.LeftOut.Add(new Leftover(name, $"{alter} SET DEFAULT {expression};", "a copy shares no sequence with other tables"));
@@ -93,9 +93,9 @@ internal static class Ties
             SELECT seqrelid FROM pg_sequence WHERE seqrelid = ANY ($1::oid[])
               AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = seqrelid AND refclassid = classid)
             """,
-            row => row.GetFieldValue<uint>(0), cancellation, Statements.Oids(owned.Select(part => part.Oid)));
+            row => row.GetFieldValue<uint>(0), cancellation, TableCatalog.Oids(owned.Select(part => part.Oid)));
         await sessions.Past.ApplyResultsAsync(
             "SELECT format('ALTER SEQUENCE %s OWNED BY NONE', s::regclass) FROM unnest($1::oid[]) s", cancellation,
-            Statements.Oids(survivors));
+            TableCatalog.Oids(survivors));
     }
 }

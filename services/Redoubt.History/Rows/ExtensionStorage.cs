@@ -72,7 +72,7 @@ internal static class ExtensionStorage
         List<(string, JsonElement)> found = [];
         foreach (var (display, schema, name, isHeap, isParent) in await connection.RowsAsync(
             Scanned, row => (row.GetString(0), row.GetString(1), row.GetString(2), row.GetBoolean(3), row.GetBoolean(4)), cancellation,
-            Oids(tables)))
+            TableCatalog.Oids(tables)))
         {
             // An extension may take ONLY as a request for the file's own rows.
             var plans = await connection.TextsAsync(
@@ -101,7 +101,8 @@ internal static class ExtensionStorage
         Dictionary<uint, string> listed = [];
         foreach (var (extension, query) in await connection.RowsAsync(Catalogs, row => (row.GetString(0), row.GetString(1)), cancellation))
         {
-            foreach (uint table in await connection.RowsAsync(query, row => row.GetFieldValue<uint>(0), cancellation, Oids(tables)))
+            foreach (uint table in await connection.RowsAsync(
+                query, row => row.GetFieldValue<uint>(0), cancellation, TableCatalog.Oids(tables)))
             {
                 listed[table] = extension;
             }
@@ -109,6 +110,4 @@ internal static class ExtensionStorage
 
         return listed;
     }
-
-    private static string Oids(IEnumerable<uint> tables) => $"{{{string.Join(',', tables)}}}";
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
@@ -76,7 +77,7 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
                 Part: new ForeignKeyPart(
                     row.GetString(9), row.GetString(10), Comparison.Read(row, 11), row.Text(14), row.Text(15), row.GetBoolean(16))),
             cancellation,
-            CatalogRows.Oids(tables));
+            TableCatalog.Oids(tables));
         if (rows.Count == 0)
         {
             return [];

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
 
@@ -79,8 +80,8 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
         NpgsqlConnection connection, IReadOnlyCollection<uint> written, IEnumerable<uint> updatedOrDeleted, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(
-            Query, row => (Begin: row.GetString(0), End: row.GetString(1)), cancellation, CatalogRows.Oids(written),
-            CatalogRows.Oids(updatedOrDeleted));
+            Query, row => (Begin: row.GetString(0), End: row.GetString(1)), cancellation, TableCatalog.Oids(written),
+            TableCatalog.Oids(updatedOrDeleted));
         var hooks = await HooksAsync(connection, written, cancellation);
         return new Suspension([.. rows.Select(row => row.Begin)], [.. rows.Select(row => row.End)])
         {
@@ -91,5 +92,5 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
     private static Task<List<(uint Oid, bool IsForced, string Name, string NameAtRoot)>> HooksAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation) =>
         connection.RowsAsync(
-            Hooks, row => (row.Oid(0), row.GetBoolean(1), row.GetString(2), row.GetString(3)), cancellation, CatalogRows.Oids(tables));
+            Hooks, row => (row.Oid(0), row.GetBoolean(1), row.GetString(2), row.GetString(3)), cancellation, TableCatalog.Oids(tables));
 }

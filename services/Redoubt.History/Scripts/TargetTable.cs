@@ -59,7 +59,7 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
             row => (Table: row.Oid(0), Number: row.GetInt32(1), Base: row.GetString(2), IsDomain: row.GetBoolean(3),
                 HasCast: row.GetBoolean(4), Collation: row.Text(5)),
             cancellation,
-            CatalogRows.Oids(oids));
+            TableCatalog.Oids(oids));
         var byTable = types.OrderBy(type => type.Number).ToLookup(type => type.Table);
         return tables.Values.ToDictionary(table => table.Oid, table => new TargetTable(
             table,

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
@@ -51,7 +52,7 @@ internal sealed record UniqueIndex(
                     row.GetFieldValue<int[]>(8)),
                 Part: (row.GetInt32(9), row.GetString(10), row.Text(11), Comparison.Read(row, 12))),
             cancellation,
-            CatalogRows.Oids(tables));
+            TableCatalog.Oids(tables));
         return rows.GroupBy(row => row.Oid)
             .ToLookup(parts => parts.First().Table, parts => parts.First().Index with { Parts = [.. parts.Select(row => row.Part)] });
     }

@@ -92,7 +92,7 @@ internal sealed class ColumnMap
             "SELECT oid, enumlabel::text FROM pg_enum WHERE enumtypid = $1::text::regtype", Label, cancellation, type);
         var then = await past.RowsAsync(
             "SELECT oid, enumlabel::text FROM pg_enum WHERE oid = ANY ($1::text::oid[])", Label, cancellation,
-            CatalogRows.Oids(now.Select(label => label.Oid)));
+            TableCatalog.Oids(now.Select(label => label.Oid)));
         return then.Join(now, label => label.Oid, label => label.Oid, (old, label) => (old.Text, label.Text)).ToDictionary();
     }
 }

@@ -29,7 +29,7 @@ internal sealed class Definitions
     {
         var rows = await connection.RowsAsync(
             $"SELECT t::oid, {Sum} FROM unnest($1::text::oid[]::regclass[]) t, {Facts} GROUP BY 1", row => (row.Oid(0), row.GetInt64(1)),
-            cancellation, CatalogRows.Oids(tables));
+            cancellation, TableCatalog.Oids(tables));
         rows.ForEach(row => _sums.TryAdd(row.Item1, row.Item2));
     }
 

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
@@ -39,7 +40,7 @@ internal sealed class LaggingSequences
         foreach (var use in table.Inserts == 0 ? [] : await UsesAsync(session, table, cancellation))
         {
             var earlier = (await UsesAsync(past, table, cancellation)).Where(old => old.Number == use.Number).Select(old => old.Oid);
-            decimal reached = await past.ScalarAsync<decimal>(Reached, cancellation, CatalogRows.Oids(earlier.Append(use.Oid)), use.Sign);
+            decimal reached = await past.ScalarAsync<decimal>(Reached, cancellation, TableCatalog.Oids(earlier.Append(use.Oid)), use.Sign);
             _reached[use.Oid] = Math.Max(reached, _reached.GetValueOrDefault(use.Oid, reached));
         }
     }

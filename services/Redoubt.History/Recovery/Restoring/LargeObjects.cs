@@ -55,8 +55,8 @@ internal static class LargeObjects
             }
         }
 
-        var now = await sessions.Live.RowsAsync(Digests, Read, cancellation, Statements.Oids(named.Union(nested)));
-        var then = await sessions.Past.RowsAsync(Digests, Read, cancellation, Statements.Oids(now.Select(item => item.Oid)));
+        var now = await sessions.Live.RowsAsync(Digests, Read, cancellation, TableCatalog.Oids(named.Union(nested)));
+        var then = await sessions.Past.RowsAsync(Digests, Read, cancellation, TableCatalog.Oids(now.Select(item => item.Oid)));
         if (now.Except(then).Select(item => item.Oid).ToList() is [var first, ..] changed)
         {
             throw HistoryException.WithRemedies(

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.History.Rows;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
@@ -47,7 +48,7 @@ internal static class Publications
         NpgsqlConnection live, string partition, List<string> loaded, RecoveryReport report, CancellationToken cancellation)
     {
         uint oid = await live.ScalarAsync<uint>("SELECT to_regclass($1)::oid", cancellation, partition);
-        report.Notes.AddRange((await ReadAsync(live, Statements.Oids([oid]), cancellation)).Select(each => each.Name).Except(loaded)
+        report.Notes.AddRange((await ReadAsync(live, TableCatalog.Oids([oid]), cancellation)).Select(each => each.Name).Except(loaded)
             .Select(name => $"Publication {name} includes {partition} through its parent, and has not published the recovered rows; "
                 + "compare the partition on its subscribers."));
     }

@@ -43,10 +43,9 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
         await ExplainAttributesAsync();
         await RefuseOpenedAncestorsAsync();
         var relations = await PresentAsync();
-        var parts = (await sessions.Past.RowsAsync(Family.Parts, CatalogObject.Read, cancellation, Statements.Oids(relations)))
+        var parts = (await sessions.Past.RowsAsync(Family.Parts, CatalogObject.Read, cancellation, TableCatalog.Oids(relations)))
             .Except(relations.Select(oid => new CatalogObject(CatalogObject.Relations, oid))).Except(plan.Objects.Keys).ToHashSet();
-        var lost = await Dependents.MissingAsync(
-            sessions, (await Dependents.ReadAsync(sessions, parts, cancellation)).Where(each => parts.Contains(each.Item)), cancellation);
+        var lost = await MissingAsync(parts);
         if (plan.Schema is not null)
         {
             lost.ForEach(each => plan.Objects[each.Item] = each);
@@ -57,6 +56,10 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
         report.LeftOut.AddRange((await Dependents.ScriptAsync(sessions, plan.AllReplaced, lost, cancellation))
             .Select(part => part with { Reason = "the present table lacks it, and keeps its definition" }));
     }
+
+    /// <summary>Those of the past parts that the live database lacks.</summary>
+    private async Task<List<Dependent>> MissingAsync(HashSet<CatalogObject> parts) => await Dependents.MissingAsync(
+        sessions, (await Dependents.ReadAsync(sessions, parts, cancellation)).Where(each => parts.Contains(each.Item)), cancellation);
 
     /// <summary>The past relations that exist, or were created again.</summary>
     private async Task<List<uint>> PresentAsync()
@@ -93,9 +96,8 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             }
 
             await RefuseLostSecurityAsync(oid, now);
-            var parts = (await sessions.Past.RowsAsync(Policies, CatalogObject.Read, cancellation, (long)oid)).ToHashSet();
-            var policies = (await Dependents.ReadAsync(sessions, parts, cancellation)).Where(each => parts.Contains(each.Item));
-            await RefuseLostRestrictionAsync(await Dependents.MissingAsync(sessions, policies, cancellation));
+            var policies = await sessions.Past.RowsAsync(Policies, CatalogObject.Read, cancellation, (long)oid);
+            await RefuseLostRestrictionAsync(await MissingAsync([.. policies]));
         }
     }
 
