@@ -155,6 +155,11 @@ public sealed class DeclaredStateTests : IAsyncDisposable
     {
         await _user.Clusters.PlaceAsync(Name);
         await _user.UpAsync(Name, archives ? ["--archive", _user.Clusters.Archive] : []);
+        if (archives)
+        {
+            await Archives.CaughtUpAsync(Dir);
+        }
+
         await Commands.StopAsync(Dir);
         string mount = Path.Combine(Dir, "storage-0"), disk = _user.Clusters.Dir("disk");
         Directory.Move(mount, disk);
