@@ -13,6 +13,7 @@ public static partial class NativeFile
     private const int NoSuchFile = 2, NotAFolder = 20; // ENOENT, ENOTDIR
     private const int KeepSize = 1;
     private const int Punch = 2;
+    private const uint WriteAndWait = 7; // SYNC_FILE_RANGE_WRITE_AND_WAIT
     private const int WorkingDirectory = -100; // AT_FDCWD
     private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
     private const uint InodeAndBirth = 0x900; // STATX_INO | STATX_BTIME
@@ -86,6 +87,9 @@ public static partial class NativeFile
 
     /// <summary>Makes a range of a file a hole; false when the file system cannot.</summary>
     public static bool PunchHole(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, KeepSize | Punch, offset, length) == 0;
+
+    /// <summary>Writes the dirty pages of a range to the disk and waits for them. It makes nothing durable.</summary>
+    public static void WriteBack(SafeFileHandle file, long offset, long length) => _ = SyncFileRange(file, offset, length, WriteAndWait);
 
     /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
     public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;
@@ -175,6 +179,9 @@ public static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "fallocate64", SetLastError = true)]
     private static partial int FAllocateHandle(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "lseek64", SetLastError = true)]
     private static partial long Seek(SafeFileHandle file, long offset, int whence);

@@ -1,9 +1,9 @@
 /*
- * pgshim is loaded into a stock PostgreSQL with LD_PRELOAD. It makes a hole in a local file mean "this page is in storage", and a flush of
- * the WAL mean "this WAL is on a write quorum". This file only starts the parts (docs/internals/compute.md#pgshim).
+ * pgshim is loaded into a stock PostgreSQL with LD_PRELOAD. It makes the relation files a cache of storage, and a flush of the WAL mean
+ * "this WAL is on a write quorum". This file only starts the parts (docs/internals/compute.md#pgshim).
  *
  *   libc/       the replaced functions of libc, which call the three jobs below
- *   pages/      a read of a hole fetches the page from the agent; a write never makes a hole
+ *   pages/      a read proves a local page or fetches it from the agent; a write keeps the page or drops it
  *   wal/        a write wakes the agent; a sync waits for the write quorum
  *   sessions/   client connections, session moves, pooling, and reads on replicas
  *   files/      what the jobs share: open files, their locks, and the memory shared with the agent
@@ -15,8 +15,9 @@
  * Environment:
  *   REDOUBT_SHIM_SOCKET      unix socket of the agent; missing or empty: the shim does nothing
  *   REDOUBT_SHIM_LOCKS       file of 64-byte lock slots shared with the agent; missing: anonymous memory of this process tree
+ *   REDOUBT_SHIM_MAP         file shared with the agent (struct page_map); missing: anonymous memory, in which no page is local yet
  *   REDOUBT_SHIM_LOG         file of one 4 KiB page shared with the agent (struct log_page); missing: syncs of the log wait for nothing
- *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
+ *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full, and every page is kept
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
  *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which the agent gives WAL that the log files lack (decoder.c); missing: such reads fail
@@ -38,6 +39,7 @@
 #include "files/deferred.h"
 #include "files/locks.h"
 #include "files/log_page.h"
+#include "files/map.h"
 #include "files/paths.h"
 #include "libc/outbound.h"
 #include "libc/streams.h"
@@ -64,7 +66,7 @@ static void check_files(void)
     check_that(ESSENTIAL, has_setting("segment_size", TEXT_OF(ABI_RELSEG_SIZE)), "segment_size");
     check_that(ESSENTIAL, has_setting("wal_block_size", TEXT_OF(PAGE)), "wal_block_size");
     check_that(ESSENTIAL, has_setting("wal_segment_size", TEXT_OF(LOG_FILE_SIZE)), "wal_segment_size");
-    /* Reads through io_uring bypass pgshim, so a hole would be a page of zeros. */
+    /* Reads through io_uring bypass pgshim, and thus the page map. */
     check_that(ESSENTIAL, pg_major < 18 || has_setting("io_method", "worker") || has_setting("io_method", "sync"), "io_method");
     /* A catalog version is a date and a digit. */
     int knows_layout = read_control_file(&control) && control.catalog_version_no / 10000000 == 20
@@ -77,6 +79,7 @@ static void start_with_agent(void)
     const char *log = getenv("REDOUBT_SHIM_LOG"), *shared = getenv("REDOUBT_SHIM_CACHE");
     const char *ring = getenv("REDOUBT_SHIM_USAGE"), *marked = getenv("REDOUBT_SHIM_MARKS");
     map_locks(getenv("REDOUBT_SHIM_LOCKS"));
+    map_start(getenv("REDOUBT_SHIM_MAP"));
     if (log && *log)
     {
         map_log_page(log);

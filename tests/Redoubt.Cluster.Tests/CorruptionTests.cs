@@ -21,9 +21,9 @@ public sealed class CorruptionTests
         await cluster.VerifyAsync();
     }
 
-    /// <summary>PostgreSQL reads its own disk and believes it: only a comparison with storage tells.</summary>
+    /// <summary>A page that was wrong in memory gets a right checksum: only a comparison with storage tells.</summary>
     [Fact]
-    public async Task Damaged_pages_on_a_computes_disk_are_found()
+    public async Task Wrong_pages_that_a_compute_has_written_are_found()
     {
         const int pageSize = 8192;
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
@@ -36,13 +36,10 @@ public sealed class CorruptionTests
         {
             // A row, LSNs that are too new and too old, and a page that was lost.
             string path = Path.Combine(cluster.Paths.Process(process), "pgdata", relation);
-            using (var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
-            {
-                RandomAccess.Write(file, "y"u8, (1 * pageSize) - 50);
-                RandomAccess.Write(file, [1], (2 * pageSize) + 0);
-                RandomAccess.Write(file, [0, 0, 0, 1], (3 * pageSize) + 4);
-                RandomAccess.Write(file, new byte[pageSize], 4 * pageSize);
-            }
+            WrongPages.Write(path, (1 * pageSize) - 50, "y"u8);
+            WrongPages.Write(path, (2 * pageSize) + 0, [1]);
+            WrongPages.Write(path, (3 * pageSize) + 4, [0, 0, 0, 1]);
+            WrongPages.Write(path, 4 * pageSize, new byte[pageSize]);
 
             var (mismatches, said) = await cluster.CompareAsync();
             Assert.True(mismatches == 4 * (before + 1), said);

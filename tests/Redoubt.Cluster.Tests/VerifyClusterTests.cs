@@ -59,10 +59,10 @@ public sealed class VerifyClusterTests : IAsyncLifetime
         await RunSqlAsync("CHECKPOINT");
         foreach (var (name, contents) in files)
         {
-            Overwrite(await PathOfAsync(name), 0, contents);
+            WrongPages.Write(await PathOfAsync(name), 0, contents);
         }
 
-        Overwrite(await PathOfAsync("orphans"), PageSize + HeaderSize, new byte[PageSize - HeaderSize - 8]);
+        WrongPages.Write(await PathOfAsync("orphans"), PageSize + HeaderSize, new byte[PageSize - HeaderSize - 8]);
         string[] damaged = [.. files.Keys, "orphans"];
         await RunSqlAsync([.. damaged.Select(name => $"ALTER INDEX {name} SET TABLESPACE other")]);
 
@@ -134,7 +134,7 @@ public sealed class VerifyClusterTests : IAsyncLifetime
     {
         _uri = await ClusterTemplate.UpAsync(Dir);
         await RunSqlAsync("CREATE EXTENSION bloom; CREATE UNLOGGED TABLE u (i int); CREATE INDEX b ON u USING bloom (i)", "CHECKPOINT");
-        await File.WriteAllBytesAsync(await PathOfAsync("b") + "_init", [], TestContext.Current.CancellationToken);
+        WrongPages.Cut(await PathOfAsync("b") + "_init", 0);
 
         string[] fixes = Fixes(await VerifyAsync(status: 0));
         Assert.Equal(["REINDEX INDEX public.b;"], fixes);
@@ -159,8 +159,8 @@ public sealed class VerifyClusterTests : IAsyncLifetime
         await RunSqlAsync("CHECKPOINT");
         byte[] value = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, 100);
-        Overwrite(await PathOfAsync("s"), PageSize - 32, value);
-        Overwrite(await PathOfAsync("t") + "_vm", HeaderSize, [0b01_01_01_01]);
+        WrongPages.Write(await PathOfAsync("s"), PageSize - 32, value);
+        WrongPages.Write(await PathOfAsync("t") + "_vm", HeaderSize, [0b01_01_01_01]);
 
         var found = await VerifyAsync(status: 1);
         string[] relations = [.. found.GetProperty("messages").EnumerateArray().Select(message => message.GetString()!.Split(' ')[0])];
@@ -234,12 +234,9 @@ public sealed class VerifyClusterTests : IAsyncLifetime
 
         // The first row of a page is its last 32 bytes. The high byte of its t_infomask has the hints.
         const int Hints = PageSize - 32 + 21;
-        Overwrite(await PathOfAsync("hidden"), Hints, [0x0A]);
-        Overwrite(await PathOfAsync("deleted"), Hints, [0x05]);
-        using (var file = File.OpenHandle(await PathOfAsync("short"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
-        {
-            RandomAccess.SetLength(file, 2 * PageSize);
-        }
+        WrongPages.Write(await PathOfAsync("hidden"), Hints, [0x0A]);
+        WrongPages.Write(await PathOfAsync("deleted"), Hints, [0x05]);
+        WrongPages.Cut(await PathOfAsync("short"), 2 * PageSize);
 
         var run = await RunAsync("verify", "cluster", "--dir", Dir);
         Assert.Equal(1, run.ExitCode);
@@ -256,12 +253,6 @@ public sealed class VerifyClusterTests : IAsyncLifetime
         .. result.GetProperty("notChecked").EnumerateArray()
             .Select(entry => $"{entry.GetProperty("what")} {entry.GetProperty("count")}: {entry.GetProperty("reason")}"),
     ];
-
-    private static void Overwrite(string path, long at, byte[] bytes)
-    {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        RandomAccess.Write(file, bytes, at);
-    }
 
     private async Task<JsonElement> VerifyAsync(int status)
     {

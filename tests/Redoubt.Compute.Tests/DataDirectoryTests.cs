@@ -78,29 +78,6 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_file_system_that_does_not_tell_holes_of_a_page_is_refused_in_a_sentence()
-    {
-        Assert.Null(HoleProbe.Fault(_root));
-        Assert.Empty(Directory.GetFileSystemEntries(_root));
-        string coarse = Path.Combine(_root, "coarse");
-        Directory.CreateDirectory(coarse);
-        if (!Mount("tmpfs", "size=64m,huge=within_size", coarse))
-        {
-            Assert.Skip("This user cannot mount a tmpfs with huge pages.");
-        }
-
-        try
-        {
-            var error = Assert.Throws<ConfigurationException>(() => NewDirectory(Path.Combine(coarse, "pgdata")).Recreate());
-            Assert.Contains("turns the holes beside it into data. Put it on ext4", error.Message, StringComparison.Ordinal);
-        }
-        finally
-        {
-            Unmount(coarse);
-        }
-    }
-
-    [Fact]
     public void Discarded_directories_go_first_where_files_are_scarce()
     {
         string small = Path.Combine(_root, "small");

@@ -26,7 +26,7 @@ public sealed class PageServerTests : IDisposable
     {
         var targets = new FixedTargets();
         _source = new PageSource(targets, timeoutMs: 1, _metrics);
-        var fetcher = new PageFetcher(_source, new FreeSpaceSource(new SegmentReads(targets, 1, _metrics), 1), new EvictedPages(), new GroupRouter(1), _metrics);
+        var fetcher = new PageFetcher(_source, new FreeSpaceSource(new SegmentReads(targets, 1, _metrics), 1), new GroupRouter(1), _metrics);
         _server = new PageServer(_path, new OsAccount("me", 0, 0, MustChange: false), fetcher, cache: null, _metrics, NullLogger.Instance);
     }
 
@@ -95,12 +95,12 @@ public sealed class PageServerTests : IDisposable
 
     private static byte[] Question(string path)
     {
-        byte[] question = new byte[16 + path.Length];
+        byte[] question = new byte[24 + path.Length];
         BinaryPrimitives.WriteUInt32LittleEndian(question, Magic);
         BinaryPrimitives.WriteUInt16LittleEndian(question.AsSpan(4), 1);
         BinaryPrimitives.WriteUInt16LittleEndian(question.AsSpan(6), (ushort)path.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(question.AsSpan(12), 1);
-        Encoding.ASCII.GetBytes(path, question.AsSpan(16));
+        Encoding.ASCII.GetBytes(path, question.AsSpan(24));
         return question;
     }
 

@@ -5,6 +5,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Replica;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -15,6 +16,7 @@ public sealed class ReplayPagesTests : IDisposable
 {
     private const int Blocks = 100;
     private const int Written = 7;
+    private static readonly FileId Id = FileId.Of("base/5/16384");
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-replay-").FullName;
     private readonly string _file;
@@ -22,6 +24,7 @@ public sealed class ReplayPagesTests : IDisposable
     private readonly PageMetrics _metrics = new(Metrics.WithCustomRegistry(Metrics.NewCustomRegistry()));
     private readonly CachePage _cache;
     private readonly FileLocks _locks;
+    private readonly PageMap _map;
     private readonly PageSource _source;
     private readonly ReplayPages _pages;
 
@@ -36,14 +39,16 @@ public sealed class ReplayPagesTests : IDisposable
             RandomAccess.Write(file, Page(1), Written * PageRedo.PageSize);
         }
 
-        NativeFile.CreateZeroed(Path.Combine(_folder, "cache"), CachePage.LengthFor(1 << 30), me);
+        NativeFile.CreateZeroed(Path.Combine(_folder, "cache"), CachePage.Length, me);
         NativeFile.CreateZeroed(Path.Combine(_folder, "locks"), 4096, me);
         _cache = new CachePage(Path.Combine(_folder, "cache"));
         _locks = new FileLocks(Path.Combine(_folder, "locks"));
+        _map = PageMap.Create(Path.Combine(_folder, "map"), 0, me);
+        _map.Pin(Id, Written, Page(1));
         _source = new PageSource(new FixedTargets(_storage.Target), timeoutMs: 10_000, _metrics);
-        var files = new CacheFiles(_folder, PgVersion.Pg17, _cache, _locks, new EvictedPages());
-        var fetcher = new PageFetcher(_source, freeSpace: null, files.Evicted, new GroupRouter(1), _metrics);
-        _pages = new ReplayPages(new HoleFiller(files, fetcher), _cache, NullLogger.Instance);
+        var files = new CacheFiles(_folder, PgVersion.Pg17, _cache, _locks, _map);
+        var fetcher = new PageFetcher(_source, freeSpace: null, new GroupRouter(1), _metrics);
+        _pages = new ReplayPages(new HoleFiller(files, fetcher), NullLogger.Instance);
     }
 
     [Fact]
@@ -53,8 +58,7 @@ public sealed class ReplayPagesTests : IDisposable
         Assert.Equal(69, _metrics.Prefetched.Value);
         Assert.All(Enumerable.Range(0, 70), block => Assert.Equal(Page(block == Written ? (byte)1 : (byte)42), Read(block)));
         Assert.Equal(Blocks * PageRedo.PageSize, new FileInfo(_file).Length);
-        using var file = File.OpenHandle(_file);
-        Assert.Null(NativeFile.SeekData(file, 70 * PageRedo.PageSize));
+        Assert.Equal(PageSum.Absent, _map.SumOf(Id, 70));
 
         // They are known to be there, until they are evicted.
         Fetch([1, 2, 3]);
@@ -98,26 +102,25 @@ public sealed class ReplayPagesTests : IDisposable
 
     /// <summary>PostgreSQL's processes read without the file's lock.</summary>
     [Fact]
-    public async Task Who_reads_a_page_while_it_is_put_into_its_file_has_all_of_it()
+    public async Task Who_reads_a_page_while_it_is_written_has_all_of_it()
     {
         const int half = PageRedo.PageSize / 2;
-        ulong inode = LocalFiles.State(_file).Inode;
-        int entry = _cache.EntryOf(inode, 0);
+        Fetch([0]);
         using var file = File.OpenHandle(_file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
-        _locks.Enter(inode, 0, PageRedo.PageSize);
-        _cache.BeginPlacing(entry);
+        _locks.Enter(Id.Low);
         RandomAccess.Write(file, Page((byte)'x').AsSpan(half), 0);
         var reading = Tool.RunAsync("head", ["-c", $"{PageRedo.PageSize}", "base/5/16384"], _folder, new Dictionary<string, string>
         {
             ["LD_PRELOAD"] = await PgShim.EnsureAsync(TestContext.Current.CancellationToken),
             ["REDOUBT_SHIM_SOCKET"] = "nobody",
             ["REDOUBT_SHIM_LOCKS"] = Path.Combine(_folder, "locks"),
+            ["REDOUBT_SHIM_MAP"] = Path.Combine(_folder, "map"),
             ["REDOUBT_SHIM_CACHE"] = Path.Combine(_folder, "cache"),
         });
         Assert.NotSame(reading, await Task.WhenAny(reading, Task.Delay(1_000)));
         RandomAccess.Write(file, Page((byte)'x').AsSpan(half), half);
-        _cache.EndPlacing(entry);
-        _locks.Exit(inode);
+        _map.Pin(Id, 0, Page((byte)'x'));
+        _locks.Exit(Id.Low);
         var read = await reading;
         Assert.Equal("", read.Error);
         Assert.Equal(new string('x', PageRedo.PageSize), read.Output);
@@ -129,6 +132,7 @@ public sealed class ReplayPagesTests : IDisposable
         _source.Dispose();
         _cache.Dispose();
         _locks.Dispose();
+        _map.Dispose();
         _storage.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
@@ -155,13 +159,7 @@ public sealed class ReplayPagesTests : IDisposable
 
     private void Evict(int block)
     {
-        int entry = _cache.EntryOf(LocalFiles.State(_file).Inode, block / CachePage.ChunkPages);
-        _cache.CountPunch(entry);
-        using (var file = File.OpenHandle(_file, FileMode.Open, FileAccess.Write))
-        {
-            Assert.True(NativeFile.PunchHole(file, block * (long)PageRedo.PageSize, PageRedo.PageSize));
-        }
-
-        _cache.CountPunch(entry);
+        using var hold = _map.Enter(Id, (uint)(block / PageMap.ChunkPages));
+        hold.Evict((ushort)(1 << (block % PageMap.ChunkPages)));
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Redoubt.Local.Toolchain;
 
@@ -113,9 +112,9 @@ public sealed partial class CallTests : IDisposable
         string data = Path.Combine(_folder, "data"), cache = Path.Combine(_folder, "cache");
         Directory.CreateDirectory(Path.Combine(data, "base/pgsql_tmp"));
         Directory.CreateDirectory(Path.Combine(data, "base/5"));
-        byte[] shared = new byte[4096]; // struct cache_page: 64 entries, much room
+        byte[] shared = new byte[4096]; // struct cache_page: much room, which may be dirty
         "RDCC"u8.CopyTo(shared);
-        (shared[4], shared[8], shared[68]) = (3, 64, 1);
+        (shared[4], shared[68], shared[260], shared[268]) = (4, 1, 1, 1);
         await File.WriteAllBytesAsync(cache, shared);
         await using var server = new PageServer(Path.Combine(_folder, "agent.sock"), data) { FixedContents = [.. Enumerable.Range(0, 10 * 8192).Select(i => (byte)((i / 8192) + 1))] };
         var run = await Tool.RunAsync(
@@ -123,11 +122,8 @@ public sealed partial class CallTests : IDisposable
             [],
             data,
             new Dictionary<string, string> { ["LD_PRELOAD"] = await PgShim.EnsureAsync(default), ["REDOUBT_SHIM_SOCKET"] = server.SocketPath, ["REDOUBT_SHIM_CACHE"] = cache });
-        Assert.Equal("ok\n", run.Output + run.Error);
-
-        // cache_page.cut: this program has no log that could say when, so zeros of that file stay for good.
-        ulong[] cuts = MemoryMarshal.Cast<byte, ulong>((await File.ReadAllBytesAsync(cache)).AsSpan(256, 512)).ToArray();
-        Assert.Equal([ulong.MaxValue], cuts.Where(c => c != 0));
+        Assert.Equal("ok\n", run.Output);
+        Assert.Equal("pgshim: block 1 of base/pgsql_tmp/pgsql_tmp1.1 is damaged on the cache's disk, and storage does not have it\n", run.Error);
     }
 
     [Fact]

@@ -75,8 +75,8 @@ internal sealed class PageServer : IAsyncDisposable
     private async Task ServeAsync(Socket connection)
     {
         await using var stream = new NetworkStream(connection, ownsSocket: true);
-        byte[] head = new byte[16];
-        while (await stream.ReadAtLeastAsync(head, 16, throwOnEndOfStream: false, _stop.Token) == 16)
+        byte[] head = new byte[24];
+        while (await stream.ReadAtLeastAsync(head, 24, throwOnEndOfStream: false, _stop.Token) == 24)
         {
             Assert.Equal(0x47504452u, BinaryPrimitives.ReadUInt32LittleEndian(head));
             ushort op = BinaryPrimitives.ReadUInt16LittleEndian(head.AsSpan(4));
@@ -88,6 +88,12 @@ internal sealed class PageServer : IAsyncDisposable
             if (op == 2)
             {
                 Prefetches.Enqueue((path, first, count));
+                continue;
+            }
+
+            if (op == 3)
+            {
+                await stream.WriteAsync(BitConverter.GetBytes(ulong.MaxValue), _stop.Token); // not logged
                 continue;
             }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Shim.Tests;
 
@@ -15,6 +16,7 @@ public sealed class ReplyTests : IAsyncLifetime
     private readonly byte[] _stored = RandomBytes(seed: 1);
     private readonly byte[] _local = RandomBytes(seed: 2);
     private PageServer _server = null!;
+    private PageMap _map = null!;
 
     private string TablePath => Path.Combine(_folder, Table);
 
@@ -49,10 +51,10 @@ public sealed class ReplyTests : IAsyncLifetime
     {
         _server.Flags = DoNotKeep;
         Assert.Equal(_stored[offset..(offset + length)], await ReadAsync(offset, length));
-        Assert.Null(FirstData());
+        Assert.Equal(PageSum.Absent, _map.SumOf(FileId.Of(Table), 0));
         _server.Flags = 0;
         Assert.Equal(_stored[offset..(offset + length)], await ReadAsync(offset, length));
-        Assert.Equal(0, FirstData());
+        Assert.Equal(PageSum.Of(_stored.AsSpan(0, Page)), _map.SumOf(FileId.Of(Table), 0));
     }
 
     [Fact]
@@ -61,6 +63,30 @@ public sealed class ReplyTests : IAsyncLifetime
         _server.Flags = DoNotKeep;
         _server.Before = (_, _) => Task.Run(() => WriteLocal(block: 0));
         Assert.Equal(_local[..Page], await ReadAsync(0, Page));
+    }
+
+    [Fact]
+    public async Task Bytes_that_the_map_does_not_know_are_no_page()
+    {
+        using (var file = File.OpenHandle(TablePath, FileMode.Open, FileAccess.Write))
+        {
+            RandomAccess.Write(file, [_local.AsMemory(0, Page), new byte[Page]], 0);
+        }
+
+        Assert.Equal(_stored[..(2 * Page)], await ReadAsync(0, 2 * Page));
+    }
+
+    [Fact]
+    public async Task A_page_is_not_kept_if_one_of_its_chunk_was_dropped_meanwhile()
+    {
+        _server.Before = (_, _) =>
+        {
+            using var hold = _map.Enter(FileId.Of(Table), 0);
+            hold.Remove();
+            return Task.CompletedTask;
+        };
+        Assert.Equal(_stored[..Page], await ReadAsync(0, Page));
+        Assert.Equal(PageSum.Absent, _map.SumOf(FileId.Of(Table), 0));
     }
 
     [Fact]
@@ -83,6 +109,7 @@ public sealed class ReplyTests : IAsyncLifetime
         var built = await Tool.RunAsync("cc", ["-o", "pread", Path.Combine(AppContext.BaseDirectory, "pread.c")], _folder);
         Assert.True(built.ExitCode == 0, built.Error);
         Directory.CreateDirectory(Path.GetDirectoryName(TablePath)!);
+        _map = PageMap.Create(Path.Combine(_folder, "map"), 0, new OsAccount("me", 0, 0, MustChange: false));
 
         // Pages of a small relation are always kept.
         using var file = File.OpenHandle(TablePath, FileMode.CreateNew, FileAccess.Write);
@@ -92,6 +119,7 @@ public sealed class ReplyTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
+        _map.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -116,12 +144,7 @@ public sealed class ReplyTests : IAsyncLifetime
     {
         using var file = File.OpenHandle(TablePath, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         RandomAccess.Write(file, _local.AsSpan(block * Page, Page), block * (long)Page);
-    }
-
-    private long? FirstData()
-    {
-        using var file = File.OpenHandle(TablePath);
-        return NativeFile.SeekData(file, 0);
+        _map.Pin(FileId.Of(Table), block, _local.AsSpan(block * Page, Page));
     }
 
     private async Task<byte[]> ReadAsync(int offset, int length)
@@ -134,6 +157,7 @@ public sealed class ReplyTests : IAsyncLifetime
             {
                 ["LD_PRELOAD"] = await PgShim.EnsureAsync(default),
                 ["REDOUBT_SHIM_SOCKET"] = _server.SocketPath,
+                ["REDOUBT_SHIM_MAP"] = Path.Combine(_folder, "map"),
                 ["REDOUBT_SHIM_TIMEOUT_MS"] = "60000",
             });
         Assert.Equal("", run.Error);

@@ -60,7 +60,9 @@ public sealed class SkippedReplayTests
         var files = new SharedFiles(skipping.Folder, major);
         await using var storage = new PageServer(files.Socket, primary.Data);
         await ReplayAsync(stock, primary, end, null);
-        await ReplayAsync(skipping, primary, end, await files.EnvironmentAsync());
+        var environment = await files.EnvironmentAsync();
+        environment["REDOUBT_SHIM_MAP"] = files.MapPages(skipping.Data, table, index);
+        await ReplayAsync(skipping, primary, end, environment);
 
         Assert.Empty(storage.Gets);
         Assert.All([table + "_vm", frozen, frozen + "_vm"], file => Assert.Equal(Read(stock, file), Read(skipping, file)));

@@ -128,6 +128,12 @@ CHECK(InvalidBuffer == 0 && InvalidTransactionId == 0);
 
 SIZE(abi_item, ItemIdData); FIELD(abi_page, PageHeaderData, pd_upper); FIELD(abi_page, PageHeaderData, pd_linp[0]);
 FIELD(abi_page, PageHeaderData, pd_lower);
+FIELD(abi_page, PageHeaderData, pd_flags); FIELD(abi_tuple, HeapTupleHeaderData, t_infomask);
+FIELD_AS(abi_tuple, t_xmin, HeapTupleHeaderData, t_choice.t_heap.t_xmin);
+FIELD_AS(abi_tuple, t_xmax, HeapTupleHeaderData, t_choice.t_heap.t_xmax);
+FIELD_AS(abi_tuple, t_cid, HeapTupleHeaderData, t_choice.t_heap.t_field3.t_cid);
+VALUE(PD_ALL_VISIBLE); VALUE(LP_NORMAL); VALUE(SpecTokenOffsetNumber); VALUE(MAX_BT_CYCLE_ID); VALUE(HEAP_COMBOCID);
+VALUE(HEAP_XMAX_LOCK_ONLY); VALUE(HEAP_XMIN_FROZEN); VALUE(HEAP_XMAX_COMMITTED); VALUE(HEAP_XMAX_INVALID); VALUE(HEAP_XMAX_IS_MULTI);
 FIELD_AS(abi_tuple, bi_hi, HeapTupleHeaderData, t_ctid.ip_blkid.bi_hi);
 FIELD_AS(abi_tuple, bi_lo, HeapTupleHeaderData, t_ctid.ip_blkid.bi_lo);
 FIELD_AS(abi_tuple, ip_posid, HeapTupleHeaderData, t_ctid.ip_posid);

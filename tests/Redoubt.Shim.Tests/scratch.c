@@ -1,9 +1,10 @@
-/* Writes and cuts parts of a temporary file's pages, and a relation's file, in a folder laid out like a data directory; prints what went wrong. */
+/* Writes and cuts parts of a temporary file's pages, in a folder laid out like a data directory; prints what went wrong. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define PAGE 8192
@@ -34,9 +35,16 @@ int main(void)
     CHECK(ftruncate(fd, 8 * PAGE + 20) == 0 && pwrite(fd, own, PAGE, 8 * PAGE + 20) == PAGE && pread(fd, buffer, 4 * PAGE, 8 * PAGE) == PAGE + 20);
     CHECK(all(0, 20, 9) && all(20, PAGE + 20, 0x77));
 
-    /* A relation's file: the agent must hear that it was cut. */
-    fd = open("base/5/1", O_RDWR | O_CREAT, 0600);
-    CHECK(pwrite(fd, own, 3 * PAGE, 0) == 3 * PAGE && ftruncate(fd, PAGE) == 0);
+    /* Appends of any length, as logical decoding makes them. */
+    fd = open("base/pgsql_tmp/pgsql_tmp1.1", O_RDWR | O_CREAT | O_APPEND, 0600);
+    for (int i = 0; i < 20; i++) CHECK(write(fd, own, 1000) == 1000);
+    CHECK(pread(fd, buffer, sizeof buffer, 0) == 20000 && all(0, 20000, 0x77));
+
+    /* Only the disk has these bytes, so damage is an error. A new file of that name starts afresh. */
+    CHECK(syscall(SYS_ftruncate, fd, PAGE + 5) == 0 && pread(fd, buffer, PAGE, 0) == PAGE);
+    CHECK(pread(fd, buffer, 1, PAGE) == -1 && errno == EIO && lseek(fd, 0, SEEK_END) == 20000);
+    fd = open("base/pgsql_tmp/pgsql_tmp1.1", O_RDWR | O_CREAT | O_TRUNC, 0600);
+    CHECK(lseek(fd, 0, SEEK_END) == 0 && pwrite(fd, own, 1, PAGE) == 1 && pread(fd, buffer, 2 * PAGE, 0) == PAGE + 1 && all(0, PAGE, 0));
     if (!failed) puts("ok");
     return failed;
 }

@@ -1,3 +1,4 @@
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -25,7 +26,7 @@ internal sealed class Admission(long cacheBytes, Func<bool> hasSpareRoom)
         }
 
         ushort[] missed = _missed ??= new ushort[Math.Clamp(cacheBytes / PageRedo.PageSize / RememberedShare, 1, MostRemembered)];
-        ulong hash = FileLocks.Mix(FileLocks.Mix(((ulong)key.Rel.DbOid << 32) | key.Rel.RelNumber) + key.Block);
+        ulong hash = SharedHash.Mix(SharedHash.Mix(((ulong)key.Rel.DbOid << 32) | key.Rel.RelNumber) + key.Block);
         ushort tag = (ushort)((hash >> 48) | 1);
         return Interlocked.Exchange(ref missed[(uint)hash % (uint)missed.Length], tag) == tag;
     }

@@ -1,3 +1,4 @@
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -8,10 +9,10 @@ namespace Redoubt.Compute.Cache;
 /// </summary>
 /// <param name="root">The data directory.</param>
 /// <param name="version">PostgreSQL's version.</param>
-/// <param name="page">Free space, use and evictions.</param>
+/// <param name="page">Free space, and the limits of dirty pages.</param>
 /// <param name="locks">The files' locks.</param>
-/// <param name="evicted">What WAL does not say about evicted pages.</param>
-internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, EvictedPages evicted)
+/// <param name="map">Which pages are local.</param>
+internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, PageMap map)
 {
     private int _users;
     private int _isClosed;
@@ -20,7 +21,9 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
 
     public FileLocks Locks => locks;
 
-    public EvictedPages Evicted => evicted;
+    public PageMap Map => map;
+
+    public string Root => root;
 
     /// <summary>Null where all files exist.</summary>
     public DeferredFiles? Deferred { get; init; }
@@ -28,7 +31,7 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
     /// <summary>Null where no record is skipped.</summary>
     public IPageMarks? Marks { get; set; }
 
-    public string PathOf(in RelFileLocator rel, uint segment) => Path.Combine(root, RelPath.RelationFile(version, rel, Fork.Main, segment));
+    public string NameOf(in RelFileLocator rel, uint segment) => RelPath.RelationFile(version, rel, Fork.Main, segment);
 
     /// <summary>False after <see cref="Close"/>.</summary>
     public bool TryEnter()

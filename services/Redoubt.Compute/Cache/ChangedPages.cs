@@ -161,8 +161,8 @@ public sealed unsafe class ChangedPages : IDisposable
 
     private ulong* BucketOf(in PageKey key, out ulong whose)
     {
-        ulong h = FileLocks.Mix(((ulong)key.Rel.RelNumber << 32) | key.Block) ^ (((ulong)key.Rel.SpcOid << 32) | key.Rel.DbOid) ^ ((ulong)key.Fork << 60);
-        whose = FileLocks.Mix(h) | 1; // 0: nobody's
+        ulong h = SharedHash.Mix(((ulong)key.Rel.RelNumber << 32) | key.Block) ^ (((ulong)key.Rel.SpcOid << 32) | key.Rel.DbOid) ^ ((ulong)key.Fork << 60);
+        whose = SharedHash.Mix(h) | 1; // 0: nobody's
         uint chosen = (uint)(whose >> 1);
         uint bucket = key.Block == uint.MaxValue ? chosen & (CutBuckets - 1) : CutBuckets + (key.Fork == Fork.Main ? 0 : _buckets) + (chosen & (_buckets - 1));
         return (ulong*)(_memory + HeaderLength + ((long)bucket * BucketLength));

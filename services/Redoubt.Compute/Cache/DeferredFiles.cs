@@ -66,7 +66,7 @@ internal sealed class DeferredFiles : IDisposable
             return;
         }
 
-        _locks.Enter((ulong)entry, 0, 0);
+        _locks.Enter((ulong)entry);
         try
         {
             if (Read(StatesAt + entry, 1)[0] != 0)

@@ -1,18 +1,15 @@
 using System.Diagnostics;
 using System.Numerics;
-using Microsoft.Win32.SafeHandles;
-using Redoubt.Processes;
-using Redoubt.Protocol;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
 
 /// <summary>
-/// Keeps the data directory within its size: when room runs short, pages that were not used lately become holes again, and come back from storage when
+/// Keeps the data directory within its size: when room runs short, pages that were not used lately become absent again, and come back from storage when
 /// somebody asks for them. One thread.
 /// </summary>
 /// <remarks>
-/// A page may go when storage has it, at an LSN at which reads are served from now on [I]; what the log does not say of it is remembered (<see cref="HeapDetails"/>).
 /// Time is counted in what comes into the cache: a tick is a 64th of it. Chunks that were used in three ticks or more stay for one round of the cache longer
 /// than those that somebody only passed through. So do temporary files, whose pages have to be sent away first (<see cref="SpilledFiles"/>).
 /// </remarks>
@@ -34,22 +31,21 @@ internal sealed class Evictor : IDisposable
     private const int IdleMsPerFile = 5; // about a thousand times what a look at it takes
     private const long Never = long.MinValue / 2;
 
+    /// <summary>A file that takes so much more than its pages, and an eighth more, has space allocated between them.</summary>
+    private const long LeastGaps = 256 << 10;
+
+    private readonly CacheFiles _cache;
     private readonly CachePage _page;
-    private readonly FileLocks _locks;
     private readonly LocalFiles _files;
     private readonly DiskBudget _budget;
     private readonly LogFacts _facts;
-    private readonly EvictedPages _evicted;
-    private readonly GroupRouter _router;
-    private readonly Func<int, ulong> _readPoint;
+    private readonly MapSweep _sweep;
+    private readonly Func<ulong> _readPoint;
     private readonly ILogger _logger;
     private readonly Thread _thread;
-    private readonly byte[] _chunk = new byte[CachePage.ChunkLength];
-    private readonly byte[] _again = new byte[CachePage.ChunkLength];
-    private readonly List<CommandId> _commands = [];
+    private readonly byte[] _chunk = new byte[PageMap.ChunkLength];
     private readonly List<ulong> _chunks = [];  // youth, index of the file, chunk
     private int _next = -1;                     // in the list; -1: it is to be made
-    private readonly ulong[] _readPoints;
     private volatile bool _stopping;
     private long _taken;
     private long _moved;
@@ -58,21 +54,16 @@ internal sealed class Evictor : IDisposable
     private long _budgetedAt = Never;
     private long _budgetedRoom;
 
-    /// <param name="page">Shared with pgshim.</param>
-    /// <param name="locks">Shared with pgshim.</param>
+    /// <param name="cache">Shared with pgshim.</param>
     /// <param name="files">What there is.</param>
     /// <param name="budget">How much of it there may be.</param>
     /// <param name="facts">What the log says of pages that may go.</param>
-    /// <param name="evicted">Completes pages that come back.</param>
-    /// <param name="groups">How many there are.</param>
-    /// <param name="readPoint">Where pages of a group are read from now on; never goes back.</param>
+    /// <param name="readPoint">Every group is read there or later from now on.</param>
     /// <param name="logger">Told of what nobody expects.</param>
-    public Evictor(
-        CachePage page, FileLocks locks, LocalFiles files, DiskBudget budget, LogFacts facts, EvictedPages evicted, int groups, Func<int, ulong> readPoint, ILogger logger)
+    public Evictor(CacheFiles cache, LocalFiles files, DiskBudget budget, LogFacts facts, Func<ulong> readPoint, ILogger logger)
     {
-        (_page, _locks, _files, _budget, _facts, _evicted, _readPoint, _logger) = (page, locks, files, budget, facts, evicted, readPoint, logger);
-        _router = new GroupRouter(groups);
-        _readPoints = new ulong[groups];
+        (_cache, _page, _files, _budget, _facts, _readPoint, _logger) = (cache, cache.Page, files, budget, facts, readPoint, logger);
+        _sweep = new MapSweep(cache.Map);
         _thread = new Thread(Run) { Name = "evictor", IsBackground = true };
     }
 
@@ -81,6 +72,9 @@ internal sealed class Evictor : IDisposable
 
     /// <summary>PostgreSQL's own log: what is more than its share goes before any page.</summary>
     public required LocalLog Log { get; init; }
+
+    /// <summary>End of the WAL that is on a write quorum; on a replica, that is replayed.</summary>
+    public required Func<Lsn> Handled { get; init; }
 
     /// <summary>Files that exist although no look finds them.</summary>
     public required DeferredFiles Deferred { get; init; }
@@ -109,6 +103,7 @@ internal sealed class Evictor : IDisposable
     public void Start()
     {
         _page.AddRoom(_budget.High - _page.Room);
+        _page.SetOldestRunning(_facts.OldestRunning);
         _thread.Start();
     }
 
@@ -146,6 +141,8 @@ internal sealed class Evictor : IDisposable
                     return;
                 }
 
+                _page.SetOldestRunning(_facts.OldestRunning);
+                _sweep.RunIfDue(_cache.Map.Writes + Evicted, _readPoint, _facts.FinishedAt);
                 CountTicks(ref room);
                 room += Log.Discard();
                 bool isShort = _page.Room < _budget.Low;
@@ -159,7 +156,6 @@ internal sealed class Evictor : IDisposable
                         Look();
                     }
 
-                    _evicted.Forget(_facts.Finished);
                     long freed = 0;
                     if (_page.Room < _budget.Low)
                     {
@@ -238,13 +234,13 @@ internal sealed class Evictor : IDisposable
         _moved = Left?.Taken ?? 0;
         _chunks.Clear();
         _next = -1;
-        AskReadPoints();
+        ulong readPoint = _readPoint();
         _facts.BeginLook();
         var wasDeferred = Deferred.Snapshot(); // first, or a file that is created in between would be in neither
         _files.Look();
         if (_files.IsComplete)
         {
-            _facts.ForgetMissing(rel => _files.Seen.Contains(rel) || wasDeferred(rel), _readPoints.Min());
+            _facts.ForgetMissing(rel => _files.Seen.Contains(rel) || wasDeferred(rel), readPoint);
         }
 
         Spilled.ForgetMissing(_files.Root);
@@ -258,19 +254,10 @@ internal sealed class Evictor : IDisposable
         _lookMs = (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
     }
 
-    private void AskReadPoints()
-    {
-        for (int group = 0; group < _readPoints.Length; group++)
-        {
-            _readPoints[group] = _readPoint(group);
-        }
-    }
-
     /// <summary>Evicts what was not used for longest until so many bytes are free, or nothing more can go.</summary>
     /// <returns>Bytes freed.</returns>
     private long Evict(long wanted)
     {
-        AskReadPoints();
         // The reserve is for the log too; when half of it has gone, pages alone do not help.
         long freed = Log.Free(wanted, _page.Room < -_budget.Low ? 0 : LogOnDisk.Most(_budget.Size), evenOfSlots: false);
         if (freed < wanted && Left?.Free(wanted - freed) is { } left)
@@ -281,96 +268,88 @@ internal sealed class Evictor : IDisposable
 
         if (freed < wanted && _next < 0)
         {
-            FindChunks();
+            freed += FindChunks();
         }
 
-        SafeFileHandle? handle = null;
+        ChunkEviction? eviction = null;
+        ulong durable = Math.Max(_readPoint(), Handled().Value);
         try
         {
             for (int opened = -1; freed < wanted && _next < _chunks.Count && !_stopping; _next++)
             {
                 ulong found = _chunks[_next];
                 int index = (int)(found >> ChunkBits & uint.MaxValue);
-                long chunk = (long)(found & ((1 << ChunkBits) - 1));
+                uint chunk = (uint)(found & ((1 << ChunkBits) - 1));
                 var file = _files.Relations[index];
-                int entry = _page.EntryOf(file.Inode, chunk);
-                if (Youth(file, entry) > (int)(found >> (32 + ChunkBits)))
+                if (Youth(file, _cache.Map.Look(file.Id, chunk)) > (int)(found >> (32 + ChunkBits)))
                 {
                     continue; // used since
                 }
 
                 if (index != opened)
                 {
-                    handle?.Dispose();
-                    handle = Open(file);
+                    eviction?.Dispose();
+                    eviction = ChunkEviction.Open(_cache, file);
                     opened = index;
                 }
 
-                freed += handle is null ? 0 : file.Temporary is null ? EvictChunk(file, handle, chunk, entry) : SpillChunk(file, handle, chunk, entry);
+                long bytes = (file.Temporary is null ? eviction?.Evict(chunk, durable) : eviction?.Spill(chunk, Spilled, _chunk)) ?? 0;
+                _page.AddRoom(bytes);
+                Evicted += bytes / PageRedo.PageSize;
+                freed += bytes;
             }
         }
         finally
         {
-            handle?.Dispose();
+            eviction?.Dispose();
         }
 
         return freed;
     }
 
-    /// <summary>Once after each look at the files, when room is short: lists what is here of relations whose pages may go, the oldest first. The files say what that is, not <see cref="CachePage"/>, in which chunks share entries.</summary>
-    private void FindChunks()
+    /// <summary>Once after each look at the files, when room is short: lists the chunks that take space and may go, the oldest first.</summary>
+    /// <returns>Bytes freed between them.</returns>
+    private long FindChunks()
     {
-        long began = Stopwatch.GetTimestamp();
-        ulong readPoint = _readPoints.Min();
-        for (int i = 0; i < _files.Relations.Count && !_stopping; i++)
+        long began = Stopwatch.GetTimestamp(), freed = 0;
+        ulong readPoint = _readPoint();
+        var indexes = new Dictionary<FileId, int>();
+        foreach (var (i, file) in _files.Relations.Index().Where(f => f.Item.Temporary is not null || _facts.Holds(f.Item.First.Rel, readPoint)))
         {
-            var file = _files.Relations[i];
-            if (file.Temporary is null && !_facts.Holds(file.First.Rel, readPoint))
-            {
-                continue;
-            }
+            indexes[file.Id] = i;
+        }
 
-            using var handle = Open(file);
-            for (long? at = handle is null ? null : NativeFile.SeekData(handle, 0); at is { } data; at = NativeFile.SeekData(handle!, (data / CachePage.ChunkLength + 1) * CachePage.ChunkLength))
+        long[] stored = new long[_files.Relations.Count];
+        foreach (var entry in _cache.Map.Scan())
+        {
+            if (entry is { Number: < 1 << ChunkBits, Stored: not 0 } && indexes.TryGetValue(entry.File, out int i))
             {
-                long chunk = data / CachePage.ChunkLength;
-                _chunks.Add((ulong)Youth(file, _page.EntryOf(file.Inode, chunk)) << (32 + ChunkBits) | (ulong)i << ChunkBits | (ulong)chunk);
+                stored[i] += BitOperations.PopCount(entry.Stored) * (long)PageRedo.PageSize;
+                _chunks.Add((ulong)Youth(_files.Relations[i], entry) << (32 + ChunkBits) | (ulong)i << ChunkBits | entry.Number);
             }
         }
 
+        foreach (int i in indexes.Values.Where(i => _files.Relations[i].Allocated - stored[i] >= Math.Max(LeastGaps, stored[i] / 8)))
+        {
+            using var eviction = ChunkEviction.Open(_cache, _files.Relations[i]);
+            freed += eviction?.FreeGaps() ?? 0;
+        }
+
+        _page.AddRoom(freed);
         _chunks.Sort();
         _next = 0;
         _lookMs += (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        return freed;
     }
 
-    /// <summary>Null when the file is another's by now, or nobody's.</summary>
-    private static SafeFileHandle? Open(in LocalFiles.RelationFile file)
-    {
-        try
-        {
-            var handle = File.OpenHandle(file.Path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            if (LocalFiles.IsThere(file))
-            {
-                return handle;
-            }
-
-            handle.Dispose();
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            // Dropped.
-        }
-
-        return null;
-    }
-
-    /// <summary>Who has least goes first.</summary>
-    private int Youth(in LocalFiles.RelationFile file, int entry) => Oldest - Age(entry) + (file.Temporary is null ? 0 : TicksOfCache);
+    /// <summary>Who has least goes first: the outdated bytes of dropped pages before any page.</summary>
+    private int Youth(in LocalFiles.RelationFile file, in MapEntry entry) =>
+        entry.PagesAbove(PageSum.Zeros) == 0 ? 0 : Oldest - Age(entry.Used) + (file.Temporary is null ? 0 : TicksOfCache);
 
     /// <summary>How long a chunk was not used, in ticks.</summary>
-    private int Age(int entry)
+    private int Age(uint used)
     {
-        var (tick, times) = _page.Used(entry);
+        uint tick = used >> 8, times = used & 255;
         if (times == 0)
         {
             return Oldest;
@@ -378,164 +357,5 @@ internal sealed class Evictor : IDisposable
 
         int age = (int)((_page.Tick - tick) & (CachePage.TickCircle - 1));
         return times >= OftenUsed ? Math.Clamp(age - TicksOfCache, 0, Oldest) : Math.Min(age, Oldest);
-    }
-
-    /// <summary>Makes holes of a chunk's pages that may go.</summary>
-    private long EvictChunk(in LocalFiles.RelationFile file, SafeFileHandle handle, long chunk, int entry)
-    {
-        long offset = chunk * CachePage.ChunkLength;
-        _locks.Enter(file.Inode, offset, CachePage.ChunkLength);
-        try
-        {
-            var (pages, present) = ReadData(handle, offset);
-            uint go = 0, stay = 0;
-            for (int i = 0; i < pages; i++)
-            {
-                if ((present >> i & 1) == 0)
-                {
-                    continue;
-                }
-
-                var page = _chunk.AsSpan(i * PageRedo.PageSize, PageRedo.PageSize);
-                var key = file.First with { Block = file.First.Block + (uint)((offset / PageRedo.PageSize) + i) };
-                _commands.Clear();
-                if (page.IndexOfAnyExcept((byte)0) < 0)
-                {
-                    long at = offset + (i * (long)PageRedo.PageSize);
-                    if (NativeFile.SeekData(handle, at) != at)
-                    {
-                        continue; // a hole
-                    }
-
-                    // PostgreSQL has not begun it, or has it in its buffers only. Storage knows nothing of it, unless a page was there that has been cut off since.
-                    bool mayGo = _page.CutBefore(file.Inode) <= _readPoints[_router.GroupOf(key)];
-                    (go, stay) = mayGo ? (go | 1u << i, stay) : (go, stay | 1u << i);
-                    continue;
-                }
-
-                if (HeapDetails.MayGo(page, _readPoints[_router.GroupOf(key)], _facts.OldestRunning, _commands, out bool isAllVisible))
-                {
-                    _evicted.Remember(key, isAllVisible, _commands, _facts.Reports);
-                    go |= 1u << i;
-                }
-                else
-                {
-                    stay |= 1u << i;
-                }
-            }
-
-            long freed = Punch(handle, offset, go, stay, entry, pages);
-            if (stay == 0 && go != 0)
-            {
-                _page.Clear(entry);
-            }
-            else
-            {
-                _page.Touch(entry); // not looked at again soon
-            }
-
-            return freed;
-        }
-        finally
-        {
-            _locks.Exit(file.Inode);
-        }
-    }
-
-    /// <summary>Reads the pages of a chunk that are no holes: reading a hole would fill the kernel's cache with zeros.</summary>
-    /// <returns>How many pages the chunk has, and a bit for each that was read.</returns>
-    private (int Pages, uint Present) ReadData(SafeFileHandle handle, long offset)
-    {
-        int pages = (int)Math.Clamp((RandomAccess.GetLength(handle) - offset) / PageRedo.PageSize, 0, CachePage.ChunkPages);
-        uint present = 0;
-        for (long i = 0; i < pages && NativeFile.SeekData(handle, offset + (i * PageRedo.PageSize)) is { } data; i++)
-        {
-            i = (data - offset) / PageRedo.PageSize;
-            present |= i < pages ? 1u << (int)i : 0;
-        }
-
-        for (uint rest = present; rest != 0;)
-        {
-            int first = BitOperations.TrailingZeroCount(rest), count = BitOperations.TrailingZeroCount(~(rest >> first));
-            var run = _chunk.AsSpan(first * PageRedo.PageSize, count * PageRedo.PageSize);
-            if (RandomAccess.Read(handle, run, offset + (first * PageRedo.PageSize)) != run.Length)
-            {
-                return default;
-            }
-
-            rest &= uint.MaxValue << (first + count);
-        }
-
-        return (pages, present);
-    }
-
-    /// <summary>Sends a chunk of a temporary file away and makes holes of it. Nobody waits for that: what was written meanwhile stays.</summary>
-    private long SpillChunk(in LocalFiles.RelationFile file, SafeFileHandle handle, long chunk, int entry)
-    {
-        long offset = chunk * CachePage.ChunkLength;
-        int pages = RandomAccess.Read(handle, _chunk, offset) / PageRedo.PageSize;
-        uint go = 0;
-        for (int i = 0; i < pages; i++)
-        {
-            go |= _chunk.AsSpan(i * PageRedo.PageSize, PageRedo.PageSize).IndexOfAnyExcept((byte)0) < 0 ? 0 : 1u << i;
-        }
-
-        if (go == 0 || !Spilled.Put(file.Temporary!, chunk, _chunk, go))
-        {
-            return 0;
-        }
-
-        _locks.Enter(file.Inode, offset, CachePage.ChunkLength);
-        try
-        {
-            int still = RandomAccess.Read(handle, _again, offset) / PageRedo.PageSize;
-            for (int i = 0; i < pages; i++)
-            {
-                var page = new Range(i * PageRedo.PageSize, (i + 1) * PageRedo.PageSize);
-                go &= i < still && _chunk.AsSpan(page).SequenceEqual(_again.AsSpan(page)) ? uint.MaxValue : ~(1u << i);
-            }
-
-            return Punch(handle, offset, go, stay: ~go, entry, pages);
-        }
-        finally
-        {
-            _locks.Exit(file.Inode);
-        }
-    }
-
-    /// <summary>Pages that neither go nor stay are holes already: one call reaches across them.</summary>
-    private long Punch(SafeFileHandle handle, long offset, uint go, uint stay, int entry, int pages)
-    {
-        if (go == 0)
-        {
-            return 0;
-        }
-
-        long freed = 0;
-        _page.CountPunch(entry);
-        try
-        {
-            for (int i = 0; i < pages; i++)
-            {
-                int begin = i, going = 0;
-                while (i < pages && (stay >> i & 1) == 0)
-                {
-                    going += (int)(go >> i++ & 1);
-                }
-
-                if (going > 0 && NativeFile.PunchHole(handle, offset + (begin * (long)PageRedo.PageSize), (i - begin) * (long)PageRedo.PageSize))
-                {
-                    freed += going * (long)PageRedo.PageSize;
-                }
-            }
-        }
-        finally
-        {
-            _page.CountPunch(entry);
-        }
-
-        _page.AddRoom(freed);
-        Evicted += freed / PageRedo.PageSize;
-        return freed;
     }
 }

@@ -1,29 +1,28 @@
 using System.Buffers;
-using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Puts pages from storage into the holes of main-fork files before PostgreSQL reads them. For one thread at a time.</summary>
-/// <remarks>
-/// The rules are those by which pgshim keeps a page that it has fetched: the page goes only into a hole inside the file, under the file's
-/// lock, and only if nothing in its chunk was evicted since it was requested. A page that is left out is fetched when it is read.
-/// </remarks>
+/// <summary>Puts absent pages of main forks into their files before PostgreSQL reads them. For one thread at a time.</summary>
+/// <remarks>The rules are those by which pgshim keeps a fetched page (store.c). A page that is left out is fetched at its read.</remarks>
 internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDisposable
 {
     private const int Size = PageRedo.PageSize;
     private const int RoomWaitMs = 20;
     private const int FlagsAt = 10; // pd_flags
+    private const int AllVisible = 4; // PD_ALL_VISIBLE, storage/bufpage.h
 
     private readonly OpenFiles _files = new(cache);
     private readonly Hole[] _holes = new Hole[PageStream.MaxPages];
     private readonly PageKey[] _keys = new PageKey[PageStream.MaxPages];
+    private readonly ulong[] _atLeast = new ulong[PageStream.MaxPages];
 
-    /// <summary>Is told of each page that is in its file: its chunk's entry, and that entry's count of evictions.</summary>
-    public Action<PageKey, int, int>? IsLocal { get; set; }
+    /// <summary>While the disk has a backlog, <see cref="Fill"/> waits as long as this returns true. Without it, it ends at once.</summary>
+    public Func<bool>? WaitsForDisk { get; set; }
 
-    /// <summary>Fills those of the pages that are holes. It stops when the cache has no room or is closed.</summary>
+    /// <summary>Fills those of the pages that are absent. It stops when the cache has no room or is closed.</summary>
     /// <returns>How many pages it has put into their files.</returns>
     /// <exception cref="PageUnavailableException">No segment served them at the first attempt.</exception>
     public int Fill(ReadOnlySpan<PageKey> sorted)
@@ -34,7 +33,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
             byte[] buffer = ArrayPool<byte>.Shared.Rent(count * Size);
             try
             {
-                fetcher.Prefetch(_keys.AsSpan(0, count), buffer.AsSpan(0, count * Size));
+                fetcher.Prefetch(_keys.AsSpan(0, count), buffer.AsSpan(0, count * Size), _atLeast);
                 placed += Place(count, buffer);
             }
             finally
@@ -51,7 +50,14 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
 
     private static long OffsetOf(in PageKey key) => key.Block % RelPath.SegmentBlocks * (long)Size;
 
-    /// <summary>Takes keys from the front until there are enough holes for a request.</summary>
+    private static uint ChunkOf(in PageKey key) => key.Block % RelPath.SegmentBlocks / PageMap.ChunkPages;
+
+    private static int PageOf(in PageKey key) => (int)(key.Block % PageMap.ChunkPages);
+
+    private static bool IsSameFile(in PageKey a, in PageKey b) =>
+        a.Rel == b.Rel && a.Fork == b.Fork && a.Block / RelPath.SegmentBlocks == b.Block / RelPath.SegmentBlocks;
+
+    /// <summary>Takes keys from the front until there are enough absent pages for a request.</summary>
     private int FindHoles(ref ReadOnlySpan<PageKey> sorted)
     {
         if (!cache.TryEnter())
@@ -63,16 +69,10 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         {
             _files.Trim();
             OpenFiles.OpenFile? file = null;
-            long holeEnd = 0, dataEnd = 0;
             int count = 0, i = 0;
             for (; i < sorted.Length && count < _holes.Length; i++)
             {
                 var key = sorted[i];
-                if (i > 0 && key == sorted[i - 1])
-                {
-                    continue;
-                }
-
                 if (i == 0 || !IsSameFile(key, sorted[i - 1]))
                 {
                     if (count == 0)
@@ -80,32 +80,24 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
                         _files.Trim();
                     }
 
-                    (file, holeEnd, dataEnd) = (_files.Of(key), 0, 0);
+                    file = _files.Of(key);
                 }
 
-                long offset = OffsetOf(key);
-                if (file is null || key.Fork != Fork.Main || offset + Size > file.Length)
+                if (file is null || key.Fork != Fork.Main || OffsetOf(key) + Size > file.Length || (i > 0 && key == sorted[i - 1]))
                 {
                     continue;
                 }
 
-                int entry = cache.Page.EntryOf(file.Inode, offset / CachePage.ChunkLength), punched = cache.Page.Punched(entry);
-                if (offset >= Math.Max(holeEnd, dataEnd))
+                ulong mark = cache.Marks?.MarkOf(key) ?? 0;
+                using var hold = cache.Map.Enter(file.Id, ChunkOf(key));
+                if (hold.Entry.Sums[PageOf(key)] != PageSum.Absent)
                 {
-                    holeEnd = NativeFile.SeekData(file.Handle, offset) ?? file.Length;
-                    bool runGoesOn = i + 1 < sorted.Length && sorted[i + 1] == key with { Block = key.Block + 1 };
-                    dataEnd = holeEnd == offset && runGoesOn ? NativeFile.SeekHole(file.Handle, offset) : 0;
+                    continue;
                 }
 
-                if (offset < holeEnd)
-                {
-                    _keys[count] = key;
-                    _holes[count++] = new Hole(file, entry, punched, cache.Marks?.MarkOf(key) ?? 0);
-                }
-                else
-                {
-                    IsLocal?.Invoke(key, entry, punched);
-                }
+                _atLeast[count] = hold.Entry.Dropped;
+                _keys[count] = key;
+                _holes[count++] = new Hole(file, hold.Changes, mark, ((hold.Entry.Visible >> PageOf(key)) & 1) != 0);
             }
 
             sorted = sorted[i..];
@@ -117,22 +109,17 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         }
     }
 
-    private static bool IsSameFile(in PageKey a, in PageKey b) =>
-        a.Rel == b.Rel && a.Fork == b.Fork && a.Block / RelPath.SegmentBlocks == b.Block / RelPath.SegmentBlocks;
-
     /// <summary>Gives the evictor a moment: a page that finds no room was fetched in vain.</summary>
     private bool WaitForRoom()
     {
-        for (int waited = 0; cache.TryEnter(); waited++)
+        for (int waited = 0; cache.TryEnter(); Thread.Sleep(1))
         {
-            bool hasRoom = cache.Page.HasRoomToPrefetch;
+            bool hasRoom = cache.Page.HasRoomToPrefetch, hasBacklog = cache.Map.Dirty >= cache.Page.MostDirty;
             cache.Exit();
-            if (hasRoom || waited == RoomWaitMs)
+            if (hasBacklog ? WaitsForDisk?.Invoke() != true : hasRoom || waited++ == RoomWaitMs)
             {
-                return hasRoom;
+                return hasRoom && !hasBacklog;
             }
-
-            Thread.Sleep(1);
         }
 
         return false;
@@ -158,6 +145,11 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
                 placed += cache.Page.Room > 0 ? PlaceRun(begin, end, pages) : 0;
             }
 
+            if (cache.Map.Dirty > cache.Page.MostDirty / 2)
+            {
+                cache.Page.WakeWriteback();
+            }
+
             return placed;
         }
         finally
@@ -170,20 +162,14 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
     private int PlaceRun(int begin, int end, Span<byte> pages)
     {
         var file = _holes[begin].File;
-        cache.Locks.Enter(file.Inode, OffsetOf(_keys[begin]), (end - begin) * (long)Size);
+        cache.Locks.Enter(file.Id.Low);
         try
         {
-            long length = RandomAccess.GetLength(file.Handle), holeEnd = 0;
+            var now = cache.Map.Look(file.Id, MapEntry.OfFile);
             int placed = 0, from = begin;
             for (int i = begin; i < end; i++)
             {
-                long offset = OffsetOf(_keys[i]);
-                if (offset >= holeEnd && offset < length)
-                {
-                    holeEnd = NativeFile.SeekData(file.Handle, offset) ?? length;
-                }
-
-                if (offset + Size > holeEnd || !TryComplete(i, pages.Slice(i * Size, Size)))
+                if (now.Serial != file.Serial || OffsetOf(_keys[i]) + Size > now.Length || !MayPlace(i, pages.Slice(i * Size, Size)))
                 {
                     placed += Write(from, i, pages);
                     from = i + 1;
@@ -194,77 +180,69 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         }
         finally
         {
-            cache.Locks.Exit(file.Inode);
+            cache.Locks.Exit(file.Id.Low);
         }
     }
 
-    /// <summary>False if the fetched page may not go into its hole.</summary>
-    private bool TryComplete(int i, Span<byte> page)
+    private bool MayPlace(int i, ReadOnlySpan<byte> page)
     {
-        if (cache.Page.Punched(_holes[i].Entry) != _holes[i].Punched || (cache.Marks?.MarkOf(_keys[i]) ?? 0) != _holes[i].Mark)
+        // The run after a crash would reuse the page without its flag.
+        if ((_holes[i].IsVisible && (page[FlagsAt] & AllVisible) == 0) || (cache.Marks?.MarkOf(_keys[i]) ?? 0) != _holes[i].Mark)
         {
             return false;
         }
 
-        // An evicted page can still be in shared buffers and change there. Its remembered all-visible flag is then outdated, and after
-        // a crash a page with that flag and storage's LSN would be reused.
-        byte flags = page[FlagsAt];
-        cache.Evicted.Complete(_keys[i], page);
-        return page[FlagsAt] == flags;
+        using var hold = cache.Map.Enter(_holes[i].File.Id, ChunkOf(_keys[i]));
+        return hold.Changes == _holes[i].Changes && hold.Entry.Sums[PageOf(_keys[i])] == PageSum.Absent;
     }
 
     private int Write(int begin, int end, ReadOnlySpan<byte> pages)
     {
-        if (begin == end)
-        {
-            return 0;
-        }
-
-        var (file, offset, length) = (_holes[begin].File.Handle, OffsetOf(_keys[begin]), (end - begin) * Size);
-        ForEachChunk(begin, end, static (page, entry) => page.BeginPlacing(entry));
+        int placed = 0;
         try
         {
-            RandomAccess.Write(file, pages.Slice(begin * Size, length), offset);
+            if (end > begin)
+            {
+                RandomAccess.Write(_holes[begin].File.Handle, pages[(begin * Size)..(end * Size)], OffsetOf(_keys[begin]));
+            }
+
+            for (int i = begin; i < end; i++)
+            {
+                placed += Enter(i, PageSum.Of(pages.Slice(i * Size, Size))) ? 1 : 0;
+            }
         }
         catch (IOException)
         {
-            // A full disk, and perhaps half a page.
-            if (!NativeFile.PunchHole(file, offset, length))
-            {
-                Environment.FailFast("half a page was written, and cannot be taken back");
-            }
-
-            return 0;
-        }
-        finally
-        {
-            ForEachChunk(begin, end, static (page, entry) => page.EndPlacing(entry));
+            // The disk or the map is full. The other pages stay absent, whatever was written of them.
         }
 
-        ForEachChunk(begin, end, static (page, entry) => page.Touch(entry));
-        cache.Page.TakeRoom(length);
-        for (int i = begin; i < end; i++)
-        {
-            IsLocal?.Invoke(_keys[i], _holes[i].Entry, _holes[i].Punched);
-        }
-
-        return end - begin;
+        return placed;
     }
 
-    private void ForEachChunk(int begin, int end, Action<CachePage, int> act)
+    /// <summary>A drop needs no file lock, so the page is checked again.</summary>
+    private bool Enter(int i, uint sum)
     {
-        for (int i = begin; i < end; i++)
+        ushort page = (ushort)(1 << PageOf(_keys[i]));
+        using var hold = cache.Map.Enter(_holes[i].File.Id, ChunkOf(_keys[i]));
+        ref var entry = ref hold.Create();
+        if ((entry.Stored & page) == 0)
         {
-            if (i == begin || _keys[i].Block % CachePage.ChunkPages == 0)
-            {
-                act(cache.Page, _holes[i].Entry);
-            }
+            cache.Page.TakeRoom(Size);
         }
+
+        hold.NoteStored(page);
+        entry.Touch(cache.Page.Tick);
+        if (hold.Changes != _holes[i].Changes)
+        {
+            return false;
+        }
+
+        entry.Sums[PageOf(_keys[i])] = sum;
+        entry.Pinned &= (ushort)~page;
+        entry.Only &= (ushort)~page;
+        return true;
     }
 
-    /// <param name="File">Where it is.</param>
-    /// <param name="Entry">Its chunk's, in <see cref="CachePage"/>.</param>
-    /// <param name="Punched">That entry's count of evictions before the page was requested.</param>
-    /// <param name="Mark">Its <see cref="IPageMarks.MarkOf"/> at that time.</param>
-    private readonly record struct Hole(OpenFiles.OpenFile File, int Entry, int Punched, ulong Mark);
+    /// <summary>An absent page, with what was known of it before it was requested.</summary>
+    private readonly record struct Hole(OpenFiles.OpenFile File, uint Changes, ulong Mark, bool IsVisible);
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -24,6 +25,7 @@ internal sealed class LeftPages : IDisposable
     private readonly ChangedPages _changed;
     private readonly LogFacts _facts;
     private readonly List<LeftFolder> _folders;
+    private readonly Lazy<Dictionary<(FileId File, uint Chunk), ChunkSums>>[] _sums;
     private readonly ConcurrentDictionary<(int Folder, PageKey File), Entry?> _files = [];
     private readonly Lock[] _taking = [.. Enumerable.Range(0, 64).Select(_ => new Lock())];
     private long _taken;
@@ -38,6 +40,7 @@ internal sealed class LeftPages : IDisposable
     {
         (_version, _changed, _facts) = (version, changed, facts);
         _folders = [.. folders];
+        _sums = [.. _folders.Select(folder => new Lazy<Dictionary<(FileId, uint), ChunkSums>>(folder.ReadSums))];
     }
 
     /// <summary>Pages taken so far.</summary>
@@ -70,12 +73,15 @@ internal sealed class LeftPages : IDisposable
             long offset = key.Block % RelPath.SegmentBlocks * (long)PageRedo.PageSize;
             try
             {
-                if (RandomAccess.Read(file.Handle, page, offset) != PageRedo.PageSize || page.IndexOfAnyExcept((byte)0) < 0)
+                // A page that was dropped, torn by the crash, damaged or taken already does not have its checksum.
+                _sums[folder].Value.TryGetValue((file.Id, (uint)(offset / PageMap.ChunkLength)), out var sums);
+                uint sum = sums[(int)(key.Block % PageMap.ChunkPages)];
+                if (sum <= PageSum.Zeros || RandomAccess.Read(file.Handle, page, offset) != PageRedo.PageSize || PageSum.Of(page) != sum)
                 {
                     continue;
                 }
 
-                if (!IsCurrent(key, page, _folders[folder]) || _folders[folder].Interrupted.Concern(file.Inode, offset))
+                if (!IsCurrent(key, page, _folders[folder]))
                 {
                     return false; // older folders have nothing newer
                 }
@@ -162,17 +168,17 @@ internal sealed class LeftPages : IDisposable
             return known;
         }
 
-        string path = Path.Combine(_folders[folder].Path, RelPath.RelationFile(_version, key.Rel, Fork.Main, file.Block));
+        string name = RelPath.RelationFile(_version, key.Rel, Fork.Main, file.Block), path = Path.Combine(_folders[folder].Path, name);
         if (!File.Exists(path))
         {
             _files.TryAdd((folder, file), null);
             return null;
         }
 
-        var opened = new Entry(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete), NativeFile.Identity(path).Inode);
+        var opened = new Entry(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete), FileId.Of(name));
         isKept = Interlocked.Increment(ref _opened) <= MostOpen && _files.TryAdd((folder, file), opened);
         return opened;
     }
 
-    private sealed record Entry(SafeFileHandle Handle, ulong Inode);
+    private sealed record Entry(SafeFileHandle Handle, FileId Id);
 }

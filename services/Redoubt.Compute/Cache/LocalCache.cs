@@ -14,37 +14,45 @@ internal sealed class LocalCache : IDisposable
 
     private readonly LocalLog _log;
     private readonly Evictor _evictor;
+    private readonly Writeback _writeback;
+    private readonly LogFacts _facts;
+    private readonly Func<ulong> _readPoint;
     private readonly DiskBudget _budget;
     private readonly SpilledFiles _spilled;
     private readonly CacheFiles _shared;
     private readonly long _prefetchBytes;
 
     /// <summary>Begins: the data directory is made, and PostgreSQL does not run yet. `write` has it write a checkpoint once it runs. `left` is a primary's; `logHandled` is as <see cref="LocalLog"/> takes it.</summary>
-    public LocalCache(CacheSetup files, ComputeOptions options, LogFacts facts, EvictedPages evicted, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
+    public LocalCache(CacheSetup files, ComputeOptions options, LogFacts facts, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
     {
         _budget = files.Budget;
         _spilled = spilled;
+        _facts = facts;
+        _readPoint = () => Enumerable.Range(0, options.Shape.Groups).Min(readPoint);
+        KeepsPages = options.KeepsPages;
         Page = new CachePage(files.CachePage);
         Locks = new FileLocks(files.Locks);
         Deferred = new DeferredFiles(options.PgData, options.PgVersion, files.Owner, Locks);
-        _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted) { Deferred = Deferred };
+        _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, files.Map) { Deferred = Deferred };
         _prefetchBytes = (long)options.CacheSizeMb << 20;
         IsStorageRemote = !options.Segments.All(segment => segment.Address.IsLoopback);
         _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = files.IsDecoded };
         var local = new LocalFiles(options.PgData) { MovesDecodedChanges = files.IsDecoded };
-        _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
+        _evictor = new Evictor(_shared, local, _budget, facts, _readPoint, logger)
         {
             Deferred = Deferred,
             FirstLookAfter = files.IsWake ? WakeTime : TimeSpan.Zero,
+            Handled = logHandled,
             Left = left,
             Log = _log,
             Spilled = spilled,
             Write = write,
         };
         _evictor.Start();
+        _writeback = new Writeback(_shared, KeepsPages);
     }
 
-    /// <summary>Of its chunks.</summary>
+    /// <summary>Of its disk.</summary>
     public CachePage Page { get; }
 
     /// <summary>Of its files.</summary>
@@ -95,11 +103,41 @@ internal sealed class LocalCache : IDisposable
         }
     }
 
+    /// <summary>False where every page is dropped that may be.</summary>
+    public bool KeepsPages { get; }
+
+    /// <summary>True while a page that may never be read again displaces none, neither in space nor in the disk's time.</summary>
+    public bool TakesAnyPage => !_writeback.IsSaturated && HasSpareRoom;
+
+    /// <summary>The map's counts of pages; null once the cache is closed.</summary>
+    public (long Dropped, long Damaged, long Lost)? Counts
+    {
+        get
+        {
+            if (!_shared.TryEnter())
+            {
+                return null;
+            }
+
+            var counts = (_shared.Map.Dropped, _shared.Map.Damaged, _shared.Map.Lost);
+            _shared.Exit();
+            return counts;
+        }
+    }
+
+    /// <summary>From which LSN on storage has a page's file: 0 if from every read point on, null if the WAL does not describe it.</summary>
+    public ulong? LoggedSince(in PageKey key)
+    {
+        // Only an unlogged relation has an init fork, and it is written once.
+        ulong? since = key.IsSlru || key.Fork == Fork.Init ? 0 : _facts.LoggedFrom(key.Rel);
+        return since > 0 && since <= _readPoint() ? 0 : since;
+    }
+
     /// <summary>For one thread that puts pages into the files. It may outlive the cache, and then does nothing.</summary>
     public HoleFiller NewFiller(PageFetcher fetcher) => new(_shared, fetcher);
 
     /// <summary>For the misses of this life.</summary>
-    public Admission NewAdmission() => new(_budget.Size, () => HasSpareRoom);
+    public Admission NewAdmission() => new(_budget.Size, () => TakesAnyPage);
 
     /// <summary>False where prefetching is turned off.</summary>
     public bool Prefetches => _prefetchBytes != 0;
@@ -115,6 +153,7 @@ internal sealed class LocalCache : IDisposable
     /// <returns>Where that begins now.</returns>
     public Lsn Leave(Lsn logBegan)
     {
+        _writeback.Dispose();
         _shared.Close();
         _evictor.Dispose();
         return _log.Tidy(logBegan);
@@ -122,6 +161,7 @@ internal sealed class LocalCache : IDisposable
 
     public void Dispose()
     {
+        _writeback.Dispose();
         _shared.Close();
         _evictor.Dispose();
         Deferred.Dispose();

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -20,11 +21,12 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>A file of a relation's main fork, or a temporary one.</summary>
     /// <param name="Path">Its name.</param>
     /// <param name="First">Its first page; of a temporary file nothing.</param>
-    /// <param name="Inode">What it is known by in <see cref="CachePage"/> and <see cref="FileLocks"/>.</param>
+    /// <param name="Id">What it is known by in the <see cref="PageMap"/>.</param>
+    /// <param name="Inode">Tells it from a later file of that name.</param>
     /// <param name="Length">Bytes, holes included.</param>
     /// <param name="Allocated">Bytes on the disk.</param>
     /// <param name="Temporary">What a temporary file is called within the data directory, as pgshim calls it; null: it is none.</param>
-    public readonly record struct RelationFile(string Path, PageKey First, ulong Inode, long Length, long Allocated, string? Temporary = null);
+    public readonly record struct RelationFile(string Path, PageKey First, FileId Id, ulong Inode, long Length, long Allocated, string? Temporary = null);
 
     /// <summary>The data directory.</summary>
     public string Root => root;
@@ -94,13 +96,13 @@ internal sealed partial class LocalFiles(string root)
                     Seen.Add(first.Rel);
                     if (first.Fork == Fork.Main && allocated > 0)
                     {
-                        Relations.Add(new RelationFile(path, first, inode, length, allocated));
+                        Relations.Add(new RelationFile(path, first, FileId.Of(path[(root.Length + 1)..]), inode, length, allocated));
                     }
                 }
                 else if (allocated > 0 && path[(root.Length + 1)..] is var name
                     && (IsTemporary(name) || (MovesDecodedChanges && IsDecodedChanges(name))))
                 {
-                    Relations.Add(new RelationFile(path, default, inode, length, allocated, name));
+                    Relations.Add(new RelationFile(path, default, FileId.Of(name), inode, length, allocated, name));
                 }
             }
         }

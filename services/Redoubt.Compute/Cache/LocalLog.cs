@@ -155,7 +155,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             ulong at = Math.Max(Gone.Value, start.Value + WalAddress.PageSize);
             Gone = upTo < start + WalAddress.SegmentSize ? upTo : start + WalAddress.SegmentSize;
             page.SetLogGone(Gone);
-            locks.Enter(inode, 0, WalAddress.SegmentSize);
+            locks.Enter(inode);
             try
             {
                 // A checkpoint renames a file under this lock, to write it again. No name comes twice.

@@ -23,10 +23,9 @@ public sealed class LogFacts
     private readonly Dictionary<ulong, (Lsn From, Lsn To)> _prepared = [];
     private readonly ControlState _control;
     private int _generation;
-    private readonly Queue<(int Report, uint Next)> _reports = [];
+    private readonly Queue<(Lsn At, uint Next)> _reports = [];
     private uint _oldestRunning;
-    private int _seen;
-    private int _finished;
+    private ulong _finishedAt;
 
     /// <summary>What holds where the log begins, with no transaction running.</summary>
     /// <param name="control">Its counters.</param>
@@ -46,11 +45,8 @@ public sealed class LogFacts
     /// <summary>No transaction before this one runs any more.</summary>
     public uint OldestRunning => Volatile.Read(ref _oldestRunning);
 
-    /// <summary>How often the log has said so far which transactions run. All that had written anything by then are finished when <see cref="Finished"/> is above it.</summary>
-    public int Reports => Volatile.Read(ref _seen);
-
-    /// <inheritdoc cref="Reports"/>
-    public int Finished => Volatile.Read(ref _finished);
+    /// <summary>All transactions that had begun to write before this LSN have ended.</summary>
+    public ulong FinishedAt => Volatile.Read(ref _finishedAt);
 
     /// <summary>True after a record that is longer than a WAL file. Storage may not be able to rebuild the files around it.</summary>
     internal bool HasSeenHugeRecord { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
@@ -93,7 +89,7 @@ public sealed class LogFacts
             if ((record.Info & 0xF0) == RunningTransactions)
             {
                 RecordParts.Parse(record, out RecordParts parts);
-                Report(BinaryPrimitives.ReadUInt32LittleEndian(parts.MainData[NextAt..]), BinaryPrimitives.ReadUInt32LittleEndian(parts.MainData[OldestRunningAt..]));
+                Report(record.Start, BinaryPrimitives.ReadUInt32LittleEndian(parts.MainData[NextAt..]), BinaryPrimitives.ReadUInt32LittleEndian(parts.MainData[OldestRunningAt..]));
             }
 
             return;
@@ -107,11 +103,14 @@ public sealed class LogFacts
     }
 
     /// <summary>True when all of a relation's main fork is in the log up to a position.</summary>
-    public bool Holds(in RelFileLocator rel, ulong readPoint)
+    public bool Holds(in RelFileLocator rel, ulong readPoint) => LoggedFrom(rel) <= readPoint;
+
+    /// <summary>The position from which on <see cref="Holds"/> is true; null for a relation that is unlogged or not known.</summary>
+    public ulong? LoggedFrom(in RelFileLocator rel)
     {
         lock (_gate)
         {
-            return _relations.IsLogged(rel, out var since) && since.Lsn <= readPoint;
+            return _relations.IsLogged(rel, out var since) ? since.Lsn : null;
         }
     }
 
@@ -225,15 +224,15 @@ public sealed class LogFacts
         }
     }
 
-    private void Report(uint next, uint oldestRunning)
+    /// <summary>PostgreSQL assigns no transaction ID between its look at the running ones and that record.</summary>
+    private void Report(Lsn at, uint next, uint oldestRunning)
     {
-        _reports.Enqueue((_seen + 1, next));
+        _reports.Enqueue((at, next));
         while (_reports.TryPeek(out var oldest) && (int)(oldestRunning - oldest.Next) >= 0)
         {
-            Volatile.Write(ref _finished, _reports.Dequeue().Report);
+            Volatile.Write(ref _finishedAt, _reports.Dequeue().At.Value);
         }
 
         Volatile.Write(ref _oldestRunning, oldestRunning);
-        Volatile.Write(ref _seen, _seen + 1);
     }
 }

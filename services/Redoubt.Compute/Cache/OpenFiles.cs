@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -8,7 +8,6 @@ namespace Redoubt.Compute.Cache;
 internal sealed class OpenFiles(CacheFiles cache) : IDisposable
 {
     private const int MostFiles = 128;
-    private const int SameFileMs = 1_000;
     private const int MostOpenMs = 5_000;
     private readonly Dictionary<(RelFileLocator Rel, uint Segment), OpenFile> _files = [];
     private long _closedAt;
@@ -22,17 +21,11 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         }
 
         var name = (key.Rel, Segment: key.Block / RelPath.SegmentBlocks);
-        long now = Environment.TickCount64;
         if (_files.TryGetValue(name, out var file))
         {
-            if (now - file.CheckedAt >= SameFileMs && LocalFiles.State(cache.PathOf(name.Rel, name.Segment)).Inode == file.Inode)
+            if (cache.Map.Look(file.Id, MapEntry.OfFile) is var entry && entry.Serial == file.Serial)
             {
-                file.CheckedAt = now;
-            }
-
-            if (now - file.CheckedAt < SameFileMs)
-            {
-                file.Length = RandomAccess.GetLength(file.Handle);
+                file.Length = entry.Length;
                 return file;
             }
 
@@ -50,9 +43,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
             return null; // A full disk. PostgreSQL tries again when it needs the file.
         }
 
-        return Open(cache.PathOf(name.Rel, name.Segment)) is { } handle
-            ? _files[name] = new OpenFile(handle, NativeFile.Identity(handle).Inode, now)
-            : null;
+        return Open(cache.NameOf(name.Rel, name.Segment)) is { } opened ? _files[name] = opened : null;
     }
 
     /// <summary>
@@ -79,29 +70,47 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         _closedAt = Environment.TickCount64;
     }
 
-    private static SafeFileHandle? Open(string path)
+    /// <summary>Under the file's lock, which an unlink takes too, the file and its entry in the map belong together.</summary>
+    private OpenFile? Open(string name)
     {
+        var id = FileId.Of(name);
+        string path = Path.Combine(cache.Root, name);
+        cache.Locks.Enter(id.Low);
         try
         {
-            return LocalFiles.State(path).Inode == 0
-                ? null
-                : File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            var (inode, length, _) = LocalFiles.State(path);
+            if (inode == 0)
+            {
+                return null;
+            }
+
+            if (cache.Map.Look(id, MapEntry.OfFile).Serial == 0)
+            {
+                cache.Map.SetLength(name, length);
+            }
+
+            var entry = cache.Map.Look(id, MapEntry.OfFile);
+            var handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            return new OpenFile(handle, id, entry.Serial) { Length = entry.Length };
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (IOException)
         {
             return null;
         }
+        finally
+        {
+            cache.Locks.Exit(id.Low);
+        }
     }
 
-    internal sealed class OpenFile(SafeFileHandle handle, ulong inode, long checkedAt)
+    internal sealed class OpenFile(SafeFileHandle handle, FileId id, ulong serial)
     {
         public SafeFileHandle Handle => handle;
 
-        public ulong Inode => inode;
+        public FileId Id => id;
 
-        public long Length { get; set; } = RandomAccess.GetLength(handle);
+        public ulong Serial => serial;
 
-        /// <summary>When its name last led to it.</summary>
-        public long CheckedAt { get; set; } = checkedAt;
+        public long Length { get; set; }
     }
 }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Volume;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -33,7 +34,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
         {
             lock (_gate)
             {
-                return _places.Count * (long)CachePage.ChunkLength;
+                return _places.Count * (long)PageMap.ChunkLength;
             }
         }
     }
@@ -61,7 +62,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
             {
                 lock (_gate)
                 {
-                    for (int i = 0; i < CachePage.ChunkPages; i++)
+                    for (int i = 0; i < PageMap.ChunkPages; i++)
                     {
                         place.Checksums[i] = (pages >> i & 1) != 0 ? Crc32C.Compute(PageOf(contents, i)) : place.Checksums[i];
                     }
@@ -91,10 +92,10 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
             Place? place;
             lock (_gate)
             {
-                place = _places.GetValueOrDefault((path, block / CachePage.ChunkPages));
+                place = _places.GetValueOrDefault((path, block / PageMap.ChunkPages));
             }
 
-            int page = (int)(block % CachePage.ChunkPages);
+            int page = (int)(block % PageMap.ChunkPages);
             if (place is null || (Find(place, page, place.Recent) ?? Find(place, page, Fetch(place))) is not { } found)
             {
                 return false;
@@ -124,7 +125,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
         {
             if (home.Shrinks(out long slots))
             {
-                Trim(home.Process, (ulong)(slots * CachePage.ChunkLength));
+                Trim(home.Process, (ulong)(slots * PageMap.ChunkLength));
             }
         }
     }
@@ -132,7 +133,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
     private static Span<byte> PageOf(Span<byte> contents, int page) => contents.Slice(page * PageRedo.PageSize, PageRedo.PageSize);
 
     private static byte[]? Find(Place place, int page, byte[]? contents) =>
-        contents?.Length == CachePage.ChunkLength && Crc32C.Compute(PageOf(contents, page)) == place.Checksums[page] ? contents : null;
+        contents?.Length == PageMap.ChunkLength && Crc32C.Compute(PageOf(contents, page)) == place.Checksums[page] ? contents : null;
 
     private Place Take(Home home)
     {
@@ -154,10 +155,10 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
     {
         try
         {
-            for (int i = 0; i < CachePage.ChunkPages; i++)
+            for (int i = 0; i < PageMap.ChunkPages; i++)
             {
                 int begin = i;
-                while (i < CachePage.ChunkPages && (pages >> i & 1) != 0)
+                while (i < PageMap.ChunkPages && (pages >> i & 1) != 0)
                 {
                     i++;
                 }
@@ -171,7 +172,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
                             Volume = volume,
                             Owner = owner,
                             Epoch = epoch,
-                            Offset = (ulong)((place.Slot * CachePage.ChunkLength) + offset),
+                            Offset = (ulong)((place.Slot * PageMap.ChunkLength) + offset),
                             Contents = ByteString.CopyFrom(contents, offset, (i - begin) * PageRedo.PageSize),
                         },
                         deadline: DateTime.UtcNow + Patience);
@@ -192,8 +193,8 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
         byte[] contents;
         try
         {
-            var request = new GetSpillRequest { Volume = volume, Owner = owner, Epoch = epoch, Offset = (ulong)(place.Slot * CachePage.ChunkLength), Length = CachePage.ChunkLength };
-            contents = new byte[CachePage.ChunkLength]; // a file that ends within the chunk has what it has
+            var request = new GetSpillRequest { Volume = volume, Owner = owner, Epoch = epoch, Offset = (ulong)(place.Slot * PageMap.ChunkLength), Length = PageMap.ChunkLength };
+            contents = new byte[PageMap.ChunkLength]; // a file that ends within the chunk has what it has
             place.Home.Process.Client.GetSpill(request, deadline: DateTime.UtcNow + Patience).Contents.CopyTo(contents, 0);
         }
         catch (RpcException e)
@@ -234,7 +235,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
         public long Slot => slot;
 
         /// <summary>Of its pages; 0: never stored.</summary>
-        public uint[] Checksums { get; } = new uint[CachePage.ChunkPages];
+        public uint[] Checksums { get; } = new uint[PageMap.ChunkPages];
 
         /// <summary>What it was when it was fetched last; may be out of date, which its checksums tell.</summary>
         public volatile byte[]? Recent;

@@ -25,6 +25,9 @@ public sealed record ComputeOptions
     /// <summary>Whether a replica skips heap and B-tree records whose pages it has not cached.</summary>
     public bool SkipsRecords { get; init; }
 
+    /// <summary>False in tests of the page path: every page is dropped that may be, as if the disk were saturated.</summary>
+    public bool KeepsPages { get; init; } = true;
+
     /// <summary>File that says the role where it may change while the process runs; null: it is told once.</summary>
     public string? RoleFile { get; init; }
 
@@ -222,6 +225,7 @@ public sealed record ComputeOptions
             Name = s.Optional(Variables.Name) ?? "compute",
             IsReplica = isReplica,
             SkipsRecords = s.Number("REDOUBT_REPLICA_SKIP", 0, 1, 1) == 1,
+            KeepsPages = s.Number("REDOUBT_TEST_DROP_PAGES", 0, 1, 0) == 0,
             RoleFile = roleFile,
             Turn = new PrimaryTurn(s.ExistingFile(Variables.TurnFile), s.Optional(Variables.ClusterUid)),
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,

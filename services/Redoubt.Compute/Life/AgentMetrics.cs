@@ -36,6 +36,9 @@ public sealed class AgentMetrics
     private readonly string _dataDir;
     private readonly Gauge _reads;
     private readonly Gauge _evicted;
+    private readonly Gauge _dropped;
+    private readonly Gauge _damaged;
+    private readonly Gauge _lost;
     private readonly Gauge _cacheUsed;
     private readonly Gauge _spilled;
     private readonly Gauge _cacheLimit;
@@ -72,6 +75,9 @@ public sealed class AgentMetrics
         _notKept = factory.CreateGauge("redoubt_pages_not_kept", "Pages fetched from storage that could not be cached, since PostgreSQL started.");
         _reads = factory.CreateGauge("redoubt_cache_reads", "Pages read from relation files, cached or not, since PostgreSQL started.");
         _evicted = factory.CreateGauge("redoubt_cache_evicted", "Pages evicted from the disk cache since PostgreSQL started.");
+        _dropped = factory.CreateGauge("redoubt_cache_dropped", "Written pages that the disk cache did not keep, since PostgreSQL started.");
+        _damaged = factory.CreateGauge("redoubt_cache_damaged", "Cached pages that failed their checksum and were fetched again, since PostgreSQL started.");
+        _lost = factory.CreateGauge("redoubt_cache_failed_reads", "Reads that failed on a damaged page that only the disk cache had, since PostgreSQL started.");
         _cacheUsed = factory.CreateGauge("redoubt_cache_disk_used_bytes", "Disk space used by the compute: cached pages, WAL, temporary and other files.");
         _spilled = factory.CreateGauge("redoubt_cache_spilled_bytes", "Temporary file data spilled to storage.");
         _cacheLimit = factory.CreateGauge("redoubt_cache_disk_size_bytes", "Disk space that the compute may use.");
@@ -135,6 +141,12 @@ public sealed class AgentMetrics
             _cacheUsed.Set(cache.Disk.Used);
             _spilled.Set(cache.Spilled);
             _cacheLimit.Set(cache.Disk.Size);
+            if (cache.Counts is var (dropped, damaged, lost))
+            {
+                _dropped.Set(dropped);
+                _damaged.Set(damaged);
+                _lost.Set(lost);
+            }
         }
 
         _waitingSeconds.Set(waiting.Since == 0 ? 0 : Stopwatch.GetElapsedTime(waiting.Since).TotalSeconds);

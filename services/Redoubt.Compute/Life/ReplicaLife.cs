@@ -21,7 +21,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>One life of a replica's PostgreSQL: a data directory of holes as of the VDL, a hot standby on it, and the log that it replays.</summary>
+/// <summary>One life of a replica's PostgreSQL: a data directory of absent pages as of the VDL, a hot standby on it, and the log that it replays.</summary>
 internal sealed class ReplicaLife(
     ComputeOptions options,
     OsAccount account,
@@ -53,7 +53,6 @@ internal sealed class ReplicaLife(
     private readonly DataDirectory _directory = new(options.PgData, options.PgVersion, account);
     private readonly VolumeWatch _volume = new(options, processes);
     private readonly StageClock _clock = new();
-    private readonly EvictedPages _evicted = new();
     private readonly GroupRouter _router = new(options.Shape.Groups);
     private readonly ArchitectureGuard _architecture = new(options);
     private PageSource? _source;
@@ -368,13 +367,9 @@ internal sealed class ReplicaLife(
             return null;
         }
 
-        if (!_freeSpace!.TryForget(options.PgData, options.PgVersion)
-            || _skipped?.TryResetFreeSpace(options.PgData, options.PgVersion, account, _cache!.Deferred) == false)
-        {
-            logger.PromotedCold("its file system cannot punch holes");
-            return null;
-        }
-
+        Lsn logBegins = _cache!.Leave(_logBegins);
+        _freeSpace!.Forget(_directory, options.PgVersion);
+        _skipped?.ResetFreeSpace(_directory, options.PgVersion, _cache.Deferred);
         byte[] controlFile = _directory.ReadControl() ?? [];
         if (!control.TryEndRecovery(controlFile, checkpoint))
         {
@@ -384,7 +379,7 @@ internal sealed class ReplicaLife(
 
         _directory.WriteFile("global/pg_control", controlFile);
         File.Delete(Path.Combine(options.PgData, "standby.signal"));
-        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_logBegins), _facts!);
+        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(logBegins, _facts!, _files.Map);
         var promoted = promotion.TakeVolume();
         promoted.Connections = _source!.TakeConnections();
         return promoted;
@@ -394,15 +389,15 @@ internal sealed class ReplicaLife(
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         _files.Prepare();
+        _directory.Map = _files.Map;
         if (_files.SkipMarks is { } path)
         {
             var marks = _volume.Marks = new SkipMarks(path, account, options.PgVersion, _router);
             _skipped = new SkippedRecords(marks, table => _facts!.Holds(table, ulong.MaxValue));
-            _evicted.IsNeedless = () => marks.IsSkipping;
         }
 
         _source = new PageSource(_volume, options.PageTimeoutMs, metrics.Pages);
-        var fetcher = _fetcher = new PageFetcher(_source, freeSpace: null, _evicted, _router, metrics.Pages);
+        var fetcher = _fetcher = new PageFetcher(_source, freeSpace: null, _router, metrics.Pages);
         _freeSpace = fetcher.Standby;
         var reading = new BootstrapReader(_volume, options.Shape.Groups, fetcher, logger)
         {
@@ -429,7 +424,7 @@ internal sealed class ReplicaLife(
         _facts = new LogFacts(_control, data.Forks);
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
-        _cache = status.Cache = new LocalCache(_files.ForCache, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
+        _cache = status.Cache = new LocalCache(_files.ForCache, options, _facts, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
         _cache.Marks = _volume.Marks;
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = _directory.Left(null); // pages of a life as a primary
@@ -438,7 +433,7 @@ internal sealed class ReplicaLife(
         _clock.End("bootstrap");
     }
 
-    private ReplayPages PagesOfReplay() => new(_cache!.NewFiller(_fetcher!), _cache.Page, logger) { Skipped = _skipped };
+    private ReplayPages PagesOfReplay() => new(_cache!.NewFiller(_fetcher!), logger) { Skipped = _skipped };
 
     /// <summary>PostgreSQL gives up log, and writes what only its shared buffers have, where the primary has made a checkpoint.</summary>
     private async Task MakeRoomAsync(CancellationToken stop)

@@ -59,8 +59,9 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
                 return false;
             }
 
-            var unlogged = ReasonToCut is null ? null : new UnloggedSave(_files, facts, Before);
+            var unlogged = ReasonToCut is null ? null : new UnloggedSave(_files, directory.Map!, facts, Before);
             await AppendAsync(control, Records(control, facts, unlogged), abort).ConfigureAwait(false);
+            _cutBy ??= unlogged?.Damage;
             HasSavedUnlogged = unlogged is not null && _cutBy is null;
             if (_cutBy is not null)
             {
@@ -90,7 +91,7 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
     private IEnumerable<MadeRecord> Records(ControlState control, LogFacts facts, UnloggedSave? unlogged)
     {
         var pages = unlogged?.Records(control, () => MustCut(unlogged.Written)) ?? [];
-        var sequences = ExactSequences.Records(control, facts, options.PgData);
+        var sequences = ExactSequences.Records(control, facts, options.PgData, directory.Map!);
         foreach (var record in SlotsAtStop.Records(control, options.PgData).Concat(sequences).Concat(pages))
         {
             yield return record;

@@ -15,7 +15,8 @@ public interface IReadTargets
     GroupPosition ReadPoint(int group);
 
     /// <summary>Where these pages of a group are read. The keys are <see cref="Wal.PageKey.Write"/> after <see cref="Wal.PageKey.Write"/>.</summary>
-    GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys) => ReadPoint(group);
+    /// <remarks>It is below <paramref name="atLeast"/> only while the pages cannot be read there yet.</remarks>
+    GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys, ulong atLeast) => ReadPoint(group);
 
     /// <summary>Segments that are complete at a read point, best first.</summary>
     List<ReadTarget> Candidates(int group, GroupPosition readPoint);

@@ -26,21 +26,22 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     /// <param name="keys">Their keys, <see cref="PageKey.Write"/> after <see cref="PageKey.Write"/>.</param>
     /// <param name="pages">Gets them, 8192 bytes each.</param>
     /// <param name="waits">False: each segment is asked once.</param>
+    /// <param name="atLeast">They are read at this LSN or later.</param>
     /// <exception cref="PageUnavailableException">Nobody could serve them in time.</exception>
-    public void Get(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits = true)
+    public void Get(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits = true, ulong atLeast = 0)
     {
         long deadline = Environment.TickCount64 + timeoutMs;
         string last = "no segment is connected";
         while (true)
         {
-            var readPoint = targets.ReadPoint(group, keys);
-            var candidates = targets.Candidates(group, readPoint);
+            var readPoint = targets.ReadPoint(group, keys, atLeast);
+            var candidates = readPoint.At < atLeast ? [] : targets.Candidates(group, readPoint);
             if (candidates.Exists(static c => c.Holds != Partitions.All))
             {
                 var needed = Partitions.Of(keys);
                 if (Partitions.Shards.All(needed.Overlaps) && candidates.Exists(static c => c.Holds.ShardNumbers().Length == 1))
                 {
-                    GetByShard(group, keys, pages, waits);
+                    GetByShard(group, keys, pages, waits, atLeast);
                     return;
                 }
 
@@ -102,7 +103,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         _connections.Dispose();
     }
 
-    private void GetByShard(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits)
+    private void GetByShard(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits, ulong atLeast)
     {
         int count = keys.Length / PageKey.EncodedLength;
         Span<byte> some = stackalloc byte[keys.Length];
@@ -122,7 +123,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
                 }
             }
 
-            Get(group, some[..(taken * PageKey.EncodedLength)], scattered.AsSpan(0, taken * PageRedo.PageSize), waits);
+            Get(group, some[..(taken * PageKey.EncodedLength)], scattered.AsSpan(0, taken * PageRedo.PageSize), waits, atLeast);
             for (int i = 0; i < taken; i++)
             {
                 scattered.AsSpan(i * PageRedo.PageSize, PageRedo.PageSize).CopyTo(pages[(places[i] * PageRedo.PageSize)..]);

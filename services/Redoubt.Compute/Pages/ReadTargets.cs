@@ -20,6 +20,9 @@ public sealed class ReadTargets(VolumeWriter writer, OwnZone zone) : IReadTarget
     public GroupPosition ReadPoint(int group) => writer.PageReadPoint(group);
 
     /// <inheritdoc/>
+    public GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys, ulong atLeast) => writer.PageReadPoint(group, atLeast);
+
+    /// <inheritdoc/>
     public List<ReadTarget> Candidates(int group, GroupPosition readPoint)
     {
         var found = new List<ReadTarget>(writer.Streams[group].Count);

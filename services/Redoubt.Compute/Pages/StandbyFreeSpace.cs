@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Redoubt.Processes;
+using Redoubt.Compute.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages;
@@ -20,23 +20,14 @@ public sealed class StandbyFreeSpace
     }
 
     /// <summary>PostgreSQL has ended, and goes on as a primary: its maps come from storage, page by page as they are read.</summary>
-    /// <param name="root">The data directory.</param>
-    /// <param name="version">Of PostgreSQL.</param>
-    /// <returns>False: the file system cannot; then the files are not to be used.</returns>
-    public bool TryForget(string root, PgVersion version)
+    public void Forget(DataDirectory directory, PgVersion version)
     {
         foreach (var rel in _served.Keys)
         {
-            for (uint segment = 0; Path.Combine(root, RelPath.RelationFile(version, rel, Fork.FreeSpaceMap, segment)) is var path && File.Exists(path); segment++)
+            for (uint segment = 0; RelPath.RelationFile(version, rel, Fork.FreeSpaceMap, segment) is var name && directory.LengthOf(name) is { } length; segment++)
             {
-                using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-                if (RandomAccess.GetLength(file) is > 0 and var length && !NativeFile.PunchHole(file, 0, length))
-                {
-                    return false;
-                }
+                directory.MakeAbsent(name, length);
             }
         }
-
-        return true;
     }
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.IO.Hashing;
 using Redoubt.Compute.Cache;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -10,26 +12,32 @@ namespace Redoubt.Compute.Postgres;
 /// sequences, as users of PostgreSQL expect of a restart, and with a warm cache.
 /// </summary>
 /// <remarks>
-/// Nothing of it was made durable, so it holds only as long as the kernel runs that has its files in memory, and only for that very folder: not for a copy, in
-/// which holes may have become zeros. Whether the log has gone on since is for the reader to see (<see cref="ControlState.IsCleanEnd"/>).
+/// Nothing of it was made durable, so it holds only as long as the kernel runs that has its files in memory, and only for that very folder: a copy may be of
+/// any moment. Whether the log has gone on since is for the reader to see (<see cref="ControlState.IsCleanEnd"/>).
 /// </remarks>
 internal sealed class CleanStop(string root, string volume, PgVersion version)
 {
     private const string BootId = "/proc/sys/kernel/random/boot_id";
 
-    /// <summary>Releases up to 0.3.0 accept no third line, and so never reuse a directory with deferred files.</summary>
-    private const string Format = "2";
+    /// <summary>Earlier releases accept no other third line than their own, and so never take outdated bytes for pages.</summary>
+    private const string Format = "3";
+
+    /// <summary>Of release 0.4.0, which has no page map.</summary>
+    private const string FormatWithoutMap = "2";
 
     private readonly string _path = root + ".clean";
     private readonly string _relations = root + ".relations";
+    private readonly string _map = root + ".map";
 
     /// <summary>PostgreSQL ended cleanly.</summary>
     /// <param name="first">Where the log in its files begins.</param>
     /// <param name="facts">They have followed all of its WAL.</param>
-    public void Leave(Lsn first, LogFacts facts)
+    /// <param name="map">Nobody changes it any more.</param>
+    public void Leave(Lsn first, LogFacts facts, PageMap map)
     {
-        File.WriteAllBytes(_relations, facts.Relations().Bytes);
-        File.WriteAllText(_path, $"{Identity()}\n{first}\n{Format}\n");
+        SealedFile.Write(_relations, facts.Relations().Bytes);
+        SealedFile.Write(_map, SavedMap.Of(map, withFiles: true).Bytes);
+        File.WriteAllText(_path, $"{Identity()}\n{first}\n{Format}\n{HashOfList()}\n");
     }
 
     /// <summary>Where the log of the directory begins, if PostgreSQL ended cleanly in it; null: it cannot be gone on with. It is asked once: from then on nobody knows.</summary>
@@ -39,15 +47,27 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
         {
             string[] lines = File.ReadAllLines(_path);
             File.Delete(_path);
-            var relations = lines is [_, _, Format] ? new ForkSizes(File.ReadAllBytes(_relations)) : null;
+            var state = lines switch
+            {
+                [var identity, ..] when identity != Identity() => null,
+                [_, var first] => new State(Lsn.Parse(first), null, null),
+                [_, var first, FormatWithoutMap] => new State(Lsn.Parse(first), new ForkSizes(File.ReadAllBytes(_relations)), null),
+                [_, var first, Format, var list] when list == HashOfList() =>
+                    new State(Lsn.Parse(first), new ForkSizes(SealedFile.Read(_relations)), new SavedMap(SealedFile.Read(_map))),
+                _ => null,
+            };
             File.Delete(_relations);
-            return lines is [_, _] or [_, _, Format] && lines[0] == Identity() ? new State(Lsn.Parse(lines[1]), relations) : null;
+            File.Delete(_map);
+            return state;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or InvalidDataException)
         {
             return null;
         }
     }
+
+    /// <summary>The list has the lengths of the files that nobody has opened.</summary>
+    private string HashOfList() => Convert.ToHexString(XxHash128.Hash(File.ReadAllBytes(Path.Combine(root, DeferredFiles.ListPath))));
 
     private string Identity()
     {
@@ -57,5 +77,6 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
 
     /// <param name="LogBegan">Where the WAL in the files begins.</param>
     /// <param name="Relations"><see cref="KnownRelations.ToList"/>; null from releases up to 0.3.0, which deferred no files.</param>
-    public sealed record State(Lsn LogBegan, ForkSizes? Relations);
+    /// <param name="Pages">Null from releases up to 0.4.0.</param>
+    public sealed record State(Lsn LogBegan, ForkSizes? Relations, SavedMap? Pages);
 }

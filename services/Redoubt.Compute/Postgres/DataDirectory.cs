@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using Redoubt.Compute.Cache;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -38,19 +39,20 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     /// <summary>False for a server that runs without pgshim.</summary>
     public bool DefersFiles { get; init; } = true;
 
+    /// <summary>Gets the files and pages that are written; null for a server that runs without pgshim.</summary>
+    public PageMap? Map { get; set; }
+
     /// <summary>Where discarded folders are until they are deleted.</summary>
     private string Attic => root + ".old";
 
     /// <summary>Moves the old directory away and makes a new empty one with PostgreSQL's folders.</summary>
     /// <returns>Where the old one is; null: there was none.</returns>
-    /// <exception cref="Configuration.ConfigurationException">The file system is none for a data directory.</exception>
     public string? Recreate()
     {
         string? old = Discard(root);
         _folders.Clear();
         MakeFolder(root);
-        MakeRoom(0); // the probe writes, too
-        HoleProbe.Require(root);
+        MakeRoom(0);
         foreach (string folder in Folders)
         {
             MakeFolder(Path.Combine(root, folder));
@@ -80,7 +82,8 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
 
     /// <summary>Discarded data directories whose pages may still be used, the newest first.</summary>
     /// <param name="newest">The one that was discarded just now; null: from now on none can be used.</param>
-    internal IReadOnlyList<LeftFolder> Left(LeftFolder? newest)
+    /// <param name="pages">Its local pages.</param>
+    internal IReadOnlyList<LeftFolder> Left(LeftFolder? newest, SavedMap? pages = null)
     {
         newest = newest is not null && Directory.Exists(newest.Path) ? newest : null; // it went where room was short
         if (newest is not null)
@@ -92,7 +95,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
                 _ = new DeletedFolder(log).DisposeLaterAsync();
             }
 
-            newest.Save();
+            newest.Save(pages!);
         }
 
         var left = Directory.Exists(Attic) ? Directory.EnumerateDirectories(Attic).OrderDescending(StringComparer.Ordinal).Select(LeftFolder.Load).OfType<LeftFolder>().ToList() : [];
@@ -165,7 +168,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
 
     private static void Empty(string file)
     {
-        if (Path.GetFileName(file) != LeftFolder.Mark)
+        if (!Path.GetFileName(file).StartsWith(LeftFolder.Mark, StringComparison.Ordinal))
         {
             using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.Write);
             RandomAccess.SetLength(handle, 0);
@@ -213,7 +216,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
 
         foreach (var (rel, pages) in initPages)
         {
-            WriteFile(RelPath.RelationFile(version, rel, Fork.Main), pages);
+            WritePages(RelPath.RelationFile(version, rel, Fork.Main), pages);
         }
 
         foreach (var (fullXid, state) in data.Prepared)
@@ -260,14 +263,15 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     /// <param name="readInitForks">Reads all pages of all init forks.</param>
     public void CompleteUnlogged(BootstrapData data, Func<IReadOnlyDictionary<RelFileLocator, byte[]>> readInitForks)
     {
-        bool IsMissing(RelFileLocator rel) => !File.Exists(Path.Combine(root, RelPath.RelationFile(version, rel, Fork.Main)));
+        // One that was deleted from outside had rows. It stays in the map, and its reads fail.
+        bool IsMissing(RelFileLocator rel) => Map!.Look(FileId.Of(RelPath.RelationFile(version, rel, Fork.Main)), MapEntry.OfFile).Serial == 0;
         if (data.Forks.InitForks().Any(f => IsMissing(f.Rel)))
         {
             foreach (var (rel, pages) in readInitForks())
             {
                 if (IsMissing(rel))
                 {
-                    WriteFile(RelPath.RelationFile(version, rel, Fork.Main), pages);
+                    WritePages(RelPath.RelationFile(version, rel, Fork.Main), pages);
                 }
             }
         }
@@ -381,6 +385,33 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         NativeFile.ChangeOwner(full, owner);
     }
 
+    /// <summary>Writes a file of an unlogged relation.</summary>
+    private void WritePages(string path, ReadOnlySpan<byte> pages)
+    {
+        WriteFile(path, pages);
+        Map?.SetLength(path, pages.Length);
+        Map?.Pin(FileId.Of(path), 0, pages);
+    }
+
+    /// <summary>Bytes of a file of pages; null if there is none.</summary>
+    public long? LengthOf(string path)
+    {
+        if (Map?.Look(FileId.Of(path), MapEntry.OfFile) is { Serial: not 0 } entry)
+        {
+            return entry.Length;
+        }
+
+        return new FileInfo(Path.Combine(root, path)) is { Exists: true } file ? file.Length : null;
+    }
+
+    /// <summary>Makes a file whose pages are all absent, in place of any that has its name.</summary>
+    public void MakeAbsent(string path, long length)
+    {
+        NativeFile.CreateSparse(Path.Combine(root, path), length, owner);
+        Map?.Forget(path);
+        Map?.SetLength(path, length);
+    }
+
     /// <summary>Several at once: making a file waits for the file system's journal, which storage next door keeps busy.</summary>
     private void MakeSparseFiles(BootstrapData data)
     {
@@ -422,7 +453,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         {
             uint left = blocks - (segment * RelPath.SegmentBlocks);
             uint here = Math.Min(left, RelPath.SegmentBlocks);
-            NativeFile.CreateSparse(Path.Combine(root, RelPath.RelationFile(version, rel, fork, segment)), (long)here * PageRedo.PageSize, owner);
+            MakeAbsent(RelPath.RelationFile(version, rel, fork, segment), (long)here * PageRedo.PageSize);
             if (left <= RelPath.SegmentBlocks)
             {
                 return;
@@ -435,7 +466,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         foreach (uint file in files)
         {
             uint here = Math.Min(RelPath.SlruPagesPerFile, pages - (file * RelPath.SlruPagesPerFile));
-            NativeFile.CreateSparse(Path.Combine(root, RelPath.SlruFile(version, slru, file)), here * (long)PageRedo.PageSize, owner);
+            MakeAbsent(RelPath.SlruFile(version, slru, file), here * (long)PageRedo.PageSize);
         }
     }
 

@@ -1,4 +1,5 @@
 using Redoubt.Compute.Cache;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -16,20 +17,21 @@ internal static class ExactSequences
     /// <param name="control">State at the end of the WAL, from a control file that says "shut down".</param>
     /// <param name="facts">They have followed all of the server's WAL.</param>
     /// <param name="root">The data directory.</param>
-    public static IEnumerable<MadeRecord> Records(ControlState control, LogFacts facts, string root)
+    /// <param name="map">A page that fails its checksum is left out, so its sequence skips the reserved values.</param>
+    public static IEnumerable<MadeRecord> Records(ControlState control, LogFacts facts, string root, PageMap map)
     {
         var tuples = new List<(RelFileLocator Rel, byte[] Tuple)>();
         byte[] page = new byte[PageRedo.PageSize];
         foreach (var (rel, end) in facts.Sequences())
         {
-            string path = Path.Combine(root, RelPath.RelationFile(control.Version, rel, Fork.Main));
+            string name = RelPath.RelationFile(control.Version, rel, Fork.Main), path = Path.Combine(root, name);
             if (!File.Exists(path))
             {
                 continue;
             }
 
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            if (RandomAccess.Read(file, page, 0) == page.Length && SequencePage.ExactTuple(page, end) is { } tuple)
+            if (map.TryRead(file, FileId.Of(name), 0, page) && SequencePage.ExactTuple(page, end) is { } tuple)
             {
                 tuples.Add((rel, tuple));
             }

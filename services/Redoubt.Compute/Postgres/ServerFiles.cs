@@ -6,6 +6,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Postgres;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -40,6 +41,7 @@ public sealed class ServerFiles
     private readonly ComputeOptions _options;
     private readonly OsAccount _account;
     private FileStream? _inUse;
+    private PageMap? _map;
     private string? _walCompression;
 
     public ServerFiles(ComputeOptions options, OsAccount account)
@@ -125,6 +127,11 @@ public sealed class ServerFiles
     /// <summary>What the shim and the agent know together of the local disk.</summary>
     public string CachePage => Path.Combine(MemoryFolder, "pgshim.cache");
 
+    /// <summary>Which pages of the data directory are local; from <see cref="Prepare"/> until <see cref="Release"/>.</summary>
+    internal PageMap Map => _map ?? throw new InvalidOperationException("the shared memory is not prepared");
+
+    private string MapFile => Path.Combine(MemoryFolder, "pgshim.map");
+
     /// <summary>Where the shim reports which pages are in use.</summary>
     public string UsageRing => Path.Combine(MemoryFolder, "pgshim.usage");
 
@@ -141,7 +148,7 @@ public sealed class ServerFiles
     internal DiskBudget? Budget { get; private set; }
 
     /// <summary>From <see cref="Prepare"/> on.</summary>
-    internal CacheSetup ForCache => new(CachePage, Locks, Budget!, DecodedLocallyFrom.IsValid, _account);
+    internal CacheSetup ForCache => new(CachePage, Locks, Map, Budget!, DecodedLocallyFrom.IsValid, _account);
 
     /// <summary>What the shim reads at start.</summary>
     public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
@@ -149,6 +156,7 @@ public sealed class ServerFiles
         ["LD_PRELOAD"] = _options.Shim,
         ["REDOUBT_SHIM_SOCKET"] = PageSocket,
         ["REDOUBT_SHIM_LOCKS"] = Locks,
+        ["REDOUBT_SHIM_MAP"] = MapFile,
         // A replica writes no log of its own: nothing that it flushes waits for a quorum.
         ["REDOUBT_SHIM_LOG"] = _options.IsReplica ? "" : LogPage,
         ["REDOUBT_SHIM_CACHE"] = CachePage,
@@ -171,7 +179,7 @@ public sealed class ServerFiles
     public void Prepare(ulong epochBefore = 0)
     {
         _ = PrivateFiles.CreateFolder(_options.DataDir, _account);
-        Left = LeftMemory.Read(ChangedPages, Locks) is { } left && left.Epoch == epochBefore ? left : null;
+        Left = LeftMemory.Read(ChangedPages, MapFile) is { } left && left.Epoch == epochBefore ? left : null;
         RemoveAbandonedMemory();
         Remake(MemoryFolder);
         if (SocketFolder != MemoryFolder)
@@ -190,7 +198,9 @@ public sealed class ServerFiles
         {
             MostByDefault = _options is { ReaderSocket: null, Inspects: false } ? long.MaxValue : ReaderDisk,
         };
-        NativeFile.CreateZeroed(CachePage, Cache.CachePage.LengthFor(Budget.Size), _account);
+        NativeFile.CreateZeroed(CachePage, Cache.CachePage.Length, _account);
+        _map = PageMap.Create(MapFile, Budget.Size, _account);
+        LinkMap();
         long length = Cache.ChangedPages.LengthFor(Budget.Size);
         NativeFile.CreateZeroed(ChangedPages, length, _account);
         if (Left?.Changed.Length == length)
@@ -209,6 +219,17 @@ public sealed class ServerFiles
         }
     }
 
+    /// <summary>For <c>verify cluster</c>. The link is in place from the directory's first start, when its disk had room.</summary>
+    private void LinkMap()
+    {
+        string link = Path.Combine(_options.DataDir, PageMap.LinkName);
+        if (new FileInfo(link).LinkTarget != MapFile)
+        {
+            File.Delete(link);
+            File.CreateSymbolicLink(link, MapFile);
+        }
+    }
+
     /// <summary>From now on new TCP connections get SQLSTATE 57P03 from pgshim; the agent gets in over the socket in its own folder.</summary>
     public void RefuseClients() => File.WriteAllBytes(Closed, []);
 
@@ -216,7 +237,11 @@ public sealed class ServerFiles
     public void AdmitClients() => File.Delete(Closed);
 
     /// <summary>PostgreSQL is dead: the next life may look at what is in the shared memory, and makes it anew.</summary>
-    public void Release() => _inUse?.Dispose();
+    public void Release()
+    {
+        Interlocked.Exchange(ref _map, null)?.Dispose();
+        _inUse?.Dispose();
+    }
 
     /// <summary>Takes the shared memory away; PostgreSQL is dead.</summary>
     public void RemoveMemory()
@@ -243,7 +268,7 @@ public sealed class ServerFiles
                     continue;
                 }
 
-                string[] useful = [InUse, Path.GetFileName(ChangedPages), Path.GetFileName(Locks), Path.GetFileName(LogPage)];
+                string[] useful = [InUse, Path.GetFileName(ChangedPages), Path.GetFileName(MapFile), Path.GetFileName(LogPage)];
                 foreach (string file in Directory.EnumerateFiles(folder).Where(f => !useful.Contains(Path.GetFileName(f))))
                 {
                     File.Delete(file);

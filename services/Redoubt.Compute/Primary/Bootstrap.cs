@@ -60,6 +60,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
 
         // Storage disks that were restored can be in the epoch of a crashed run, and lack WAL that its cached pages contain.
         run.Files.Prepare(LogPage.AllowsEnd(run.Files.LogPage, volume.Opened.End.Vdl) ? volume.Opened.EpochBefore : 0);
+        _directory.Map = run.Files.Map;
         string? formerDirectory = cleanStop is null ? _directory.Recreate() : null;
 
         var data = await reading.ConfigureAwait(false);
@@ -105,9 +106,10 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         if (cleanStop is not null && controlFile is not null)
         {
             run.Files.Routine.OmitsStart = run.IsWake;
-            if (!isResumed)
+            cleanStop.Pages?.CopyTo(run.Files.Map);
+            if (cleanStop.Pages is null)
             {
-                HoleProbe.Require(_options.PgData);
+                UnmappedDirectory.Migrate(_directory, run.Files.Map, data.Forks);
             }
 
             if (cleanStop.Relations is null)
@@ -222,7 +224,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         run.StoredUnlogged = list;
     }
 
-    /// <summary>Every page of the new directory is a hole, and its WAL is a shutdown checkpoint that the agent makes.</summary>
+    /// <summary>Every page of the new directory is absent, and its WAL is a shutdown checkpoint that the agent makes.</summary>
     private async Task<StartingLog> BuildDirectoryAsync(StoredState stored, PageFetcher fetcher, CancellationToken stop)
     {
         var (reader, data, control, records) = stored;

@@ -12,7 +12,6 @@ internal sealed class PagePath
 {
     private readonly RunContext _run;
     private readonly RunVolume _volume;
-    private readonly EvictedPages _evicted = new();
 
     public PagePath(RunContext run, RunVolume volume)
     {
@@ -22,7 +21,7 @@ internal sealed class PagePath
         var source = new PageSource(Targets, options.PageTimeoutMs, metrics, volume.Promoted?.Connections);
         run.Teardown.Own(TeardownStep.PageSource, source);
         var reads = new SegmentReads(new ReadTargets(volume.Writer, options.Zone), options.PageTimeoutMs, metrics);
-        Fetcher = new PageFetcher(source, new FreeSpaceSource(reads, options.Shape.Groups), _evicted, volume.Router, metrics);
+        Fetcher = new PageFetcher(source, new FreeSpaceSource(reads, options.Shape.Groups), volume.Router, metrics);
     }
 
     public ReadTargets Targets { get; }
@@ -35,16 +34,16 @@ internal sealed class PagePath
         var (options, files, logger, writer) = (_run.Options, _run.Files, _run.Logger, _volume.Writer);
         var changed = facts.Changed = new ChangedPages(files.ChangedPages, _volume.Opened.Epoch);
         _run.Teardown.Own(TeardownStep.ChangedPages, changed);
-        var former = formerDirectory is not null && files.Left is { } memory
-            ? new LeftFolder(formerDirectory, _volume.Opened.End.Vdl, _run.Directory.WrittenIn(formerDirectory), memory.Interrupted)
+        var former = formerDirectory is not null && files.Left is not null
+            ? new LeftFolder(formerDirectory, _volume.Opened.End.Vdl, _run.Directory.WrittenIn(formerDirectory))
             : null;
-        var left = Fetcher.Left = new LeftPages(_run.Directory.Left(former), options.PgVersion, changed, facts);
+        var left = Fetcher.Left = new LeftPages(_run.Directory.Left(former, files.Left?.Pages), options.PgVersion, changed, facts);
         _run.Teardown.Own(TeardownStep.LeftPages, left);
 
         var spilled = new SpilledFiles(_volume.Processes, options.Volume, "", _volume.Opened.Epoch);
         spilled.Clear();
         var cache = new LocalCache(
-            files.ForCache with { IsWake = _run.IsWake && formerDirectory is null }, options, facts, _evicted, left, spilled,
+            files.ForCache with { IsWake = _run.IsWake && formerDirectory is null }, options, facts, left, spilled,
             group => writer.PageReadPoint(group).At, () => new Lsn(writer.Vdl), () => _run.Checkpoints.RunAsync(stop), logger);
         _run.Status.Cache = _run.Teardown.Own(TeardownStep.Cache, cache);
 

@@ -140,7 +140,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         if (_hasKeptStatistics && run.Status.HasUnsavedUnlogged is not null)
         {
             // Only this directory has all rows.
-            run.CleanStop.Leave(server.Start.Pages.Cache.Leave(server.Start.Log.First), server.Start.Facts);
+            run.CleanStop.Leave(server.Start.Pages.Cache.Leave(server.Start.Log.First), server.Start.Facts, run.Files.Map);
         }
 
         await server.Volume.AnnounceVdlAsync().ConfigureAwait(false);
@@ -213,7 +213,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         server.Commits.Dispose();
         Lsn begins = server.Start.Pages.Cache.Leave(server.Start.Log.First);
         await KeepAsync(began, end).ConfigureAwait(false);
-        run.CleanStop.Leave(begins, server.Start.Facts);
+        run.CleanStop.Leave(begins, server.Start.Facts, run.Files.Map);
 
         // The state below lets a successor start before this process ends, and the successor would fence the saving.
         await Task.WhenAny(saving, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false);

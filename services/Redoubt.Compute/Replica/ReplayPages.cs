@@ -11,22 +11,16 @@ namespace Redoubt.Compute.Replica;
 /// </summary>
 internal sealed class ReplayPages : IDisposable
 {
-    private const int KnownSlots = 1 << 16;
-
     private readonly HoleFiller _filler;
-    private readonly CachePage _cache;
     private readonly ILogger _logger;
     private readonly List<PageKey> _wanted = [];
-    private readonly Known[] _known = new Known[KnownSlots];
     private bool _hasFailed;
 
     /// <param name="filler">Belongs to this from now on. What it does not put into the files is fetched when it is read.</param>
-    /// <param name="cache">Says what was evicted.</param>
     /// <param name="logger">Told of what nobody expects.</param>
-    public ReplayPages(HoleFiller filler, CachePage cache, ILogger logger)
+    public ReplayPages(HoleFiller filler, ILogger logger)
     {
-        (_filler, _cache, _logger) = (filler, cache, logger);
-        filler.IsLocal = (key, entry, punched) => KnownOf(key) = new Known(key, entry, punched);
+        (_filler, _logger) = (filler, logger);
     }
 
     /// <summary>Null where every record is replayed.</summary>
@@ -56,14 +50,7 @@ internal sealed class ReplayPages : IDisposable
         }
     }
 
-    internal void Expect(in PageKey key)
-    {
-        ref var known = ref KnownOf(key);
-        if (known.Key != key || _cache.Punched(known.Entry) != known.Punched)
-        {
-            _wanted.Add(key);
-        }
-    }
+    internal void Expect(in PageKey key) => _wanted.Add(key);
 
     /// <summary>Returns when the expected pages are in their files, as far as they can be.</summary>
     public void Fetch()
@@ -96,9 +83,4 @@ internal sealed class ReplayPages : IDisposable
     }
 
     public void Dispose() => _filler.Dispose();
-
-    private ref Known KnownOf(in PageKey key) => ref _known[(int)(FileLocks.Mix(((ulong)key.Rel.RelNumber << 32) | key.Block) & (KnownSlots - 1))];
-
-    /// <summary>A page that was in its file when so much had been evicted near it.</summary>
-    private readonly record struct Known(PageKey Key, int Entry, int Punched);
 }

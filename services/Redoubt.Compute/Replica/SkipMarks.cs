@@ -8,7 +8,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// For each page of a replica, the end of the last record that its replay has skipped: a hole must not be read before it. pgshim writes
+/// For each page of a replica, the end of the last record that its replay has skipped: it must not be read before it. pgshim writes
 /// the marks (<c>struct marks</c> in skip.h). Thread-safe.
 /// </summary>
 /// <remarks>Pages of a group share marks by a hash, so a mark always ends a record of that group, which the replay has reached.</remarks>
@@ -74,7 +74,7 @@ internal sealed unsafe class SkipMarks : IPageMarks, IDisposable
             return 0;
         }
 
-        long slot = (_router.GroupOf(key) * _slots) + ((int)FileLocks.Mix(((ulong)key.Rel.RelNumber << 32) | key.Block) & (_slots - 1));
+        long slot = (_router.GroupOf(key) * _slots) + ((int)SharedHash.Mix(((ulong)key.Rel.RelNumber << 32) | key.Block) & (_slots - 1));
         lock (_gate)
         {
             return _isClosed

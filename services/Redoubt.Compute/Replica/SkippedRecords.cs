@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Redoubt.Compute.Cache;
-using Redoubt.Processes;
+using Redoubt.Compute.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Replica;
@@ -53,19 +53,18 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
 
     /// <summary>
     /// PostgreSQL has stopped and goes on as a primary. Skipped records have not updated or extended their tables' free space maps, and no
-    /// replay does so for an index. So these become holes that cover the whole relation, and come from storage.
+    /// replay does so for an index. So these cover the whole relation with absent pages, which come from storage.
     /// </summary>
-    /// <returns>False if the file system cannot punch holes; then the files must not be used.</returns>
-    public bool TryResetFreeSpace(string root, PgVersion version, OsAccount owner, DeferredFiles deferred)
+    public void ResetFreeSpace(DataDirectory directory, PgVersion version, DeferredFiles deferred)
     {
         foreach (var table in _tables.Keys)
         {
             deferred.Settle(table, Fork.Main);
             deferred.Settle(table, Fork.FreeSpaceMap);
             long blocks = 0;
-            for (uint segment = 0; new FileInfo(PathOf(table, Fork.Main, segment)) is { Exists: true } part; segment++)
+            for (uint segment = 0; directory.LengthOf(RelPath.RelationFile(version, table, Fork.Main, segment)) is { } length; segment++)
             {
-                blocks += part.Length / PageRedo.PageSize;
+                blocks += length / PageRedo.PageSize;
             }
 
             if (blocks == 0)
@@ -76,17 +75,11 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
             long mapBlocks = FreeSpaceMap.BlocksFor((uint)(blocks - 1));
             for (uint segment = 0; mapBlocks > 0; segment++, mapBlocks -= RelPath.SegmentBlocks)
             {
-                string path = PathOf(table, Fork.FreeSpaceMap, segment);
-                if (!TryMakeHoles(path, Math.Min(mapBlocks, RelPath.SegmentBlocks) * PageRedo.PageSize, owner))
-                {
-                    return false;
-                }
+                string name = RelPath.RelationFile(version, table, Fork.FreeSpaceMap, segment);
+                long needed = Math.Min(mapBlocks, RelPath.SegmentBlocks) * PageRedo.PageSize;
+                directory.MakeAbsent(name, Math.Max(needed, directory.LengthOf(name) ?? 0));
             }
         }
-
-        return true;
-
-        string PathOf(RelFileLocator rel, Fork fork, uint segment) => Path.Combine(root, RelPath.RelationFile(version, rel, fork, segment));
     }
 
     /// <summary>Forgets dropped tables each time their number has doubled.</summary>
@@ -101,19 +94,5 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
 
             Volatile.Write(ref _untilPruning, Math.Max(LeastPruned, _tables.Count));
         }
-    }
-
-    private static bool TryMakeHoles(string path, long length, OsAccount owner)
-    {
-        if (!File.Exists(path))
-        {
-            NativeFile.CreateSparse(path, length, owner);
-            return true;
-        }
-
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-        length = Math.Max(length, RandomAccess.GetLength(file));
-        RandomAccess.SetLength(file, length);
-        return NativeFile.PunchHole(file, 0, length);
     }
 }

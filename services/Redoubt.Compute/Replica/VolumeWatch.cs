@@ -180,9 +180,11 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys)
+    public GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys, ulong atLeast)
     {
-        ulong mark = Marks?.Highest(keys) ?? 0;
+        // A page's LSN ends a record of its group. For another fork it is any record's, so that read waits for the read point.
+        bool isGroupsRecord = _points.Length == 1 || PageKey.Read(keys).Fork == Fork.Main;
+        ulong mark = Math.Max(Marks?.Highest(keys) ?? 0, isGroupsRecord ? atLeast : 0);
         lock (_gate)
         {
             _highestMarks[group] = Math.Max(_highestMarks[group], mark);

@@ -151,9 +151,9 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     /// <summary>
     /// Where a page is read that nobody touched since the bootstrap: every LSN from the bootstrap's to the VDL shows the same page, so this is what
     /// a write quorum, or two holders of each shard, have applied already: the VDL where that is all that the group has, however long ago its last entry was. Never goes back, never
-    /// before <see cref="FixReadFloor"/>.
+    /// before <see cref="FixReadFloor"/>. One read may ask for a later LSN, and gets it if that is durable.
     /// </summary>
-    public GroupPosition PageReadPoint(int group)
+    public GroupPosition PageReadPoint(int group, ulong atLeast = 0)
     {
         Span<ulong> applied = stackalloc ulong[_shape.Copies];
         for (int copy = 0; copy < applied.Length; copy++)
@@ -165,7 +165,8 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         lock (_gate)
         {
             var point = GroupPosition.Readable(quorum, DurableLocked(group));
-            return _pagePoints[group] = point.At > _pagePoints[group].At ? point : _pagePoints[group];
+            point = _pagePoints[group] = point.At > _pagePoints[group].At ? point : _pagePoints[group];
+            return atLeast > point.At && atLeast <= _quorum.Vdl ? GroupPosition.Readable(atLeast, DurableLocked(group)) : point;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Unlogged;
@@ -24,13 +25,13 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
     public string PathOf(in PageKey fork, uint segment) => Path.Combine(root, NameOf(fork, segment));
 
     /// <summary>Null if the fork has no file.</summary>
-    public uint? BlocksOf(in PageKey fork)
+    public uint? BlocksOf(in PageKey fork, PageMap map)
     {
         uint? blocks = null;
         for (uint segment = 0; (blocks ?? 0) == segment * RelPath.SegmentBlocks; segment++)
         {
-            var file = new FileInfo(PathOf(fork, segment));
-            if (!file.Exists)
+            var file = map.Look(FileId.Of(NameOf(fork, segment)), MapEntry.OfFile);
+            if (file.Serial == 0)
             {
                 break;
             }

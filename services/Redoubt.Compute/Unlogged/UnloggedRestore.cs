@@ -2,6 +2,7 @@ using System.Buffers;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Unlogged;
@@ -41,6 +42,15 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
         }).ConfigureAwait(false);
 
         var paths = segments.ConvertAll(segment => files.PathOf(segment.Fork, segment.Number));
+        foreach (string name in segments.Select(segment => files.NameOf(segment.Fork, segment.Number)))
+        {
+            directory.Map!.SetLength(name, new FileInfo(Path.Combine(directory.Root, name)).Length);
+            if (!isIntact)
+            {
+                directory.Map.Forget(name);
+            }
+        }
+
         if (!isIntact)
         {
             paths.ForEach(File.Delete);
@@ -92,6 +102,8 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
             RandomAccess.Write(file, pages, StoredFork.OffsetOf(chunk));
         }
 
+        var id = FileId.Of(files.NameOf(key, StoredFork.SegmentOf(chunk)));
+        directory.Map!.Pin(id, StoredFork.OffsetOf(chunk) / PageRedo.PageSize, pages);
         bool isIntact = StoredFork.Hash(pages) == fork.Hashes[chunk];
         ArrayPool<byte>.Shared.Return(buffer);
         return isIntact;

@@ -1,4 +1,6 @@
+using Microsoft.Win32.SafeHandles;
 using Redoubt.Compute.Cache;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Unlogged;
@@ -9,19 +11,21 @@ internal sealed class UnloggedSave
     private static readonly Fork[] Forks = [Fork.Main, Fork.FreeSpaceMap, Fork.VisibilityMap];
 
     private readonly UnloggedFiles _files;
+    private readonly PageMap _map;
     private readonly List<(PageKey Key, uint Blocks)> _local = [];
     private readonly Dictionary<PageKey, StoredFork> _stored = [];
     private bool _isCut;
 
     /// <summary>Finds the files. <paramref name="before"/> is what storage had when the run began.</summary>
-    public UnloggedSave(UnloggedFiles files, LogFacts facts, UnloggedList? before)
+    public UnloggedSave(UnloggedFiles files, PageMap map, LogFacts facts, UnloggedList? before)
     {
         _files = files;
+        _map = map;
         foreach (var rel in facts.Relations().InitForks().Select(fork => fork.Rel).Where(rel => !facts.Holds(rel, ulong.MaxValue)))
         {
             foreach (var key in Forks.Select(fork => new PageKey(rel, fork, 0)))
             {
-                if (files.BlocksOf(key) is not { } blocks)
+                if (files.BlocksOf(key, map) is not { } blocks)
                 {
                     continue;
                 }
@@ -39,6 +43,9 @@ internal sealed class UnloggedSave
 
     /// <summary>Bytes of pages in the records so far.</summary>
     public long Written { get; private set; }
+
+    /// <summary>Why the records have ended early although nobody asked for it; null if they have not.</summary>
+    public string? Damage { get; private set; }
 
     /// <summary>Each record is made when the one before has been applied. They end early once <paramref name="mustEnd"/> is true.</summary>
     public IEnumerable<MadeRecord> Records(ControlState control, Func<bool> mustEnd)
@@ -61,17 +68,16 @@ internal sealed class UnloggedSave
                     continue;
                 }
 
-                using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
+                using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
                 foreach (int chunk in segment)
                 {
-                    _isCut = mustEnd();
+                    var pages = buffer.AsMemory(0, fork.PagesOf(chunk) * PageRedo.PageSize);
+                    _isCut = mustEnd() || !TryRead(file, _files.NameOf(key, segment.Key), chunk, pages.Span);
                     if (_isCut)
                     {
                         yield break;
                     }
 
-                    var pages = buffer.AsMemory(0, fork.PagesOf(chunk) * PageRedo.PageSize);
-                    file.ReadExactly(pages.Span);
                     var hash = StoredFork.Hash(pages.Span);
                     if (hash != fork.Hashes[chunk])
                     {
@@ -89,4 +95,20 @@ internal sealed class UnloggedSave
     /// <summary>What storage has after all of <see cref="Records"/>; null if there is no unlogged relation.</summary>
     public UnloggedList? ToList(string volume, ControlState control) =>
         _local.Count == 0 ? null : new UnloggedList(volume, !_isCut, control.UnloggedLsn, _files.ReadGeneration(), _stored);
+
+    /// <summary>Storage must not get a damaged page, which would pass for a right one on the next disk.</summary>
+    private bool TryRead(SafeFileHandle handle, string name, int chunk, Span<byte> pages)
+    {
+        var file = FileId.Of(name);
+        for (long block = StoredFork.OffsetOf(chunk) / PageRedo.PageSize; !pages.IsEmpty; pages = pages[PageRedo.PageSize..], block++)
+        {
+            if (!_map.TryRead(handle, file, block, pages[..PageRedo.PageSize]))
+            {
+                Damage = $"block {block} of {name} is damaged on the cache's disk";
+                return false;
+            }
+        }
+
+        return true;
+    }
 }

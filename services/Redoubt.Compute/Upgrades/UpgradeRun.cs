@@ -103,7 +103,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         long began = Stopwatch.GetTimestamp();
         var targets = new ReadTargets(writer, options.Zone);
         using var source = new PageSource(targets, options.PageTimeoutMs, metrics);
-        var fetcher = new PageFetcher(source, null, new EvictedPages(), new GroupRouter(options.Shape.Groups), metrics);
+        var fetcher = new PageFetcher(source, null, new GroupRouter(options.Shape.Groups), metrics);
         writer.FixReadFloor();
         var reader = new BootstrapReader(targets, options.Shape.Groups, fetcher, logger);
         var data = await reader.ReadAsync(cancellation);

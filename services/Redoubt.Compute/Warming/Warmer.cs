@@ -80,6 +80,7 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
     private void Work(CancellationToken stop)
     {
         using var filler = cache.NewFiller(fetcher);
+        filler.WaitsForDisk = () => !stop.IsCancellationRequested && cache.KeepsPages;
         var batch = new PageKey[BatchPages];
         while (Take(batch) is ( > 0 and var count, var isLukewarm))
         {

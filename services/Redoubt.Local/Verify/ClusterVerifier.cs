@@ -5,6 +5,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Postgres;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
@@ -89,7 +90,8 @@ internal sealed class ClusterVerifier : IDisposable
             string? replica = process.Uri is { } uri
                 ? new Npgsql.NpgsqlConnectionStringBuilder(primary) { Port = new Uri(uri).Port }.ConnectionString : null;
             await CheckpointAsync(primary, replica, cancellation);
-            var local = new LocalComparison(process.DataDir, kinds, router, FetchAsync, Report);
+            using var map = PageMap.Open(Path.Combine(process.DataDir, PageMap.LinkName));
+            var local = new LocalComparison(process.DataDir, map, kinds, router, FetchAsync, Report);
             await local.RunAsync(() => CheckpointAsync(primary, replica, cancellation), cancellation);
             Report.PagesCompared += local.Compared;
             Report.Step($"local pages of {process.Name} compared: {local.Compared}");

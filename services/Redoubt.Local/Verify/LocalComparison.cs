@@ -1,26 +1,28 @@
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Local.Clusters;
-using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Verify;
 using Redoubt.Verify.Masks;
 using Redoubt.Verify.Pages;
 using Redoubt.Wal;
+using PageMap = Redoubt.Processes.PageMaps.PageMap;
 
 namespace Redoubt.Local.Verify;
 
 /// <summary>
-/// Compares the pages that are data in the compute's files with storage's, by <see cref="PageComparison"/>. When the two are not of the
+/// Compares the compute's local pages with storage's, by <see cref="PageComparison"/>. When the two are not of the
 /// same point in the WAL, or differ, they are looked at again after a checkpoint: PostgreSQL's must then be of the LSN that storage's was
 /// before, or newer. A difference counts when both pages have stayed as they were; a page that somebody goes on writing is not checked.
 /// </summary>
 internal sealed class LocalComparison(
-    string dataDir, RelationKinds kinds, GroupRouter router, LocalComparison.Fetch fetch, VerifyReport report)
+    string dataDir, PageMap map, RelationKinds kinds, GroupRouter router, LocalComparison.Fetch fetch, VerifyReport report)
 {
     private const int Batch = 128;
     private const int Rounds = 4;
     private const uint BlocksPerFile = (1 << 30) / PageRedo.PageSize;
     private const string InUse = "the compute has changed them meanwhile, or has not written its last change yet";
+    private const string Gone = "they have left the compute's disk meanwhile, or fail their checksums and will be fetched again";
     private static readonly byte[] Zeros = new byte[PageRedo.PageSize];
     private readonly string _data = Path.Combine(dataDir, "pgdata");
     private readonly byte[] _local = new byte[PageRedo.PageSize];
@@ -99,14 +101,14 @@ internal sealed class LocalComparison(
         public bool IsBeyondEnd { get; init; }
     }
 
-    /// <summary>Every page that is data, not a hole, and that the WAL describes.</summary>
+    /// <summary>Every page that is local, and that the WAL describes.</summary>
     private IEnumerable<LocalPage> Enumerate()
     {
         var files = RelationFile.Enumerate(_data).Where(file => !file.IsTemporary).ToList();
         var withInitFork = files.Where(file => file.Fork == Fork.Init).Select(file => file.Rel).ToHashSet();
         foreach (var file in files)
         {
-            var blocks = DataBlocks(file);
+            var blocks = LocalBlocks(file);
             bool isLogged = kinds.Find(file.Rel)?.Logged ?? !withInitFork.Contains(file.Rel);
             if (file.Fork == Fork.FreeSpaceMap || (file.Fork != Fork.Init && !isLogged))
             {
@@ -127,8 +129,12 @@ internal sealed class LocalComparison(
     }
 
     /// <summary>Null for a file that is gone meanwhile.</summary>
-    private static uint? EndOf(RelationFile file) =>
-        new FileInfo(file.Path) is { Exists: true } info ? file.FirstBlock + (uint)(info.Length / PageRedo.PageSize) : null;
+    private uint? EndOf(RelationFile file)
+    {
+        long? length = map.Look(IdOf(file), MapEntry.OfFile) is { Serial: not 0 } entry ? entry.Length : null;
+        length ??= new FileInfo(file.Path) is { Exists: true } info ? info.Length : null;
+        return file.FirstBlock + (uint?)(length / PageRedo.PageSize);
+    }
 
     /// <summary>A file that lacks a page of storage is too short, unless the relation was truncated or has grown meanwhile.</summary>
     private LocalPage? CompareEnd(LocalPage before, Fetched pages, int index, Lsn written, bool last)
@@ -167,28 +173,14 @@ internal sealed class LocalComparison(
         }
     }
 
-    private static List<uint> DataBlocks(RelationFile file)
+    private FileId IdOf(RelationFile file) => FileId.Of(Path.GetRelativePath(_data, file.Path));
+
+    private List<uint> LocalBlocks(RelationFile file)
     {
-        var blocks = new List<uint>();
-        using var handle = Open(file);
-        if (handle is null)
-        {
-            return blocks;
-        }
-
-        long length = RandomAccess.GetLength(handle);
-        for (long? next = NativeFile.SeekData(handle, 0); next is { } at && at < length; next = NativeFile.SeekData(handle, at))
-        {
-            long end = Math.Min(NativeFile.SeekHole(handle, at), length);
-            for (at = at / PageRedo.PageSize * PageRedo.PageSize; at + PageRedo.PageSize <= end; at += PageRedo.PageSize)
-            {
-                blocks.Add(file.FirstBlock + (uint)(at / PageRedo.PageSize));
-            }
-
-            at = Math.Max(at, end);
-        }
-
-        return blocks;
+        var id = IdOf(file);
+        int blocks = (int)(map.Look(id, MapEntry.OfFile).Length / PageRedo.PageSize);
+        var local = Enumerable.Range(0, blocks).Where(block => map.SumOf(id, block) != PageSum.Absent);
+        return [.. local.Select(block => file.FirstBlock + (uint)block)];
     }
 
     /// <summary>Returns the page if it has to be looked at again.</summary>
@@ -204,7 +196,7 @@ internal sealed class LocalComparison(
         var stored = pages.Page(index);
         if (!ReadLocal(before, _local))
         {
-            report.NotChecked.Add(NotChecked.Pages, "they have left the compute's disk meanwhile");
+            report.NotChecked.Add(NotChecked.Pages, Gone);
             return null;
         }
 
@@ -325,12 +317,10 @@ internal sealed class LocalComparison(
     }
 
     /// <summary>False when the page is not here any more.</summary>
-    private static bool ReadLocal(in LocalPage page, Span<byte> into)
+    private bool ReadLocal(in LocalPage page, Span<byte> into)
     {
         using var handle = Open(page.File);
-        long at = (long)(page.Block - page.File.FirstBlock) * PageRedo.PageSize;
-        return handle is not null && RandomAccess.Read(handle, into, at) == PageRedo.PageSize
-            && (into.ContainsAnyExcept((byte)0) || (NativeFile.SeekData(handle, at) == at && RandomAccess.Read(handle, into, at) == PageRedo.PageSize)); // zeros are data, or a page that was evicted
+        return handle is not null && map.TryRead(handle, IdOf(page.File), page.Block - page.File.FirstBlock, into);
     }
 
     /// <summary>Null for a file that is gone meanwhile.</summary>

@@ -114,8 +114,23 @@ struct abi_backend_status { int st_changecount, st_procpid; };
 
 /* storage/bufpage.h, storage/itemid.h, access/htup_details.h. */
 struct abi_item { unsigned lp_off : 15, lp_flags : 2, lp_len : 15; };
-struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[2], pd_lower, pd_upper, pd_special, between[3]; struct abi_item pd_linp[]; };
-struct abi_tuple { uint32_t before[3]; uint16_t bi_hi, bi_lo, ip_posid; };
+struct abi_page
+{
+    uint32_t xlogid, xrecoff;
+    uint16_t pd_checksum, pd_flags, pd_lower, pd_upper, pd_special, between[3];
+    struct abi_item pd_linp[];
+};
+struct abi_tuple { uint32_t t_xmin, t_xmax, t_cid; uint16_t bi_hi, bi_lo, ip_posid, t_infomask2, t_infomask; };
+#define ABI_PD_ALL_VISIBLE 0x0004
+#define ABI_LP_NORMAL 1
+#define ABI_SpecTokenOffsetNumber 0xfffe
+#define ABI_HEAP_COMBOCID 0x0020
+#define ABI_HEAP_XMAX_LOCK_ONLY 0x0080
+#define ABI_HEAP_XMIN_FROZEN 0x0300
+#define ABI_HEAP_XMAX_COMMITTED 0x0400
+#define ABI_HEAP_XMAX_INVALID 0x0800
+#define ABI_HEAP_XMAX_IS_MULTI 0x1000
+#define ABI_MAX_BT_CYCLE_ID 0xFF7F
 
 /* access/htup_details.h, access/nbtree.h, commands/sequence.h. SEQ_MAGIC is in commands/sequence.c. */
 #define ABI_T_HOFF_AT 22

@@ -8,7 +8,8 @@
 pid_t *postmaster_pid;
 volatile char *in_recovery;
 void *volatile *client_port;
-uint64_t (*log_position)(void), (*replay_position)(uint32_t *);
+uint64_t (*log_position)(void), (*replay_position)(uint32_t *), (*replayed_position)(uint32_t *);
+void (*flush_log)(uint64_t);
 
 /* PostgreSQL's interrupt state (miscadmin.h). */
 static volatile sig_atomic_t *query_cancel_pending, *proc_die_pending, *barrier_pending;
@@ -29,6 +30,8 @@ void process_start(void)
     check_symbol(ESSENTIAL, &client_port, "MyProcPort");
     check_symbol(ESSENTIAL, &log_position, "GetXLogInsertRecPtr");
     check_symbol(ESSENTIAL, &replay_position, "GetCurrentReplayRecPtr");
+    check_symbol(ESSENTIAL, &replayed_position, "GetXLogReplayRecPtr");
+    check_symbol(ESSENTIAL, &flush_log, "XLogFlush");
     if (!query_cancel_pending || !proc_die_pending || !barrier_pending || !holdoff_count || !cancel_holdoff_count || !process_interrupts)
         critical_sections = NULL;
 }

@@ -13,7 +13,8 @@
 extern pid_t *postmaster_pid;
 extern volatile char *in_recovery;
 extern void *volatile *client_port;
-extern uint64_t (*log_position)(void), (*replay_position)(uint32_t *);
+extern uint64_t (*log_position)(void), (*replay_position)(uint32_t *), (*replayed_position)(uint32_t *);
+extern void (*flush_log)(uint64_t);
 
 void process_start(void);
 

@@ -52,12 +52,14 @@ static inline int sys_fsize(int fd, struct stat *st)
     return 0;
 }
 
-static inline int64_t now_ms(void)
+static inline int64_t now_us(void)
 {
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t) t.tv_sec * 1000 + t.tv_nsec / 1000000;
+    return (int64_t) t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
+
+static inline int64_t now_ms(void) { return now_us() / 1000; }
 
 static inline size_t length_of(const struct iovec *iov, int n)
 {
@@ -66,7 +68,7 @@ static inline size_t length_of(const struct iovec *iov, int n)
     return length;
 }
 
-/* The finalizer of MurmurHash3. The agent computes the same (FileLocks.cs). */
+/* The finalizer of MurmurHash3. The agent computes the same (SharedHash.cs). */
 static inline uint64_t mix(uint64_t h)
 {
     h = (h ^ (h >> 33)) * 0xff51afd7ed558ccdULL;

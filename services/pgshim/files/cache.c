@@ -15,8 +15,7 @@ void map_cache(const char *path)
     if (st.st_size < (off_t) sizeof *cache) { errno = EINVAL; die("REDOUBT_SHIM_CACHE is too short:", path); }
     cache = mmap(NULL, (size_t) st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (cache == MAP_FAILED) die("cannot map", path);
-    if (cache->magic != CACHE_MAGIC || cache->version != 3
-        || sizeof *cache + cache->entries * sizeof (struct cache_entry) > (size_t) st.st_size)
+    if (cache->magic != CACHE_MAGIC || cache->version != 4)
     {
         errno = EPROTO;
         die("not made by this agent:", path);

@@ -10,30 +10,24 @@
 
 #pragma GCC visibility push(hidden)
 
-#define CUTS 64
 #define ROOM_WAIT_MS 60000 /* the agent reports sooner if it cannot free any space */
-
-/* The counters of one chunk of a file (chunks.h). */
-struct cache_entry
-{
-    uint32_t used;    /* tick of the last use << 8 | number of ticks with a use */
-    uint16_t punched; /* odd during an eviction */
-    uint16_t placed;  /* see count_placing */
-};
 
 struct cache_page
 {
-    uint32_t magic, version, entries, tick;          /* agent: CACHE_MAGIC, 3, a power of two, its clock */
+    uint32_t magic, version, tick, oldest_running;   /* agent: CACHE_MAGIC, 4, its clock, no transaction before this one runs */
     int64_t room __attribute__((aligned(64)));       /* free bytes; PostgreSQL subtracts, the agent adds */
     int64_t low;                                     /* agent: wake it when room falls below this */
     uint64_t reads;                                  /* pages read */
+    uint32_t disk_readers, most_disk_readers;        /* processes in a read of a file, and how many it serves well; see disk.c */
+    uint32_t miss_us;                                /* recent time of a read from storage */
     uint32_t wanted __attribute__((aligned(64)));    /* PostgreSQL: counts requests for space; the agent sleeps on it */
     uint32_t agent_sleeps;
     uint32_t measured __attribute__((aligned(64)));  /* agent: counts its measurements and evictions; waiters sleep on it */
     uint32_t full;                                   /* agent: nothing more can be evicted */
     uint64_t log_gone;                               /* agent: WAL before this LSN may be evicted, under its file's lock */
-    uint64_t cut[CUTS] __attribute__((aligned(64))); /* LSNs of truncations, by inode; see note_truncation */
-    struct cache_entry entry[] __attribute__((aligned(64)));
+    int64_t most_dirty __attribute__((aligned(64))); /* agent: beyond so many dirty bytes, pages are dropped */
+    int64_t most_forced;                             /* agent: beyond so many, a page that cannot be dropped waits */
+    uint32_t writeback_sleeps;                       /* agent: 1 while it sleeps on this word */
 };
 
 /* NULL if the disk is no cache. */

@@ -6,8 +6,8 @@
 
 #include "../base/environment.h"
 #include "../base/process.h"
+#include "descriptors.h"
 #include "locks.h"
-#include "paths.h"
 
 #define MAGIC 0x31464452 /* RDF1 */
 #define DEFAULT_TABLESPACE 1663
@@ -193,17 +193,16 @@ enum outcome { FAILED, SETTLED, WAS_SETTLED };
 static enum outcome settle(int root, long entry, int keeps_file)
 {
     char path[MAX_PATH_LEN];
-    uint32_t *lock = lock_of_inode((uint64_t) entry);
+    uint32_t *lock = lock_of_key((uint64_t) entry);
     enum outcome outcome = WAS_SETTLED;
     print_path(entry, path);
-    lock_file(lock);
-    note_write_range(lock, 0, 0, 0);
+    lock_word(lock);
     if (is_deferred(entry))
     {
         int is_done = keeps_file ? create_file(root, path, entry) : syscall(SYS_unlinkat, root, path, 0) == 0 || errno == ENOENT;
         outcome = is_done && mark_settled(root, entry) ? SETTLED : FAILED;
     }
-    unlock_file(lock);
+    unlock_word(lock);
     /* PostgreSQL takes ENOENT to mean that the fork does not exist. */
     if (outcome == FAILED && errno == ENOENT) errno = EIO;
     return outcome;
@@ -231,8 +230,10 @@ int settle_and_unlink(int dir, const char *path, int flags)
     else
     {
         long entry = deferred_file(dir, path);
+        const char *name;
         enum outcome outcome = entry == NOT_LISTED ? WAS_SETTLED : settle(AT_FDCWD, entry, 0);
         if (outcome != WAS_SETTLED) return outcome == SETTLED ? 0 : -1;
+        if ((name = mapped_name(dir, path))) return unlink_in_map(name);
     }
     return (int) syscall(SYS_unlinkat, dir, path, flags);
 }

@@ -1,6 +1,7 @@
 /* The kind and name of each open file. */
 #ifndef PGSHIM_DESCRIPTORS_H
 #define PGSHIM_DESCRIPTORS_H
+#include "lengths.h"
 #include "paths.h"
 
 #pragma GCC visibility push(hidden)
@@ -12,14 +13,31 @@ enum { UNTRACKED, TRACKED_PAGES, TRACKED_LOG, TRACKED_SCRATCH };
 
 extern uint8_t fd_kinds[MAX_FDS];
 extern char fd_paths[MAX_FDS][MAX_PATH_LEN]; /* for a WAL file, its first LSN instead */
-extern uint64_t fd_inodes[MAX_FDS];          /* set only with a cache, and not for WAL files */
+
+struct open_file
+{
+    struct file_id id;
+    uint64_t serial;       /* of its entry in the map; a later file of that name has another */
+    uint64_t logged_since; /* see logged.c */
+    int64_t asked_at;
+    int is_main_fork;
+    int appends;           /* it was opened with O_APPEND, which would make every pwrite append */
+};
+
+extern struct open_file fd_files[MAX_FDS]; /* where has_pages() holds */
 
 static inline int kind_of(int fd) { return (unsigned) fd < MAX_FDS ? fd_kinds[fd] : UNTRACKED; }
 static inline int is_log(int fd) { return kind_of(fd) == TRACKED_LOG; }
 static inline int is_scratch(int fd) { return kind_of(fd) == TRACKED_SCRATCH; }
 
-/* Whether the file's holes are pages in storage. */
+/* Whether the page map describes the file. */
 static inline int has_pages(int fd) { return kind_of(fd) == TRACKED_PAGES || is_scratch(fd); }
+
+/* Where has_pages() holds. Negative after the file was unlinked. */
+static inline off_t length_of_file(int fd) { return length_in_map(fd_files[fd].id, fd_files[fd].serial); }
+
+/* The path relative to the data directory if the page map describes such a file; otherwise NULL. */
+const char *mapped_name(int dir, const char *path);
 
 /* Both pass on the result of an open or a dup. They close a file that must be tracked but cannot be, and return -1 with errno. */
 int track_file(int fd, const char *path);

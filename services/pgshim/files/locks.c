@@ -1,6 +1,7 @@
 /* See locks.h. */
 #include "locks.h"
 
+#include <pthread.h>
 #include <signal.h>
 
 #define WAITERS 0x80000000u
@@ -8,12 +9,10 @@
 char *lock_slots;
 uint64_t lock_slot_mask;
 
-/* The next run of PostgreSQL must still learn which pages the dead owner may have torn. */
-static void keep_range_of_dead(uint32_t *word)
-{
-    volatile uint64_t *slot = (volatile uint64_t *) word;
-    slot[5] = slot[2], slot[6] = slot[3], slot[4] = slot[4] ? UINT64_MAX : slot[1];
-}
+/* Every read of a page takes a lock, and getpid is a system call. */
+static uint32_t own_pid;
+
+static void note_pid(void) { own_pid = (uint32_t) getpid(); }
 
 static void lock_slow(uint32_t *word, uint32_t me)
 {
@@ -33,22 +32,21 @@ static void lock_slow(uint32_t *word, uint32_t me)
         if (syscall(SYS_futex, word, FUTEX_WAIT, seen, &wait, NULL, 0) != 0 && errno == ETIMEDOUT
             && kill((pid_t) (seen & ~WAITERS), 0) != 0 && errno == ESRCH
             && __atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
-        {
-            keep_range_of_dead(word);
             return;
-        }
     }
 }
 
-void lock_file(uint32_t *word)
+void lock_word(uint32_t *word)
 {
-    uint32_t me = (uint32_t) getpid(), expected = 0;
+    uint32_t me = own_pid, expected = 0;
+    int saved = errno;
     for (int spin = 0; spin < 64; spin++, expected = 0)
         if (__atomic_compare_exchange_n(word, &expected, me, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) return;
     lock_slow(word, me);
+    errno = saved;
 }
 
-void unlock_file(uint32_t *word)
+void unlock_word(uint32_t *word)
 {
     int saved = errno;
     if (__atomic_exchange_n(word, 0, __ATOMIC_RELEASE) & WAITERS) syscall(SYS_futex, word, FUTEX_WAKE, 1, NULL, NULL, 0);
@@ -59,6 +57,8 @@ void map_locks(const char *locks)
 {
     size_t length = 1024 * LOCK_SLOT_BYTES;
     int fd = -1;
+    note_pid();
+    if (pthread_atfork(NULL, NULL, note_pid) != 0) die("cannot follow", "forks");
     if (locks && *locks)
     {
         struct stat st;

@@ -1,10 +1,9 @@
 /*
- * File locks, shared with the agent (FileLocks.cs). Every write, extension, truncation and eviction of a file's pages holds its lock.
+ * Locks in memory that is shared with the agent (SharedLock.cs). A lock is a word: 0 when free, otherwise the owner's PID. Bit 31 is set
+ * while a process waits on the futex. The lock of a dead owner is taken over.
  *
- * A file has the slot mix(st_ino) & (slots - 1). The number of slots is the largest power of two that fits into the lock file. A slot:
- *    0  u32      0 when free, otherwise the owner's PID; bit 31 is set while a process waits on the futex
- *    8  u64[3]   inode, offset and length of the write in progress
- *   32  u64[3]   the same for a dead owner whose lock was taken over; the inode is all ones after more than one
+ * Every write, extension, truncation and eviction of a file holds the file's lock (FileLocks.cs). That is the slot mix(key) & (slots - 1),
+ * where the number of slots is the largest power of two that fits into the lock file.
  */
 #ifndef PGSHIM_LOCKS_H
 #define PGSHIM_LOCKS_H
@@ -20,27 +19,14 @@ extern uint64_t lock_slot_mask;
 /* Without a path, the locks are in anonymous memory of this process tree. */
 void map_locks(const char *path);
 
-void lock_file(uint32_t *word);
-/* Preserves errno. */
-void unlock_file(uint32_t *word);
+/* Both preserve errno. */
+void lock_word(uint32_t *word);
+void unlock_word(uint32_t *word);
 
-static inline uint32_t *lock_of_inode(uint64_t inode)
+/* The key of a WAL file is its inode. That of a file of pages is in its file_id. */
+static inline uint32_t *lock_of_key(uint64_t key)
 {
-    return (uint32_t *) (lock_slots + (mix(inode) & lock_slot_mask) * LOCK_SLOT_BYTES);
-}
-
-/* Also fills the inode and the size of *st. Returns NULL with errno on failure. */
-static inline uint32_t *lock_of(int fd, struct stat *st)
-{
-    if (sys_fsize(fd, st) != 0) return NULL;
-    return lock_of_inode(st->st_ino);
-}
-
-/* Call it under the lock. If the process dies, the agent treats these pages as torn. */
-static inline void note_write_range(uint32_t *word, uint64_t inode, off_t off, size_t length)
-{
-    volatile uint64_t *slot = (volatile uint64_t *) word;
-    slot[1] = inode, slot[2] = (uint64_t) off, slot[3] = length;
+    return (uint32_t *) (lock_slots + (mix(key) & lock_slot_mask) * LOCK_SLOT_BYTES);
 }
 
 #pragma GCC visibility pop

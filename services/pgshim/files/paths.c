@@ -77,6 +77,8 @@ const char *tracked_path(const char *p)
     return NULL;
 }
 
+int is_main_fork_path(const char *p) { return (p[0] != 'p' || !strncmp(p, "pg_tblspc/", 10)) && !strchr(strrchr(p, '/'), '_'); }
+
 int is_scratch_path(const char *p)
 {
     const char *name = strrchr(p, '/');

@@ -5,7 +5,7 @@
 
 #pragma GCC visibility push(hidden)
 
-#define MAX_PATH_LEN 128 /* parallel hash joins in a tablespace have the longest */
+#define MAX_PATH_LEN 120 /* a spill file of logical decoding has the longest, with 118 characters */
 #define LOG_FILE_SIZE 16777216
 
 /* The real path, in a buffer of PATH_MAX bytes, if links or dots hide that it is a file of pages or WAL; otherwise the path itself. */
@@ -15,8 +15,11 @@ const char *resolve_path(const char *path, char *buffer);
 const char *relative_path(const char *path);
 const char *path_of(int fd, char *path, size_t room);
 
-/* Returns the path if it names a relation file or an SLRU file, whose holes are pages in storage; otherwise NULL. */
+/* Returns the path if it names a relation file or an SLRU file; otherwise NULL. */
 const char *tracked_path(const char *path);
+
+/* For a path that tracked_path has accepted. */
+int is_main_fork_path(const char *path);
 
 /* A temporary file or relation: base/pgsql_tmp/…, base/5/t3_16400, or the same in a tablespace. */
 int is_scratch_path(const char *path);

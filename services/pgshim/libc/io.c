@@ -53,10 +53,15 @@ EXPORT ssize_t __pread64_chk(int fd, void *buf, size_t n, off64_t off, size_t ro
 EXPORT ssize_t preadv(int fd, const struct iovec *iov, int n, off_t off) { return shim_preadv(fd, iov, n, off); }
 EXPORT ssize_t preadv64(int fd, const struct iovec *iov, int n, off64_t off) { return shim_preadv(fd, iov, n, off); }
 
-/* Hides the holes. A program that skips them, such as cp, would lose their pages. */
+/*
+ * PostgreSQL takes a relation's size from SEEK_END, so the map answers: a file that was cut from outside would hide rows. Holes are hidden,
+ * because a program that skips them, such as cp, would lose their pages.
+ */
 off_t shim_lseek(int fd, off_t off, int whence)
 {
     struct stat st;
+    off_t length = whence == SEEK_END && has_pages(fd) ? length_of_file(fd) : -1;
+    if (length >= 0) return sys_lseek(fd, length + off, SEEK_SET);
     if (kind_of(fd) == UNTRACKED || (whence != SEEK_DATA && whence != SEEK_HOLE)) return sys_lseek(fd, off, whence);
     if (sys_fstat(fd, &st) != 0) return -1;
     if (off < 0 || off >= st.st_size) { errno = ENXIO; return -1; }
@@ -68,7 +73,7 @@ EXPORT off64_t lseek64(int fd, off64_t off, int whence) { return shim_lseek(fd, 
 
 static int shim_posix_fadvise(int fd, off_t off, off_t length, int advice)
 {
-    if (has_pages(fd) && advice == POSIX_FADV_WILLNEED && prefetch_hole(fd, off, length)) return 0;
+    if (has_pages(fd) && advice == POSIX_FADV_WILLNEED && prefetch_absent(fd, off, length)) return 0;
     return syscall(SYS_fadvise64, fd, off, length, advice) == 0 ? 0 : errno;
 }
 
@@ -94,8 +99,7 @@ static ssize_t shim_write(int fd, const void *buf, size_t count)
     off_t off;
     ssize_t done;
     if (kind_of(fd) == UNTRACKED) return sys_write(fd, buf, count);
-    if (is_scratch(fd) && is_spill_path(fd_paths[fd])) return append_spill(fd, buf, count);
-    if (fcntl(fd, F_GETFL) & O_APPEND || (off = sys_lseek(fd, 0, SEEK_CUR)) < 0) return sys_write(fd, buf, count);
+    if ((off = shim_lseek(fd, 0, has_pages(fd) && fd_files[fd].appends ? SEEK_END : SEEK_CUR)) < 0) return sys_write(fd, buf, count);
     done = shim_pwrite(fd, buf, count, off);
     if (done > 0 && sys_lseek(fd, off + done, SEEK_SET) < 0) return -1;
     return done;

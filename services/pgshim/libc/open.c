@@ -18,13 +18,26 @@
 #define __O_TMPFILE 020000000
 #endif
 
+/* Keeps the page map true when an open empties a file of pages, and brings back one that was deleted from outside. */
+static int open_pages(int dir, const char *path, int flags, mode_t mode)
+{
+    const char *rel = mapped_name(dir, path);
+    int fd;
+    if (!rel) return settle_and_open(dir, path, flags, mode);
+    if (flags & O_CREAT) recreate_if_mapped(rel);
+    fd = settle_and_open(dir, path, flags, mode);
+    if (fd < 0 && errno == ENOENT && recreate_if_mapped(rel)) fd = sys_openat(dir, path, flags, mode);
+    if (fd >= 0 && (flags & O_TRUNC)) forget_file(rel);
+    return fd;
+}
+
 static int open_file(const char *path, int flags, mode_t mode)
 {
     char resolved[PATH_MAX];
     path = resolve_path(path, resolved);
     if ((flags & O_TRUNC) && outbound_refuses_overwrite(path)) return -1;
     if (flags & O_EXCL) new_files_note(path);
-    int fd = settle_and_open(AT_FDCWD, path, flags, mode);
+    int fd = open_pages(AT_FDCWD, path, flags, mode);
     if (fd < 0 && errno == ENOENT && is_active) fd = open_earlier_log(path, flags, mode);
     return track_file(fd, path);
 }
@@ -37,7 +50,7 @@ EXPORT int __open64_2(const char *path, int flags) { return open_file(path, flag
 /* PostgreSQL names no file relative to a folder other than its working directory. */
 static int open_at(int dir, const char *path, int flags, mode_t mode)
 {
-    int fd = settle_and_open(dir, path, flags, mode);
+    int fd = open_pages(dir, path, flags, mode);
     return track_file(fd, dir == AT_FDCWD || path[0] == '/' ? path : "");
 }
 

@@ -1,10 +1,10 @@
-/* rename and unlink, with which PostgreSQL saves and drops replication slots, and begins a timeline. */
+/* rename and unlink, with which PostgreSQL drops files of pages, saves and drops replication slots, and begins a timeline. */
 #include "../base/environment.h"
 #include "../files/cache.h"
 #include "../files/deferred.h"
+#include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "../files/paths.h"
 #include "../sessions/session.h"
 #include "../wal/kept_files.h"
 
@@ -27,8 +27,15 @@ static uint32_t *lock_log_file(const char *path)
     struct stat st;
     uint32_t *word;
     if (!cache || !log_file_start(path) || syscall(SYS_newfstatat, AT_FDCWD, path, &st, 0) != 0) return NULL;
-    lock_file(word = lock_of_inode(st.st_ino));
+    lock_word(word = lock_of_key(st.st_ino));
     return word;
+}
+
+/* PostgreSQL renames no file of pages. After another program has, none of its pages is local. */
+static void forget_pages(const char *path)
+{
+    const char *rel = mapped_name(AT_FDCWD, path);
+    if (rel) forget_file(rel);
 }
 
 EXPORT int rename(const char *from, const char *to)
@@ -37,9 +44,11 @@ EXPORT int rename(const char *from, const char *to)
     int result;
     if (is_active && to[0] == 'p') stay_standby(to);
     if (settle_file(AT_FDCWD, from) != 0 || settle_file(AT_FDCWD, to) != 0) return -1;
+    forget_pages(from);
+    forget_pages(to);
     word = lock_log_file(from);
     result = (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
-    if (word) unlock_file(word);
+    if (word) unlock_word(word);
     if (result != 0 || !is_active || to[0] != 'p') return result;
     if (is_unkept_slot(to))
         raise_error(ABI_ERROR, "0A000", "a replica loses its replication slots when it restarts; create the slot on the primary,"

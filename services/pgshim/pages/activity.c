@@ -1,5 +1,5 @@
 /*
- * What pg_stat_activity shows of Redoubt (docs/internals/load-history.md): a read of a hole has the wait event PagesFromStorage,
+ * What pg_stat_activity shows of Redoubt (docs/internals/load-history.md): a read from storage has the wait event PagesFromStorage,
  * and the agent's sampling session has no row, so that nobody counts it as a client or a standby.
  */
 #include <stddef.h>

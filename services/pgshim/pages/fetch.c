@@ -1,9 +1,11 @@
 /*
  * The connection to the agent's page server (ShimConnection.cs). The protocol is little-endian:
  *
- *   request   u32 0x47504452, u16 operation (1 get, 2 prefetch without a reply), u16 path length, u32 first block in that file,
- *             u32 blocks (1..32), path relative to the data directory
- *   reply     u32 status (0 or an errno), u16 blocks, u16 flags (1: do not cache them), pages
+ *   request   u32 0x47504452, u16 operation, u16 path length, u32 first block in that file, u32 blocks (1..32), u64 least LSN,
+ *             path relative to the data directory
+ *   reply     to 1, get:           u32 status (0 or an errno), u16 blocks, u16 flags (1: do not cache them), pages
+ *             to 2, prefetch:      none
+ *             to 3, logged since:  u64 LSN
  *
  * EINVAL, ENOENT and ESTALE are final. EALREADY means that the agent was caching the first page, so the file must be read again. After any
  * other status the request is retried until the timeout.
@@ -23,8 +25,10 @@
 #define MAGIC 0x47504452u
 #define OP_GET 1
 #define OP_PREFETCH 2
+#define OP_LOGGED_SINCE 3
+#define QUESTION_MS 1000
 
-struct request { uint32_t magic; uint16_t op, path_length; uint32_t first_block, count; };
+struct request { uint32_t magic; uint16_t op, path_length; uint32_t first_block, count; uint64_t at_least; };
 struct reply { uint32_t status; uint16_t count, flags; };
 
 /* A forked child makes its own connection. */
@@ -99,16 +103,17 @@ static int agent_receive(const char *path, void *data, size_t n, int64_t deadlin
     return 0;
 }
 
-static size_t make_request(char *out, int op, const char *path, uint32_t block, uint32_t count)
+static size_t make_request(char *out, int op, const char *path, uint32_t block, uint32_t count, uint64_t at_least)
 {
-    struct request q = { MAGIC, (uint16_t) op, (uint16_t) strlen(path), block, count };
+    struct request q = { MAGIC, (uint16_t) op, (uint16_t) strlen(path), block, count, at_least };
     memcpy(out, &q, sizeof q);
     memcpy(out + sizeof q, path, q.path_length);
     return sizeof q + q.path_length;
 }
 
 /* One request and its answer. 0, or an errno; *final when asking again cannot help. */
-static int ask_once(const char *path, uint32_t block, uint32_t count, char *const *pages, int64_t deadline, int *final, int *keep)
+static int ask_once(const char *path, uint32_t block, uint32_t count, uint64_t at_least, char *const *pages, int64_t deadline, int *final,
+                    int *keep)
 {
     char message[sizeof (struct request) + MAX_PATH_LEN];
     struct reply reply;
@@ -116,7 +121,7 @@ static int ask_once(const char *path, uint32_t block, uint32_t count, char *cons
     struct msghdr parts = { .msg_iov = iov, .msg_iovlen = 1 + count };
     ssize_t got;
     size_t have;
-    if (agent_connect() || agent_send(path, message, make_request(message, OP_GET, path, block, count), deadline)
+    if (agent_connect() || agent_send(path, message, make_request(message, OP_GET, path, block, count, at_least), deadline)
         || agent_wait(path, POLLIN, deadline))
         goto broken;
     /* Nearly always one call gets all of it. */
@@ -143,14 +148,14 @@ broken:
     }
 }
 
-static int ask_with_retries(const char *path, uint32_t block, uint32_t count, char *const *pages)
+static int ask_with_retries(const char *path, uint32_t block, uint32_t count, uint64_t at_least, char *const *pages)
 {
     int64_t start = now_ms(), deadline = start + timeout_ms;
     int pause_ms = 5, error, final = 0, keep = 1;
     for (;;)
     {
         struct timespec nap;
-        error = ask_once(path, block, count, pages, deadline, &final, &keep);
+        error = ask_once(path, block, count, at_least, pages, deadline, &final, &keep);
         if (error == 0) return keep ? 0 : NOT_TO_KEEP;
         if (error == EALREADY) return READ_AGAIN;
         leave_if_orphaned();
@@ -173,12 +178,24 @@ static int ask_with_retries(const char *path, uint32_t block, uint32_t count, ch
     return -1;
 }
 
-int fetch_pages(const char *path, uint32_t block, uint32_t count, char *const *pages)
+int fetch_pages(const char *path, uint32_t block, uint32_t count, uint64_t at_least, char *const *pages)
 {
     uint32_t former = begin_page_wait();
-    int result = ask_with_retries(path, block, count, pages);
+    int result = ask_with_retries(path, block, count, at_least, pages);
     end_page_wait(former);
     return result;
+}
+
+uint64_t ask_logged_since(const char *path)
+{
+    char message[sizeof (struct request) + MAX_PATH_LEN];
+    int64_t deadline = now_ms() + QUESTION_MS;
+    uint64_t since;
+    if (agent_connect() == 0 && agent_send(path, message, make_request(message, OP_LOGGED_SINCE, path, 0, 0, 0), deadline) == 0
+        && agent_receive(path, &since, sizeof since, deadline) == 0)
+        return since;
+    agent_close();
+    return UINT64_MAX;
 }
 
 void prefetch_pages(const char *path, off_t off, off_t end)
@@ -188,7 +205,7 @@ void prefetch_pages(const char *path, off_t off, off_t end)
     for (; off < end; off += MAX_BLOCKS * PAGE)
     {
         uint32_t count = (uint32_t) ((end - off + PAGE - 1) / PAGE);
-        size_t n = make_request(message, OP_PREFETCH, path, (uint32_t) (off / PAGE), count < MAX_BLOCKS ? count : MAX_BLOCKS);
+        size_t n = make_request(message, OP_PREFETCH, path, (uint32_t) (off / PAGE), count < MAX_BLOCKS ? count : MAX_BLOCKS, 0);
         ssize_t sent = sys_send(agent_fd, message, n, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (sent < 0 && errno == EAGAIN) break;
         /* Half a message would corrupt the stream. */

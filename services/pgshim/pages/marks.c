@@ -1,5 +1,5 @@
 /*
- * The marks of a replica: a hole must be read from storage at or after the last record that was skipped for its page.
+ * The marks of a replica: an absent page must be read from storage at or after the last record that was skipped for its page.
  *
  * Pages share marks by a hash. A shared mark is a later record, at which the page is the same. Each protection group has its own marks,
  * because the agent must name the end of one of the group's records when it reads.

@@ -1,206 +1,253 @@
 /*
- * The read path: read the file -> is a page all zeros? -> is it a hole (SEEK_DATA)? -> fetch.c -> store.c.
+ * The read path: the page map -> a local page is read, and proven by its checksum; an absent one -> fetch.c -> store.c.
  *
- * A page that is not zeros costs one 64-bit comparison. Zeros that turn out not to be a hole are read again, because another process may
- * have cached the page in between.
+ * A read takes no file lock. If a page is written or evicted meanwhile, its checksum fails, and it is read again under the lock. A page
+ * that still fails is damaged: it becomes absent if storage has it, and otherwise the read fails.
  */
 #include "reads.h"
 
+#include "../base/environment.h"
 #include "../base/process.h"
+#include "../files/cache.h"
+#include "../files/descriptors.h"
 #include "../files/locks.h"
-#include "chunks.h"
+#include "checksum.h"
+#include "details.h"
+#include "disk.h"
 #include "fetch.h"
-#include "holes.h"
+#include "logged.h"
+#include "skip.h"
 #include "store.h"
 #include "usage.h"
 
-static int is_zero(const char *page)
-{
-    uint64_t first;
-    memcpy(&first, page, sizeof first);
-    return first == 0 && memcmp(page, page + 8, PAGE - 8) == 0;
-}
+#define LOGGED_POLL_MS 20
+#define NEW_RELATION_MS 1000 /* until then the agent may not have seen the record that creates a relation */
 
-/* Repeats the read under the lock if pages were evicted or cached meanwhile, so that no page is half data and half zeros. */
-static ssize_t read_local(int fd, const struct iovec *iov, int n, off_t off)
-{
-    size_t length = cache ? length_of(iov, n) : 0;
-    struct stat st;
-    uint32_t before, *word;
-    ssize_t got;
-    int busy = 0;
-    if (!cache || off < 0) return sys_preadv(fd, iov, n, off);
-    before = change_count(fd, off, length, &busy);
-    if (!busy)
-    {
-        got = sys_preadv(fd, iov, n, off);
-        __atomic_thread_fence(__ATOMIC_ACQUIRE);
-        if (change_count(fd, off, length, &busy) == before) return got;
-    }
-    if (!(word = lock_of(fd, &st))) return -1;
-    lock_file(word);
-    got = sys_preadv(fd, iov, n, off);
-    unlock_file(word);
-    return got;
-}
-
-static ssize_t read_local_page(int fd, char *page, off_t off)
-{
-    struct iovec iov = { page, PAGE };
-    return read_local(fd, &iov, 1, off);
-}
-
-static char *page_at(const struct iovec *iov, int n, size_t at, size_t *room)
-{
-    for (int i = 0; i < n; i++)
-    {
-        if (at < iov[i].iov_len) { *room = iov[i].iov_len - at; return (char *) iov[i].iov_base + at; }
-        at -= iov[i].iov_len;
-    }
-    *room = 0;
-    return NULL;
-}
-
-static void copy_out(const struct iovec *iov, int n, size_t at, const char *from, size_t length)
-{
-    while (length > 0)
-    {
-        size_t room;
-        char *to = page_at(iov, n, at, &room);
-        if (!to) return;
-        if (room > length) room = length;
-        memcpy(to, from, room);
-        from += room, at += room, length -= room;
-    }
-}
-
-/* Reads one page from the file or from storage. Returns 0, 1 if the file ends before it, or -1 with errno. */
-static int get_page(int fd, char *page, off_t at, off_t size)
-{
-    char *pages[1] = { page };
-    for (;;)
-    {
-        uint32_t seen = eviction_count(fd, at, PAGE);
-        off_t hole = hole_length(fd, at, size);
-        if (hole < 0) return -1;
-        if (hole >= PAGE)
-        {
-            int fetched = fetch_pages(fd_paths[fd], (uint32_t) (at / PAGE), 1, pages);
-            if (fetched == READ_AGAIN) continue;
-            return fetched < 0 || store_pages(fd, 1, pages, at, PAGE, seen, fetched == 0) ? -1 : 0;
-        }
-        if (read_local_page(fd, page, at) != PAGE) return 1;
-        /* The zeros are the page's contents if it was data, and was not evicted before the read. */
-        if (!is_zero(page) || eviction_count(fd, at, PAGE) == seen) return 0;
-    }
-}
-
-/* For a read that is not whole pages in whole buffers. Each page that it overlaps goes through a separate buffer. */
-static int fill_unaligned(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
-{
-    char page[PAGE] __attribute__((aligned(4096)));
-    struct stat st;
-    if (sys_fsize(fd, &st) != 0) return -1;
-    for (off_t at = off / PAGE * PAGE; at < off + got && at + PAGE <= st.st_size; at += PAGE)
-    {
-        off_t from = at > off ? at : off, to = at + PAGE < off + got ? at + PAGE : off + got;
-        int end = get_page(fd, page, at, st.st_size);
-        if (end < 0) return -1;
-        if (end) break;
-        copy_out(iov, n, (size_t) (from - off), page + (from - at), (size_t) (to - from));
-    }
-    return 0;
-}
-
-/* Reads pages that were just holes. Those truncated meanwhile stay zeros. Returns 0, or -1 with errno. */
-static int read_again(int fd, uint32_t count, char *const *pages, off_t off)
+/* Returns how many pages from the first on have their checksums. What a failing disk does not give is zeros, and so fails them. */
+static uint32_t read_local(int fd, uint32_t block, uint32_t count, char *const *pages, const struct page_state *states)
 {
     struct iovec iov[MAX_BLOCKS];
     ssize_t got;
+    uint32_t proven = 0;
     for (uint32_t i = 0; i < count; i++) iov[i] = (struct iovec) { pages[i], PAGE };
-    if ((got = read_local(fd, iov, (int) count, off)) < 0) return -1;
-    for (size_t i = (size_t) got / PAGE; i < count; i++) memset(pages[i], 0, PAGE);
+    do got = read_from_disk(fd, iov, (int) count, (off_t) block * PAGE);
+    while (got < 0 && errno == EINTR);
+    for (; proven < count; proven++, got -= PAGE)
+    {
+        if (got < PAGE) memset(pages[proven] + (got > 0 ? got : 0), 0, (size_t) (got > 0 ? PAGE - got : PAGE));
+        if (sum_of(pages[proven]) != states[proven].sum) break;
+    }
+    return proven;
+}
+
+/* From where on storage has a local page. The pages of SLRUs and maps change without a new LSN. */
+static uint64_t lsn_of(int fd, const struct page_state *state)
+{
+    uint64_t written = fd_files[fd].is_main_fork ? state->newest : state->written_at;
+    return written > state->dropped ? written : state->dropped;
+}
+
+static int await_storage(int fd, uint64_t lsn)
+{
+    const struct timespec pause = { 0, LOGGED_POLL_MS * 1000000 };
+    int64_t since = now_ms();
+    while (!storage_has(fd, lsn))
+    {
+        int64_t limit = logged_since(fd) == UINT64_MAX || replays() ? NEW_RELATION_MS : timeout_ms;
+        if (!cache || now_ms() - since > limit || is_interrupted(fd_paths[fd], since)) return 0;
+        nanosleep(&pause, NULL);
+    }
+    return 1;
+}
+
+/* Returns 0 if the page is to be read again, or -1 with EIO. */
+static int replace_damaged(int fd, uint32_t block, const struct page_state *state)
+{
+    uint64_t lsn = lsn_of(fd, state);
+    struct map_hold hold;
+    int is_same;
+    if (state->only || !await_storage(fd, lsn))
+    {
+        add_to(&page_map->lost, 1);
+        dprintf(2, "pgshim: block %u of %s is damaged on the cache's disk, and storage does not have it\n", block, fd_paths[fd]);
+        errno = EIO;
+        return -1;
+    }
+    hold = map_enter(fd_files[fd].id, block / CHUNK_PAGES);
+    is_same = hold.entry && hold.entry->sums[block % CHUNK_PAGES] == state->sum && hold.entry->written_at == state->written_at;
+    if (is_same)
+    {
+        hold.entry->sums[block % CHUNK_PAGES] = SUM_ABSENT;
+        set_bits(&hold.entry->pinned, bit_of(block), 0);
+        if (lsn > hold.entry->dropped) hold.entry->dropped = lsn;
+        hold.bucket->changes++;
+    }
+    map_exit(&hold);
+    if (!is_same) return 0;
+    add_to(&page_map->damaged, 1);
+    dprintf(2, "pgshim: block %u of %s is damaged on the cache's disk, and is fetched again\n", block, fd_paths[fd]);
     return 0;
 }
 
-/* Replaces the holes among what was read by pages from storage. 0, or -1 with errno. */
-static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
+/* After a failed checksum. Returns 1 with the page and its state, 0 if it is to be read again, or -1 with errno. */
+static int read_locked(int fd, uint32_t block, char *const *page, struct page_state *state)
+{
+    uint32_t *lock = lock_of_key(fd_files[fd].id.low);
+    int is_local, is_proven;
+    lock_word(lock);
+    map_look(fd_files[fd].id, block, 1, state, NO_USE);
+    is_local = state->sum > SUM_ZEROS;
+    is_proven = is_local && read_local(fd, block, 1, page, state) == 1;
+    unlock_word(lock);
+    return is_local && !is_proven ? replace_damaged(fd, block, state) : is_proven;
+}
+
+static int fetch_timed(int fd, uint32_t block, uint32_t count, uint64_t at_least, char *const *pages)
+{
+    int64_t began = now_us();
+    int result = fetch_pages(fd_paths[fd], block, count, at_least, pages);
+    if (count == 1) note_miss(began);
+    return result;
+}
+
+/* Reads local pages from storage while the disk is busy. Returns how many, or 0 if the disk must serve them. */
+static int read_around_disk(int fd, uint32_t block, uint32_t count, char *const *pages, const struct page_state *states)
+{
+    uint64_t lsn = 0;
+    uint32_t n = 0;
+    int result;
+    for (; n < count && !states[n].pinned; n++)
+        if (lsn_of(fd, &states[n]) > lsn) lsn = lsn_of(fd, &states[n]);
+    if (n == 0 || !disk_is_busy(fd, (off_t) block * PAGE) || !storage_has(fd, lsn)) return 0;
+    result = fetch_timed(fd, block, n, lsn, pages);
+    return result == 0 || result == NOT_TO_KEEP ? (int) n : 0;
+}
+
+static int read_absent(int fd, uint32_t block, uint32_t count, char *const *pages, const struct page_state *states)
+{
+    struct fetched fetched = { block, count, pages, states, marks_sum(fd_paths[fd], (off_t) block * PAGE, (size_t) count * PAGE), 0 };
+    uint64_t at_least = 0;
+    int result;
+    for (uint32_t i = 0; i < count; i++)
+        if (states[i].dropped > at_least) at_least = states[i].dropped;
+    if ((result = fetch_timed(fd, block, count, at_least, pages)) < 0) return -1;
+    fetched.is_wanted = result == 0;
+    return result == READ_AGAIN ? 0 : (int) store_pages(fd, &fetched);
+}
+
+static uint32_t kind_of_sum(uint32_t sum) { return sum > SUM_ZEROS ? SUM_ZEROS + 1 : sum; }
+
+/* Reads the first pages that are of one kind. Returns how many, which is 0 if the map has changed meanwhile, or -1 with errno. */
+static int read_some(int fd, uint32_t block, uint32_t count, char *const *pages)
+{
+    struct page_state states[MAX_BLOCKS];
+    uint32_t run = 1;
+    int done;
+    map_look(fd_files[fd].id, block, count, states, cache_tick());
+    while (run < count && kind_of_sum(states[run].sum) == kind_of_sum(states[0].sum)) run++;
+    if (states[0].sum == SUM_ZEROS)
+    {
+        for (uint32_t i = 0; i < run; i++) memset(pages[i], 0, PAGE);
+        return (int) run;
+    }
+
+    if (states[0].sum == SUM_ABSENT) done = read_absent(fd, block, run, pages, states);
+    else if (!(done = read_around_disk(fd, block, run, pages, states)) && !(done = (int) read_local(fd, block, run, pages, states)))
+        done = read_locked(fd, block, pages, states);
+    for (int i = 0; i < done; i++) restore_details(fd_files[fd].id, block + (uint32_t) i, &states[i], pages[i]);
+    return done;
+}
+
+static int read_pages(int fd, uint32_t block, uint32_t count, char *const *pages)
+{
+    for (uint32_t at = 0; at < count;)
+    {
+        int done = read_some(fd, block + at, count - at, pages + at);
+        if (done < 0) return -1;
+        at += (uint32_t) done;
+    }
+    return 0;
+}
+
+int read_page(int fd, uint32_t block, char *page) { return read_pages(fd, block, 1, &page); }
+
+/* Reads from `off` into one buffer. What is no whole page goes through a separate one. */
+static int read_parts(int fd, char *to, size_t length, off_t off)
+{
+    char page[PAGE] __attribute__((aligned(4096)));
+    while (length > 0)
+    {
+        size_t skipped = (size_t) (off % PAGE), part = length < PAGE - skipped ? length : PAGE - skipped;
+        if (read_page(fd, (uint32_t) (off / PAGE), page) != 0) return -1;
+        memcpy(to, page + skipped, part);
+        to += part, off += (off_t) part, length -= part;
+    }
+    return 0;
+}
+
+/* Whole pages of consecutive buffers are read together. */
+static int read_buffers(int fd, const struct iovec *iov, off_t off, size_t length)
 {
     char *pages[MAX_BLOCKS];
-    size_t size = (size_t) got / PAGE * PAGE;
-    struct stat st;
-    int whole = off % PAGE == 0 && got % PAGE == 0, saved = errno;
-    for (int i = 0; whole && i < n - 1; i++) whole = iov[i].iov_len % PAGE == 0;
-    if (!whole) return fill_unaligned(fd, iov, n, off, got);
-    st.st_size = -1;
-    for (size_t at = 0; at < size;)
+    uint32_t count = 0;
+    for (size_t at = 0; length > 0 || count > 0;)
     {
-        size_t room, window = size - at < MAX_BLOCKS * (size_t) PAGE ? size - at : MAX_BLOCKS * (size_t) PAGE;
-        char *page = page_at(iov, n, at, &room);
-        off_t hole;
-        uint32_t count = 0, seen;
-        int fetched;
-        if (!is_zero(page)) { at += PAGE; continue; }
-        seen = eviction_count(fd, off + (off_t) at, window);
-        if (st.st_size < 0 && sys_fsize(fd, &st) != 0) return -1;
-        if ((hole = hole_length(fd, off + (off_t) at, st.st_size)) < 0) return -1;
-        if (hole < PAGE)
+        size_t room = length == 0 || iov->iov_len - at > length ? length : iov->iov_len - at;
+        if (length > 0 && room == 0) iov++, at = 0;
+        else if (room >= PAGE && off % PAGE == 0 && count < MAX_BLOCKS)
         {
-            /* If the page was truncated meanwhile, the first read stands. */
-            if (get_page(fd, page, off + (off_t) at, st.st_size) < 0) return -1;
-            at += PAGE;
-            continue;
+            pages[count++] = (char *) iov->iov_base + at;
+            at += PAGE, off += PAGE, length -= PAGE;
         }
-        while (count < MAX_BLOCKS && at + count * (size_t) PAGE < size && hole >= (off_t) (count + 1) * PAGE)
+        else if (count > 0)
         {
-            pages[count] = page_at(iov, n, at + count * (size_t) PAGE, &room);
-            count++;
+            if (read_pages(fd, (uint32_t) (off / PAGE) - count, count, pages) != 0) return -1;
+            count = 0;
         }
-        fetched = fetch_pages(fd_paths[fd], (uint32_t) ((off + (off_t) at) / PAGE), count, pages);
-        if (fetched == READ_AGAIN)
+        else
         {
-            if (read_again(fd, count, pages, off + (off_t) at) != 0) return -1;
-            continue;
+            if (read_parts(fd, (char *) iov->iov_base + at, room, off) != 0) return -1;
+            at += room, off += (off_t) room, length -= room;
         }
-        if (fetched < 0 || store_pages(fd, count, pages, off + (off_t) at, window, seen, fetched == 0)) return -1;
-        at += count * (size_t) PAGE;
     }
-    errno = saved;
     return 0;
 }
 
 ssize_t pages_preadv(int fd, const struct iovec *iov, int n, off_t off)
 {
-    ssize_t got;
-    if ((got = read_local(fd, iov, n, off)) <= 0) return got;
-    note_use(fd, off, (size_t) got);
-    report_read(fd, off, (size_t) got);
-    if (cache) __atomic_add_fetch(&cache->reads, (uint64_t) got / PAGE, __ATOMIC_RELAXED);
-    return fill(fd, iov, n, off, got) ? -1 : got;
+    off_t size = length_of_file(fd);
+    size_t length = length_of(iov, n);
+    int saved = errno;
+    if (off < 0) { errno = EINVAL; return -1; }
+    /* A dropped relation reads as one that was truncated. A temporary file must not seem to end early. */
+    if (size < 0 && is_scratch(fd)) { errno = EIO; return -1; }
+    if (off >= size) return 0;
+    if (length > (size_t) (size - off)) length = (size_t) (size - off);
+    report_read(fd, off, length);
+    if (cache) add_to(&cache->reads, length / PAGE);
+    if (read_buffers(fd, iov, off, length) != 0) return -1;
+    errno = saved;
+    return (ssize_t) length;
 }
 
 ssize_t pages_read(int fd, void *buf, size_t count)
 {
     struct iovec iov = { buf, count };
-    off_t start, end;
-    ssize_t got;
-    if ((start = sys_lseek(fd, 0, SEEK_CUR)) < 0) return -1;
-    got = pages_preadv(fd, &iov, 1, start);
-    end = got > 0 ? start + got : start;
-    /* Looking for holes moves the file position. */
-    if (got < 0) { int saved = errno; sys_lseek(fd, start, SEEK_SET); errno = saved; return -1; }
-    return sys_lseek(fd, end, SEEK_SET) < 0 ? -1 : got;
+    off_t start = sys_lseek(fd, 0, SEEK_CUR);
+    ssize_t got = start < 0 ? -1 : pages_preadv(fd, &iov, 1, start);
+    return got > 0 && sys_lseek(fd, start + got, SEEK_SET) < 0 ? -1 : got;
 }
 
-int prefetch_hole(int fd, off_t off, off_t length)
+int prefetch_absent(int fd, off_t off, off_t length)
 {
-    struct stat st;
+    struct page_state state;
+    off_t size = length_of_file(fd), start = off / PAGE * PAGE;
     int saved = errno;
-    off_t hole = 0, start = off / PAGE * PAGE;
-    if (sys_fsize(fd, &st) == 0 && start < st.st_size) hole = hole_length(fd, start, st.st_size);
+    if (start >= size) return 0;
+    map_look(fd_files[fd].id, (uint32_t) (start / PAGE), 1, &state, NO_USE);
     /* recovery_prefetch asks for the pages of every record, including those that will be skipped. */
-    if (hole >= PAGE && !(replays() && skip_is_on()))
-        prefetch_pages(fd_paths[fd], start, start + (length == 0 || length > hole ? hole : length));
+    if (state.sum == SUM_ABSENT && !(replays() && skip_is_on()))
+        prefetch_pages(fd_paths[fd], start, length == 0 || length > size - start ? size : start + length);
     errno = saved;
-    return hole >= PAGE;
+    return state.sum <= SUM_ZEROS;
 }

@@ -1,7 +1,7 @@
 /*
  * A replica applies heap and B-tree records only to the pages that it holds (docs/internals/replicas.md, tests/models/skip.pml).
  *
- * Recovery calls RmgrTable[rmid].rm_redo, which is wrapped here. A page is absent when it is in no buffer and is a hole in its file.
+ * Recovery calls RmgrTable[rmid].rm_redo, which is wrapped here. A page is absent when it is in no buffer and not local by the page map.
  * For a record whose pages are absent:
  *
  *   1. What it does beside its pages is done, by PostgreSQL's functions: the conflict with snapshots, the visibility map.
@@ -19,6 +19,7 @@
 #include "../base/checks.h"
 #include "../base/postgres_abi.h"
 #include "../files/deferred.h"
+#include "../files/lengths.h"
 #include "../files/locks.h"
 #include "skip.h"
 
@@ -77,7 +78,9 @@ struct target
     uint32_t hash;
     int is_new;                 /* redo would not read it */
     int fd;
-    struct stat st;
+    struct file_id file;
+    uint64_t serial;
+    off_t size;
 };
 
 /* ---- absent pages ---- */
@@ -100,35 +103,38 @@ static off_t offset_of(const struct target *t) { return (off_t) (t->tag.blkno % 
 /* The first page that is not in the file yet, or the page itself. */
 static uint32_t first_missing(const struct target *t)
 {
-    return offset_of(t) <= t->st.st_size ? t->tag.blkno : t->tag.blkno - (uint32_t) ((offset_of(t) - t->st.st_size) / ABI_BLCKSZ);
+    return offset_of(t) <= t->size ? t->tag.blkno : t->tag.blkno - (uint32_t) ((offset_of(t) - t->size) / ABI_BLCKSZ);
 }
 
 /*
- * A new page beyond the end counts as a hole if the file can grow by holes up to it. Those before it need a mark too, or they would be read
- * as they were before a truncation; and a mark must be a record of the page's group. An empty file may be a segment that is not in use.
+ * A new page beyond the end is absent if the file can grow by absent pages up to it. Those need a mark too, or they would be read as they
+ * were before a truncation; and a mark must be a record of the page's group. An empty file may be a segment that is not in use.
  */
-static int is_hole(struct target *t)
+static int is_absent(struct target *t)
 {
-    off_t at = offset_of(t), data;
-    if (syscall(SYS_fstat, t->fd, &t->st) != 0) return 0;
-    if (at + ABI_BLCKSZ > t->st.st_size)
+    struct page_state state;
+    if ((t->size = length_in_map(t->file, t->serial)) < 0) return 0;
+    if (offset_of(t) + ABI_BLCKSZ > t->size)
     {
-        return t->is_new && t->st.st_size > 0 && t->st.st_size % ABI_BLCKSZ == 0 && t->tag.blkno - first_missing(t) < MAX_GAP
+        return t->is_new && t->size > 0 && t->size % ABI_BLCKSZ == 0 && t->tag.blkno - first_missing(t) < MAX_GAP
             && marks_group(t->tag.rlocator.relNumber, first_missing(t)) == marks_group(t->tag.rlocator.relNumber, t->tag.blkno);
     }
-    data = syscall(SYS_lseek, t->fd, at, SEEK_DATA);
-    return data < 0 ? errno == ENXIO : data >= at + ABI_BLCKSZ;
+    map_look(t->file, t->tag.blkno % ABI_RELSEG_SIZE, 1, &state, NO_USE);
+    return state.sum == SUM_ABSENT;
 }
 
 /* Opened for each record: a descriptor that was kept could be that of a dropped relation. */
-static int open_file(const struct abi_tag *tag)
+static int open_target(struct target *t)
 {
-    char path[192], *folder = pg.GetDatabasePath(tag->rlocator.dbOid, tag->rlocator.spcOid);
-    uint32_t segment = tag->blkno / ABI_RELSEG_SIZE;
-    if (segment) snprintf(path, sizeof path, "%s/%u.%u", folder, tag->rlocator.relNumber, segment);
-    else snprintf(path, sizeof path, "%s/%u", folder, tag->rlocator.relNumber);
+    char path[192], *folder = pg.GetDatabasePath(t->tag.rlocator.dbOid, t->tag.rlocator.spcOid);
+    uint32_t segment = t->tag.blkno / ABI_RELSEG_SIZE;
+    if (segment) snprintf(path, sizeof path, "%s/%u.%u", folder, t->tag.rlocator.relNumber, segment);
+    else snprintf(path, sizeof path, "%s/%u", folder, t->tag.rlocator.relNumber);
     pg.pfree(folder);
-    return settle_and_open(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
+    if ((t->fd = settle_and_open(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0)) < 0) return 0;
+    t->file = file_id(path);
+    t->serial = open_in_map(t->fd, path);
+    return 1;
 }
 
 /* True a moment ago; try_mark() decides. A page in a buffer costs no system call. */
@@ -138,7 +144,7 @@ static int seems_absent(struct target *t)
     pg.LWLockAcquire(mapping_lock(t), ABI_LW_SHARED);
     buffer = pg.BufTableLookup(&t->tag, t->hash);
     pg.LWLockRelease(mapping_lock(t));
-    return buffer < 0 && (t->fd >= 0 || (t->fd = open_file(&t->tag)) >= 0) && is_hole(t);
+    return buffer < 0 && (t->fd >= 0 || open_target(t)) && is_absent(t);
 }
 
 /* Adds a lock to a set; false when it is there already. */
@@ -147,18 +153,6 @@ static int add_lock(void **set, int *count, void *lock)
     for (int i = 0; i < *count; i++) if (set[i] == lock) return 0;
     set[(*count)++] = lock;
     return 1;
-}
-
-/* Another page of the record may have made the file longer already. XFS keeps space allocated beyond the end, which would not be a hole. */
-static void grow_by_holes(int fd, off_t end)
-{
-    struct stat st;
-    if (syscall(SYS_fstat, fd, &st) != 0) die("cannot extend", "a relation");
-    if (end <= st.st_size) return;
-    if (syscall(SYS_ftruncate, fd, end) != 0
-        || (syscall(SYS_fallocate, fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, st.st_size, end - st.st_size) != 0
-            && errno != EOPNOTSUPP))
-        die("cannot extend", "a relation");
 }
 
 /*
@@ -170,8 +164,8 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
     void *files[ABI_MAX_BLOCKS], *mappings[ABI_MAX_BLOCKS];
     int file_count = 0, mapping_count = 0, absent = 1, grown = 0;
     for (int i = 0; i < count; i++)
-        if (add_lock(files, &file_count, lock_of_inode(t[i].st.st_ino))) lock_file(files[file_count - 1]);
-    for (int i = 0; absent && i < count; i++) absent = is_hole(&t[i]);
+        if (add_lock(files, &file_count, lock_of_key(t[i].file.low))) lock_word(files[file_count - 1]);
+    for (int i = 0; absent && i < count; i++) absent = is_absent(&t[i]);
     for (int i = 0; absent && i < count; i++)
     {
         if (add_lock(mappings, &mapping_count, mapping_lock(&t[i]))) pg.LWLockAcquire(mapping_lock(&t[i]), ABI_LW_SHARED);
@@ -181,10 +175,13 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
     {
         off_t end = offset_of(&t[i]) + ABI_BLCKSZ;
         for (uint32_t block = first_missing(&t[i]); block <= t[i].tag.blkno; block++) marks_set(t[i].tag.rlocator.relNumber, block, lsn);
-        if (end > t[i].st.st_size) grow_by_holes(t[i].fd, end), grown = 1;
+        /* Another page of the record may have made the file longer already. */
+        if (end <= length_in_map(t[i].file, t[i].serial)) continue;
+        if (resize_file(t[i].fd, t[i].file, end) != 0) die("cannot extend", "a relation");
+        grown = 1;
     }
     while (mapping_count > 0) pg.LWLockRelease(mappings[--mapping_count]);
-    while (file_count > 0) unlock_file(files[--file_count]);
+    while (file_count > 0) unlock_word(files[--file_count]);
 
     /* Recovery remembers the length of a relation. */
     if (grown) pg.smgrrelease(pg.smgropen(t->tag.rlocator, ABI_INVALID_PROC_NUMBER));

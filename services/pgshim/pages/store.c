@@ -1,98 +1,100 @@
 /*
- * A fetched page is written only where the file still has a hole, and under the file's lock. So an older page never replaces a newer one,
- * and never lands beyond a truncation.
+ * A fetched page is written only while it is absent, and under the file's lock. So an older page never replaces a newer one.
  *
- * A page is not written if its chunk had an eviction since the request, because it may have been changed and evicted meanwhile. Nor is it
- * if replay has skipped one of its records since then (skip.c).
+ * It is left out if its bucket counts a change since the request, because a newer version may have been dropped meanwhile, or the file
+ * truncated. So it is if replay has skipped one of its records since then (skip.c). A failure never fails the read.
  */
 #include "store.h"
 
+#include "../files/cache.h"
+#include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "chunks.h"
+#include "checksum.h"
+#include "details.h"
+#include "disk.h"
 #include "fetch.h"
-#include "holes.h"
+#include "skip.h"
 
-/* Returns a descriptor that can write the file. PostgreSQL opens SLRU files read-only. */
-static int writable(int fd)
-{
-    char name[32];
-    int flags = fcntl(fd, F_GETFL);
-    if (flags < 0 || (flags & O_ACCMODE) != O_RDONLY) return fd;
-    snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
-    return sys_openat(AT_FDCWD, name, O_RDWR | O_CLOEXEC, 0);
-}
+#define SMALL_RELATION (1 << 20)
 
-/* Counts a page that could not be cached. Every read of it fetches it again. */
-static void not_kept(int fd)
+int is_small(int fd, off_t length) { return !is_scratch(fd) && (length <= SMALL_RELATION || !fd_files[fd].is_main_fork); }
+
+/* Counts pages that could not be cached. Every read fetches them again. */
+static void not_kept(int fd, uint32_t count)
 {
     static int is_logged;
-    if (log_page) __atomic_add_fetch(&log_page->not_kept, 1, __ATOMIC_RELAXED);
+    if (log_page) __atomic_add_fetch(&log_page->not_kept, count, __ATOMIC_RELAXED);
     if (!is_logged) dprintf(2, "pgshim: a page of %s from storage cannot be cached: %s\n", fd_paths[fd], strerror(errno));
     is_logged = 1;
 }
 
-/* The caller holds the lock. A full disk does not fail the read: the page stays a hole. */
-static int store_page(int fd, int to, char *page, off_t off, off_t size)
+/* A drop needs no file lock, so each page is checked again. */
+static void enter_pages(int fd, const struct fetched *f, uint32_t first, uint32_t count)
 {
-    off_t hole;
-    ssize_t done = 0;
-    if (off + PAGE > size) return 0;
-    if ((hole = hole_length(fd, off, size)) < 0) return -1;
-    if (hole < PAGE) return sys_pread(fd, page, PAGE, off) == PAGE ? 0 : -1;
-    while (to >= 0 && done < PAGE)
+    for (uint32_t i = first; i < first + count; i++)
     {
-        ssize_t r = sys_pwrite(to, page + done, (size_t) (PAGE - done), off + done);
-        if (r < 0 && errno == EINTR) continue;
-        if (r <= 0) break;
-        done += r;
+        uint32_t block = f->block + i, sum = sum_of(f->pages[i]);
+        struct map_hold hold = map_enter(fd_files[fd].id, block / CHUNK_PAGES);
+        if (map_create(&hold))
+        {
+            map_note_stored(hold.entry, bit_of(block));
+            note_use(hold.entry, cache_tick());
+            if (hold.bucket->changes == f->states[i].changes)
+            {
+                hold.entry->sums[block % CHUNK_PAGES] = sum;
+                set_bits(&hold.entry->pinned, bit_of(block), !fd_files[fd].is_main_fork);
+                set_bits(&hold.entry->only, bit_of(block), is_scratch(fd));
+            }
+        }
+        map_exit(&hold);
     }
-    if (done == PAGE) return 0;
-    not_kept(fd);
-    return done == 0 ? 0 : (int) syscall(SYS_fallocate, to, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, off, (off_t) PAGE);
 }
 
-int store_pages(int fd, uint32_t count, char *const *pages, off_t off, size_t window, uint32_t seen, int wanted)
+static void write_run(int fd, const struct fetched *f, uint32_t first, uint32_t count)
 {
-    struct stat st;
-    uint32_t *word = lock_of(fd, &st);
-    int result = 0, to, keep = (wanted && take_room((size_t) count * PAGE)) || is_small(fd, st.st_size);
-    if (!word) return -1;
-    to = keep ? writable(fd) : -1;
-    lock_file(word);
-    note_write_range(word, st.st_ino, off, (size_t) count * PAGE);
-    note_use(fd, off, (size_t) count * PAGE);
-    if (sys_fsize(fd, &st) != 0) result = -1;
-    else if (!keep || eviction_count(fd, off, window) != seen)
+    struct iovec iov[MAX_BLOCKS];
+    int to = writable(fd);
+    ssize_t done;
+    for (uint32_t i = 0; i < count; i++)
     {
-        for (uint32_t i = 0; i < count && result == 0; i++)
-        {
-            off_t at = off + (off_t) i * PAGE, hole = at + PAGE > st.st_size ? PAGE : hole_length(fd, at, st.st_size);
-            if (hole < 0 || (hole < PAGE && sys_pread(fd, pages[i], PAGE, at) != PAGE)) result = -1;
-        }
+        iov[i] = (struct iovec) { f->pages[first + i], PAGE };
+        if (!f->states[first + i].stored) take_room(PAGE);
     }
-    else
-    {
-        off_t length = (off_t) count * PAGE;
-        ssize_t written = 0;
-        count_placing(fd, off, (size_t) length, PLACING_BEGINS);
-        /* The whole run in one call when it is still one hole; page by page otherwise. */
-        if (count > 1 && to >= 0 && off + length <= st.st_size && hole_length(fd, off, st.st_size) >= length)
-        {
-            struct iovec iov[MAX_BLOCKS];
-            for (uint32_t i = 0; i < count; i++) iov[i] = (struct iovec) { pages[i], PAGE };
-            written = sys_pwritev(to, iov, (int) count, off);
-        }
-        if (written != length)
-        {
-            if (written > 0 && written % PAGE != 0)
-                syscall(SYS_fallocate, to, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, off + written / PAGE * PAGE, (off_t) PAGE);
-            for (uint32_t i = 0; i < count && result == 0; i++) result = store_page(fd, to, pages[i], off + (off_t) i * PAGE, st.st_size);
-        }
-        count_placing(fd, off, (size_t) length, PLACING_ENDS);
-    }
-    unlock_file(word);
+    done = to < 0 ? -1 : sys_pwritev(to, iov, (int) count, (off_t) (f->block + first) * PAGE);
+    if (done != (ssize_t) count * PAGE) not_kept(fd, count - (done > 0 ? (uint32_t) (done / PAGE) : 0));
     if (to >= 0 && to != fd) sys_close(to);
-    if (result != 0) errno = EIO;
-    return result;
+    if (done > 0) enter_pages(fd, f, first, (uint32_t) (done / PAGE));
+}
+
+/* Fills `now` with the present states. */
+static uint32_t still_absent(int fd, const struct fetched *f, struct page_state *now)
+{
+    uint32_t absent = 0;
+    map_look(fd_files[fd].id, f->block, f->count, now, NO_USE);
+    while (absent < f->count && now[absent].sum == SUM_ABSENT) absent++;
+    return absent;
+}
+
+uint32_t store_pages(int fd, const struct fetched *f)
+{
+    struct page_state now[MAX_BLOCKS];
+    uint32_t *lock = lock_of_key(fd_files[fd].id.low), absent;
+    off_t off = (off_t) f->block * PAGE, length = length_of_file(fd);
+    int is_optional = fd_files[fd].is_main_fork || is_scratch(fd);
+    if (is_optional && !((f->is_wanted || is_small(fd, length)) && disk_takes(f->states))) return still_absent(fd, f, now);
+
+    lock_word(lock);
+    absent = still_absent(fd, f, now);
+    if (marks_sum(fd_paths[fd], off, (size_t) f->count * PAGE) == f->marks && off + (off_t) absent * PAGE <= length_of_file(fd))
+    {
+        for (uint32_t first = 0, end = 0; first < absent; first = ++end)
+        {
+            while (end < absent && now[end].changes == f->states[end].changes && !lacks_flag(&f->states[end], f->pages[end])) end++;
+            if (end > first) write_run(fd, f, first, end - first);
+        }
+    }
+    unlock_word(lock);
+    wake_writeback();
+    return absent;
 }

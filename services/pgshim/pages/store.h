@@ -1,15 +1,25 @@
 /* Caches fetched pages in their file. */
 #ifndef PGSHIM_STORE_H
 #define PGSHIM_STORE_H
-#include "../base/system.h"
+#include "../files/map.h"
 
 #pragma GCC visibility push(hidden)
 
-/*
- * `seen` is eviction_count() of the `window` bytes at `off`, from before the fetch. `wanted` is false if the agent advises against caching.
- * A page that has become data meanwhile replaces the fetched one in the caller's buffer. Returns 0, or -1 with errno.
- */
-int store_pages(int fd, uint32_t count, char *const *pages, off_t off, size_t window, uint32_t seen, int wanted);
+/* Storage's answer for consecutive pages that were absent. */
+struct fetched
+{
+    uint32_t block, count;
+    char *const *pages;
+    const struct page_state *states; /* from before the request */
+    uint32_t marks;                  /* their marks_sum from before the request */
+    int is_wanted;                   /* false if the agent advises against caching */
+};
+
+/* Returns how many pages from the first on are still absent. The next one has become local, and the fetched version may be older. */
+uint32_t store_pages(int fd, const struct fetched *fetched);
+
+/* Relations' maps, SLRUs and short relations. They may always grow, because every statement needs them. */
+int is_small(int fd, off_t length);
 
 #pragma GCC visibility pop
 

@@ -1,6 +1,9 @@
 /*
- * A hole means that the page is in storage, so PostgreSQL must never make one. A write beyond the end of a file first fills the gap with
- * zeros. fallocate and a growing ftruncate write zeros too.
+ * The write path: what does the WAL not say of the page (details.c) -> does the disk keep up (disk.c) -> the page is kept; or it is
+ * dropped, and the map notes from which LSN on storage has it.
+ *
+ * An absent page is one in storage, so a file never grows by absent pages: its new pages are zeros by the map. Where they could not be
+ * dropped later, they are also written, so that a full disk fails the statement and not a checkpoint.
  *
  * While storage is nearly full, a large relation cannot grow: ENOSPC ends the statement. Commands that free space still work, because
  * TRUNCATE and VACUUM make small files, and DELETE and DROP write to existing pages.
@@ -8,154 +11,266 @@
 #include "writes.h"
 
 #include "../base/process.h"
+#include "../files/cache.h"
+#include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "chunks.h"
-#include "fetch.h"
-#include "holes.h"
+#include "checksum.h"
+#include "details.h"
+#include "disk.h"
+#include "logged.h"
+#include "reads.h"
+#include "store.h"
 
 #define GROWS_BY (1 << 20)
 
 static char zeros[65536] __attribute__((aligned(4096)));
 
-/* Whether storage or the cache lacks the space for a file of that length. Hold no lock, because eviction needs it. */
-static int has_no_room(int fd, off_t length)
+/* A page's new contents. Only a temporary file's last page is shorter than PAGE; zeros follow it. */
+struct change
 {
-    if (is_scratch(fd)) return !has_room();
-    if (is_small(fd, length) || (!is_storage_full() && has_room())) return 0;
+    uint32_t block, sum;
+    const char *page;
+    size_t length;
+    struct page_details details;
+};
+
+struct room_wait { int64_t deadline; uint32_t since; };
+
+static uint32_t *lock_of(int fd) { return lock_of_key(fd_files[fd].id.low); }
+
+static off_t end_of(const struct change *c) { return (off_t) c->block * PAGE + (off_t) c->length; }
+
+/* Whether storage has the space for a file of that length. */
+static int may_grow(int fd, off_t length)
+{
+    if (is_scratch(fd) || is_small(fd, length) || !is_storage_full()) return 1;
     errno = ENOSPC;
-    return 1;
+    return 0;
 }
 
-/* Zero-fills [from, to) with data, never holes. */
-static int write_zeros(int fd, off_t from, off_t to)
+/* Waits until the disk takes bytes that extend a file. Hold no lock, because eviction needs it. */
+static int await_disk(int fd, off_t length)
 {
-    while (from < to)
+    if (is_small(fd, length)) return 1;
+    await_writeback();
+    return has_room();
+}
+
+/* After a failed write; hold no lock. Returns whether to try again. */
+static int await_room(struct room_wait *wait)
+{
+    int may_retry;
+    if (!cache || errno != ENOSPC) return 0;
+    if (!wait->deadline)
+        *wait = (struct room_wait) { replays() ? INT64_MAX : now_ms() + ROOM_WAIT_MS, __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST) };
+    may_retry = wait_for_room(wait->deadline, wait->since) || replays();
+    errno = ENOSPC;
+    return may_retry;
+}
+
+static int write_all(int fd, const char *bytes, size_t length, off_t off)
+{
+    while (length > 0)
     {
-        struct iovec iov[16];
-        int n = 0;
-        ssize_t r;
-        for (off_t left = to - from; left > 0 && n < 16; n++, left -= (off_t) sizeof zeros)
-            iov[n] = (struct iovec) { zeros, left < (off_t) sizeof zeros ? (size_t) left : sizeof zeros };
-        r = sys_pwritev(fd, iov, n, from);
-        if (r < 0 && errno == EINTR) continue;
-        if (r <= 0) { if (r == 0) errno = ENOSPC; return -1; }
-        from += r;
+        ssize_t done = sys_pwrite(fd, bytes, length, off);
+        if (done < 0 && errno == EINTR) continue;
+        if (done <= 0) { if (done == 0) errno = ENOSPC; return -1; }
+        bytes += done, length -= (size_t) done, off += done;
     }
     return 0;
 }
 
-/*
- * Fetches a page before part of it is written or truncated, which PostgreSQL does only to temporary files. A partial last page is never
- * evicted. The file is locked on entry and on return. Returns 0, or -1 with errno.
- */
-static int keep_rest(int fd, uint32_t *word, off_t at, struct stat *st)
+/* Takes back what a failed extension has added to the file. The caller holds the lock. */
+static int undo_growth(int fd, off_t size)
 {
-    char page[PAGE] __attribute__((aligned(4096))), *pages[1] = { page };
-    off_t start = at / PAGE * PAGE;
-    int result = 0;
-    while (is_scratch(fd) && at != start && start + PAGE <= st->st_size && hole_length(fd, start, st->st_size) >= PAGE)
+    int saved = errno;
+    syscall(SYS_ftruncate, fd, size);
+    errno = saved;
+    return -1;
+}
+
+/* A short relation is not worth the question to the agent while the disk keeps up. */
+static int skips_zeros(int fd, off_t length, const struct page_state *state)
+{
+    return fd_files[fd].is_main_fork && !(is_small(fd, length) && disk_takes(state)) && logged_since(fd) != UINT64_MAX;
+}
+
+/* ---- growth ---- */
+
+static int enter_zeros(int fd, off_t from, off_t to, int is_stored)
+{
+    for (uint32_t block = (uint32_t) ((from + PAGE - 1) / PAGE); (off_t) block * PAGE < to;)
     {
-        uint32_t seen = eviction_count(fd, start, PAGE);
-        unlock_file(word);
-        result = fetch_pages(fd_paths[fd], (uint32_t) (start / PAGE), 1, pages);
-        lock_file(word);
-        if (result || sys_fsize(fd, st) != 0) return -1;
-        if (eviction_count(fd, start, PAGE) == seen && hole_length(fd, start, st->st_size) >= PAGE)
-            return sys_pwrite(fd, page, PAGE, start) == PAGE ? 0 : -1;
+        struct map_hold hold = map_enter(fd_files[fd].id, block / CHUNK_PAGES);
+        struct map_entry *entry = map_create(&hold);
+        while (entry && (off_t) block * PAGE < to && block / CHUNK_PAGES == hold.number)
+        {
+            entry->sums[block % CHUNK_PAGES] = SUM_ZEROS;
+            note_use(entry, cache_tick());
+            if (is_stored) map_note_stored(entry, bit_of(block));
+            block++;
+        }
+        map_exit(&hold);
+        if (!entry) return -1;
     }
     return 0;
 }
 
-/* Extends the file with zeros. It works in steps, so that earlier ones can be evicted and the file can outgrow the disk. */
+/* The caller holds the lock. The length comes last, or a reader would find the new pages absent. */
+static int add_zeros(int fd, off_t size, off_t end, int is_stored)
+{
+    if (!is_stored) return enter_zeros(fd, size, end, 0) == 0 ? resize_file(fd, fd_files[fd].id, end) : -1;
+    take_room((size_t) (end - size));
+    for (off_t at = size; at < end; at += (off_t) sizeof zeros)
+        if (write_all(fd, zeros, end - at < (off_t) sizeof zeros ? (size_t) (end - at) : sizeof zeros, at) != 0)
+            return undo_growth(fd, size);
+    if (enter_zeros(fd, size, end, 1) != 0) return undo_growth(fd, size);
+    note_length(fd_files[fd].id, end);
+    return 0;
+}
+
+/* It works in steps, so that earlier ones can be evicted and the file can outgrow the disk. */
 static int grow(int fd, off_t length)
 {
-    struct stat st;
-    uint32_t *word;
-    int result = 0;
-    if (!(word = lock_of(fd, &st))) return -1;
-    while (result == 0 && st.st_size < length)
+    const struct page_state new_page = { 0 };
+    struct room_wait wait = { 0 };
+    for (off_t size; (size = length_of_file(fd)) >= 0 && size < length;)
     {
-        off_t end = length - st.st_size > GROWS_BY ? st.st_size + GROWS_BY : length;
-        if (has_no_room(fd, end)) return -1;
-        take_room((size_t) (end - st.st_size));
-        lock_file(word);
-        if ((result = sys_fsize(fd, &st)) == 0 && st.st_size < end)
-        {
-            note_use(fd, st.st_size, (size_t) (end - st.st_size));
-            if ((result = write_zeros(fd, st.st_size, end)) == 0) st.st_size = end;
-        }
-        unlock_file(word);
+        off_t end = length - size > GROWS_BY ? size + GROWS_BY : length;
+        int is_stored = !skips_zeros(fd, end, &new_page), result = 0;
+        if (!may_grow(fd, end) || (is_stored && !await_disk(fd, end))) return -1;
+        lock_word(lock_of(fd));
+        if ((size = length_of_file(fd)) >= 0 && size < end) result = add_zeros(fd, size, end, is_stored);
+        unlock_word(lock_of(fd));
+        wake_writeback();
+        if (result != 0 && !await_room(&wait)) return -1;
     }
+    return 0;
+}
+
+/* ---- pages ---- */
+
+static int enter_page(int fd, const struct change *c, int is_stored)
+{
+    uint64_t written_at = wal_end();
+    uint32_t sum = is_stored || c->sum == SUM_ZEROS ? c->sum : SUM_ABSENT;
+    struct map_hold hold = map_enter(fd_files[fd].id, c->block / CHUNK_PAGES);
+    int result = map_create(&hold) ? save_details(hold.entry, c->block, &c->details) : -1;
+    if (result == 0)
+    {
+        hold.entry->sums[c->block % CHUNK_PAGES] = sum;
+        if (written_at > hold.entry->written_at) hold.entry->written_at = written_at;
+        if (sum == SUM_ABSENT && c->details.lsn > hold.entry->dropped) hold.entry->dropped = c->details.lsn;
+        if (!is_stored) hold.bucket->changes++;
+        if (is_stored) map_note_stored(hold.entry, bit_of(c->block)), note_use(hold.entry, cache_tick());
+    }
+    map_exit(&hold);
+    add_to(&page_map->writes, 1);
+    if (result == 0 && sum == SUM_ABSENT) add_to(&page_map->dropped, 1);
     return result;
+}
+
+/* Within the file, this needs neither its lock nor a system call. Outdated bytes stay on the disk until their space is needed. */
+static int leave_out(int fd, const struct change *c, off_t size)
+{
+    int result = 0;
+    if (end_of(c) <= size) return enter_page(fd, c, 0);
+    lock_word(lock_of(fd));
+    if ((size = length_of_file(fd)) >= 0 && (result = enter_page(fd, c, 0)) == 0 && end_of(c) > size)
+        result = resize_file(fd, fd_files[fd].id, end_of(c));
+    unlock_word(lock_of(fd));
+    return result;
+}
+
+static int keep(int fd, const struct change *c, const struct page_state *state)
+{
+    int result = 0;
+    off_t size;
+    if (!state->stored) take_room(PAGE);
+    lock_word(lock_of(fd));
+    if ((size = length_of_file(fd)) >= 0)
+    {
+        result = write_all(fd, c->page, c->length, (off_t) c->block * PAGE) == 0 ? enter_page(fd, c, 1) : -1;
+        if (end_of(c) > size && result == 0) note_length(fd_files[fd].id, end_of(c));
+        if (end_of(c) > size && result != 0) undo_growth(fd, size);
+    }
+    unlock_word(lock_of(fd));
+    wake_writeback();
+    return result;
+}
+
+static int write_page(int fd, uint32_t block, const char *page, size_t length, off_t size)
+{
+    struct change c;
+    struct page_state state;
+    struct room_wait wait = { 0 };
+    int may_drop;
+    c.block = block, c.sum = sum_of(page), c.page = page, c.length = length;
+    if (end_of(&c) > size && !may_grow(fd, end_of(&c))) return -1;
+    find_details(fd, page, &c.details);
+    map_look(fd_files[fd].id, block, 1, &state, NO_USE);
+    if (c.sum == SUM_ZEROS && fd_files[fd].is_main_fork) c.details.pinned = c.details.only = 0;
+    if (c.sum == SUM_ZEROS && skips_zeros(fd, end_of(&c), &state)) return leave_out(fd, &c, size);
+
+    may_drop = !c.details.pinned && c.sum != SUM_ZEROS;
+    if (may_drop && !disk_takes(&state) && storage_has(fd, c.details.lsn)) return leave_out(fd, &c, size);
+    if (end_of(&c) > size && !await_disk(fd, end_of(&c))) return -1;
+    if (!state.dirty && !is_small(fd, size)) await_writeback();
+    while (keep(fd, &c, &state) != 0)
+    {
+        int error = errno;
+        if (may_drop && storage_has(fd, c.details.lsn)) return leave_out(fd, &c, size);
+        errno = error;
+        if (!await_room(&wait)) return -1;
+    }
+    return 0;
+}
+
+/* A checksum covers a whole page, so a part is written together with the rest. PostgreSQL does that only to temporary files. */
+static int write_part(int fd, const char *bytes, size_t length, off_t off, off_t size)
+{
+    char page[PAGE] __attribute__((aligned(4096)));
+    off_t start = off / PAGE * PAGE, end = off + (off_t) length > size ? off + (off_t) length : size;
+    if (start >= size) memset(page, 0, PAGE);
+    else if (read_page(fd, (uint32_t) (off / PAGE), page) != 0) return -1;
+    memcpy(page + (off - start), bytes, length);
+    return write_page(fd, (uint32_t) (off / PAGE), page, end - start < PAGE ? (size_t) (end - start) : PAGE, size);
 }
 
 ssize_t pages_pwritev(int fd, const struct iovec *iov, int n, off_t off)
 {
-    struct stat st;
-    uint32_t *word;
-    size_t length = length_of(iov, n);
-    int64_t deadline = 0;
-    uint32_t since = 0;
-    if (!(word = lock_of(fd, &st))) return -1;
-    if (off - st.st_size > GROWS_BY && grow(fd, off) != 0) return -1;
-    if (off >= st.st_size && has_no_room(fd, off + 1)) return -1;
-    take_room(length);
-    for (;;)
+    off_t at = off, size;
+    int saved = errno;
+    if (off < 0) { errno = EINVAL; return -1; }
+    if (grow(fd, off) != 0) return -1;
+    for (int i = 0; i < n; i++)
     {
-        ssize_t done = -1;
-        lock_file(word);
-        note_write_range(word, st.st_ino, off, length);
-        note_use(fd, off, length);
-        if (sys_fsize(fd, &st) == 0 && keep_rest(fd, word, off, &st) == 0 && keep_rest(fd, word, off + (off_t) length, &st) == 0
-            && (off <= st.st_size || write_zeros(fd, st.st_size, off) == 0))
-            done = sys_pwritev(fd, iov, n, off);
-        unlock_file(word);
-        if (!cache || (done < 0 ? errno != ENOSPC : (size_t) done == length)) return done;
-        /* Pages that are written again may have been evicted. */
-        if (!deadline)
+        for (size_t done = 0, part; done < iov[i].iov_len; done += part, at += (off_t) part)
         {
-            deadline = replays() ? INT64_MAX : now_ms() + ROOM_WAIT_MS;
-            since = __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST);
+            const char *bytes = (const char *) iov[i].iov_base + done;
+            part = PAGE - (size_t) (at % PAGE) < iov[i].iov_len - done ? PAGE - (size_t) (at % PAGE) : iov[i].iov_len - done;
+            if ((size = length_of_file(fd)) < 0) continue; /* unlinked: nobody will read it */
+            if ((part == PAGE ? write_page(fd, (uint32_t) (at / PAGE), bytes, PAGE, size) : write_part(fd, bytes, part, at, size)) != 0)
+                return at > off ? at - off : -1;
         }
-        if (!wait_for_room(deadline, since) && !replays()) { if (done < 0) errno = ENOSPC; return done; }
     }
-}
-
-/* Logical decoding only appends, and a partial last page is never evicted. */
-ssize_t append_spill(int fd, const void *buf, size_t count)
-{
-    if (!has_room()) return -1;
-    take_room(count);
-    return sys_write(fd, buf, count);
-}
-
-/*
- * The truncation is already in the WAL, and the file is locked. Until the agent reads at this LSN, storage still returns the truncated
- * pages, so the agent must not evict the file's pages of zeros.
- */
-static void note_truncation(uint64_t inode)
-{
-    uint64_t *word, seen, at = UINT64_MAX;
-    if (!cache) return;
-    if (log_position && replay_position) at = replays() ? replay_position(NULL) : log_position();
-    word = &cache->cut[mix(inode) & (CUTS - 1)];
-    seen = __atomic_load_n(word, __ATOMIC_RELAXED);
-    while (seen < at && !__atomic_compare_exchange_n(word, &seen, at, 0, __ATOMIC_RELEASE, __ATOMIC_RELAXED)) { }
+    errno = saved;
+    return at - off;
 }
 
 int pages_ftruncate(int fd, off_t length)
 {
-    struct stat st;
-    uint32_t *word;
-    int result = -1;
-    if (!(word = lock_of(fd, &st))) return -1;
-    lock_file(word);
-    if (!is_scratch(fd) && sys_fsize(fd, &st) == 0 && length < st.st_size) note_truncation(st.st_ino);
-    if (sys_fsize(fd, &st) == 0 && keep_rest(fd, word, length, &st) == 0)
-        result = length > st.st_size ? write_zeros(fd, st.st_size, length) : (int) syscall(SYS_ftruncate, fd, length);
-    unlock_file(word);
-    return result;
+    char page[PAGE] __attribute__((aligned(4096)));
+    off_t size = length_of_file(fd), start = length / PAGE * PAGE;
+    int result = 0;
+    if (length < 0) { errno = EINVAL; return -1; }
+    if (length >= size) return grow(fd, length);
+    if (length > start && read_page(fd, (uint32_t) (start / PAGE), page) != 0) return -1;
+    lock_word(lock_of(fd));
+    if (length_of_file(fd) >= 0) result = resize_file(fd, fd_files[fd].id, start);
+    unlock_word(lock_of(fd));
+    return result == 0 && length > start ? write_part(fd, page, (size_t) (length - start), start, start) : result;
 }
 
 int pages_fallocate(int fd, int mode, off_t off, off_t length)

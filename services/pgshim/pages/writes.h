@@ -10,9 +10,6 @@ ssize_t pages_pwritev(int fd, const struct iovec *iov, int n, off_t off);
 int pages_ftruncate(int fd, off_t length);
 int pages_fallocate(int fd, int mode, off_t off, off_t length);
 
-/* Like write, for a spill file of logical decoding. */
-ssize_t append_spill(int fd, const void *buf, size_t count);
-
 #pragma GCC visibility pop
 
 #endif

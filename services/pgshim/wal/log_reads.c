@@ -46,10 +46,10 @@ static ssize_t read_kept(int fd, void *buf, size_t count, off_t off, uint64_t at
     uint32_t *word;
     __atomic_thread_fence(__ATOMIC_SEQ_CST);
     if (!cache || at >= __atomic_load_n(&cache->log_gone, __ATOMIC_SEQ_CST)) return got;
-    if (!(word = lock_of(fd, &st))) return -1;
-    lock_file(word);
+    if (sys_fsize(fd, &st) != 0) return -1;
+    lock_word(word = lock_of_key(st.st_ino));
     got = read_earlier(fd, buf, count, off);
-    unlock_file(word);
+    unlock_word(word);
     if (got > 0) return got;
     errno = ENODATA;
     return -1;

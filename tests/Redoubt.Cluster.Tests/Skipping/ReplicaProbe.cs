@@ -1,4 +1,4 @@
-using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Skipping;
@@ -61,12 +61,14 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
                          WHERE relfilenode = pg_relation_filenode('{relation}') AND relforknumber = 0)
             """));
         string folder = (await cluster.StatusAsync()).Processes.Single(p => p.Name == name).DataDir!;
-        string path = Path.Combine(folder, "pgdata", await QueryAsync<string>($"SELECT pg_relation_filepath('{relation}')"));
-        await QueryAsync<byte[]>($"SELECT pg_read_binary_file(pg_relation_filepath('{relation}'), 0, 0)"); // the file may be deferred
-        using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-        for (long? at = NativeFile.SeekData(file, 0); at is { } data; at = NativeFile.SeekData(file, data + PageRedo.PageSize))
+        var file = FileId.Of(await QueryAsync<string>($"SELECT pg_relation_filepath('{relation}')"));
+        using var map = PageMap.Open(Path.Combine(folder, PageMap.LinkName));
+        for (long block = 0; block < map.Look(file, MapEntry.OfFile).Length / PageRedo.PageSize; block++)
         {
-            held.Add(data / PageRedo.PageSize);
+            if (map.SumOf(file, block) != PageSum.Absent)
+            {
+                held.Add(block);
+            }
         }
 
         return [.. held.Where(block => block < below)];

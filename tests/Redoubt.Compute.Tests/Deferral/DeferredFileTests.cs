@@ -105,7 +105,7 @@ public sealed class DeferredFileTests
         Assert.Equal(0, await primary.StopAsync());
 
         // The cache must go on knowing that the WAL has the unused table, or it could never evict its pages.
-        var known = new ForkSizes(File.ReadAllBytes(Path.Combine(primary.Folder, "pgdata.relations")));
+        var known = new ForkSizes(SealedFile.Read(Path.Combine(primary.Folder, "pgdata.relations")));
         uint number = uint.Parse(Path.GetFileName(unused), CultureInfo.InvariantCulture);
         Assert.Contains(number, known.All.ToArray().Select(f => f.Rel.RelNumber));
 

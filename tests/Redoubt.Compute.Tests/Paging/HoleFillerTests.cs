@@ -2,6 +2,8 @@ using Microsoft.Win32.SafeHandles;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
+using Redoubt.Protocol;
 using Redoubt.Wal;
 using static Redoubt.Compute.Tests.Paging.PagePath;
 
@@ -38,7 +40,7 @@ public sealed class HoleFillerTests : IDisposable
     [Fact]
     public void A_page_that_was_written_meanwhile_stays_even_if_it_is_all_zeros()
     {
-        Meanwhile(() => RandomAccess.Write(_file, [new byte[Size], Stored(Key(999))], 2 * Size));
+        Meanwhile(() => _path.Write(2, [.. new byte[Size], .. Stored(Key(999))]));
         Assert.Equal(4, Fill(Key(0), 6));
         Assert.Equal(
             [Stored(Key(0)), Stored(Key(1)), new byte[Size], Stored(Key(999)), Stored(Key(4)), Stored(Key(5))],
@@ -46,21 +48,28 @@ public sealed class HoleFillerTests : IDisposable
     }
 
     [Fact]
-    public void No_page_goes_into_a_chunk_in_which_one_was_written_and_evicted_meanwhile()
+    public void No_page_goes_into_a_chunk_in_which_one_was_dropped_meanwhile()
     {
-        ulong inode = LocalFiles.State(_path.TableFile).Inode;
-        int entry = _path.Files.Page.EntryOf(inode, chunk: 1);
-        Meanwhile(() =>
-        {
-            RandomAccess.Write(_file, Stored(Key(999)), 20 * Size);
-            _path.Files.Page.CountPunch(entry);
-            NativeFile.PunchHole(_file, 20 * Size, Size);
-            _path.Files.Page.CountPunch(entry);
-        });
+        Meanwhile(() => _path.Drop(20));
         Fill(Key(0), 48);
+        AssertStored(Enumerable.Range(0, 48).Where(block => block / PageMap.ChunkPages != 1));
+    }
 
-        // Chunks can share an entry.
-        AssertStored(Enumerable.Range(0, 48).Where(block => _path.Files.Page.EntryOf(inode, block / CachePage.ChunkPages) != entry));
+    [Fact]
+    public void A_dropped_page_is_not_read_before_its_LSN()
+    {
+        _path.Drop(1, lsn: ulong.MaxValue);
+        Assert.Throws<PageUnavailableException>(() => Fill(Key(1), 1));
+        Assert.Empty(_path.Requests);
+    }
+
+    [Fact]
+    public void Nothing_is_asked_for_while_the_disk_has_a_backlog()
+    {
+        _path.Files.Page.SetDirtyLimits(most: 1, mostForced: 1);
+        Assert.Equal(PageStream.MaxPages, Fill(Key(0), 200));
+        Assert.Equal(PageStream.MaxPages, _path.Requests.Sum(keys => keys.Length));
+        Assert.Equal(PageStream.MaxPages * Size, _path.Files.Map.Dirty);
     }
 
     [Fact]
@@ -79,7 +88,7 @@ public sealed class HoleFillerTests : IDisposable
     [InlineData(5)]
     public void A_file_that_was_truncated_meanwhile_does_not_grow(int blocks)
     {
-        Meanwhile(() => RandomAccess.SetLength(_file, blocks * Size));
+        Meanwhile(() => Resize(blocks * Size));
         Assert.Equal(blocks, Fill(Key(0), 10));
         Assert.Equal(blocks * Size, RandomAccess.GetLength(_file));
         AssertStored(Enumerable.Range(0, blocks));
@@ -91,7 +100,9 @@ public sealed class HoleFillerTests : IDisposable
         Meanwhile(() =>
         {
             File.Delete(_path.TableFile);
+            _path.Files.Map.Forget(TableName);
             NativeFile.CreateSparse(_path.TableFile, Blocks * Size, Me);
+            _path.Files.Map.SetLength(TableName, Blocks * Size);
         });
         Fill(Key(0), 10);
         AssertStored([]);
@@ -100,7 +111,7 @@ public sealed class HoleFillerTests : IDisposable
     [Fact]
     public void A_page_that_would_need_its_remembered_all_visible_flag_is_left_out()
     {
-        _path.Files.Evicted.Remember(Key(1), isAllVisible: true, [], reports: 0);
+        _path.Drop(1, isVisible: true);
         Assert.Equal(2, Fill(Key(0), 3));
         AssertStored([0, 2]);
     }
@@ -134,7 +145,7 @@ public sealed class HoleFillerTests : IDisposable
     [Fact]
     public void A_run_goes_on_in_the_next_segment_file_and_leaves_other_forks_alone()
     {
-        RandomAccess.SetLength(_file, RelPath.SegmentBlocks * (long)Size);
+        Resize(RelPath.SegmentBlocks * (long)Size);
         NativeFile.CreateSparse(_path.TableFile + ".1", Size, Me);
         Assert.Equal(0, Fill(Key(0) with { Fork = Fork.VisibilityMap }, 2));
         Assert.Equal(2, Fill(Key(RelPath.SegmentBlocks - 1), 3));
@@ -147,6 +158,12 @@ public sealed class HoleFillerTests : IDisposable
         _file.Dispose();
         _filler.Dispose();
         _path.Dispose();
+    }
+
+    private void Resize(long length)
+    {
+        RandomAccess.SetLength(_file, length);
+        _path.Files.Map.SetLength(TableName, length);
     }
 
     private void Meanwhile(Action change) => _path.Serves = _ =>

@@ -16,19 +16,10 @@ public sealed class LeftPagesTests : IDisposable
     public async Task Of_threads_that_take_a_page_at_once_one_gets_all_of_it_and_the_others_nothing()
     {
         byte[] whole = [.. new byte[24], .. Enumerable.Repeat((byte)7, Size - 24)];
-        Directory.CreateDirectory(Path.Combine(_folder, "base/5"));
-        using (var file = File.Create(Path.Combine(_folder, "base/5/16384")))
-        {
-            for (int block = 0; block < Pages; block++)
-            {
-                file.Write(whole);
-            }
-        }
-
         NativeFile.CreateZeroed(Path.Combine(_folder, "changed"), ChangedPages.LengthFor(128 << 20), Me);
         using var changed = new ChangedPages(Path.Combine(_folder, "changed"), epoch: 1);
         var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
-        var crashed = new LeftFolder(_folder, End: 1_000, Written: 1_000, new InterruptedWrites([]));
+        var crashed = Crashed(_folder, Enumerable.Repeat(whole, Pages));
         using var left = new LeftPages([crashed], PgVersion.Pg17, changed, facts);
         int[] taken = new int[Pages];
         int torn = 0;
@@ -64,16 +55,29 @@ public sealed class LeftPagesTests : IDisposable
         BitConverter.GetBytes((ushort)(Size - 8)).CopyTo(sequence, 16);
         byte[] other = [.. sequence];
         BitConverter.GetBytes(0x1717).CopyTo(sequence, Size - 8);
-        Directory.CreateDirectory(Path.Combine(_folder, "base/5"));
-        File.WriteAllBytes(Path.Combine(_folder, "base/5/16384"), sequence.Concat(other).ToArray());
 
         NativeFile.CreateZeroed(Path.Combine(_folder, "changed"), ChangedPages.LengthFor(128 << 20), Me);
         using var changed = new ChangedPages(Path.Combine(_folder, "changed"), epoch: 1);
         var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
-        var crashed = new LeftFolder(_folder, End: 1_000, Written: 50, new InterruptedWrites([]));
+        var crashed = Crashed(_folder, [sequence, other], written: 50);
         using var left = new LeftPages([crashed], PgVersion.Pg17, changed, facts);
         Assert.False(left.TryTake(Key(0), new byte[Size]));
         Assert.True(left.TryTake(Key(1), new byte[Size]));
+    }
+
+    [Fact]
+    public void A_page_that_was_torn_or_that_the_map_did_not_have_is_not_taken()
+    {
+        byte[] page = [.. new byte[24], .. Enumerable.Repeat((byte)7, Size - 24)];
+        var crashed = Crashed(_folder, [page, page]);
+        byte[] torn = [.. page[..^1], 8];
+        File.WriteAllBytes(Path.Combine(_folder, TableName), [.. page, .. torn, .. page]);
+
+        NativeFile.CreateZeroed(Path.Combine(_folder, "changed"), ChangedPages.LengthFor(128 << 20), Me);
+        using var changed = new ChangedPages(Path.Combine(_folder, "changed"), epoch: 1);
+        var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
+        using var left = new LeftPages([crashed], PgVersion.Pg17, changed, facts);
+        Assert.Equal([true, false, false], Enumerable.Range(0, 3).Select(block => left.TryTake(Key(block), new byte[Size])));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

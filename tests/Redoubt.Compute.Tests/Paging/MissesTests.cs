@@ -75,26 +75,15 @@ public sealed class MissesTests
         using var path = new PagePath();
         string crashed = Path.Combine(path.Folder, "crashed"), notes = Path.Combine(path.Folder, "changed");
         byte[] page = [.. new byte[24], .. Enumerable.Repeat((byte)7, Size - 24)];
-        Directory.CreateDirectory(Path.Combine(crashed, "base/5"));
-        File.WriteAllBytes(Path.Combine(crashed, "base/5/16384"), [.. page, .. page]);
         NativeFile.CreateZeroed(notes, ChangedPages.LengthFor(128 << 20), Me);
         using var changed = new ChangedPages(notes, epoch: 1);
         var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
-        using var left = path.Fetcher.Left = new LeftPages(
-            [new LeftFolder(crashed, End: 1_000, Written: 1_000, new InterruptedWrites([]))], PgVersion.Pg17, changed, facts);
+        using var left = path.Fetcher.Left = new LeftPages([Crashed(crashed, [page, page])], PgVersion.Pg17, changed, facts);
         var misses = NewMisses(path, new Admission(1 << 30, () => false));
         var reads = new[] { path.Read(Key(10), 2), path.Read(Key(1)), path.Read(Key(20)), path.Read(Key(0)) };
         misses.Answer([.. reads[..3].Select(read => read.Request)]);
         misses.Answer([reads[3].Request]);
         Assert.Equal([true, true, false, true], reads.Select(read => Receive(read.Process).Keeps));
-    }
-
-    [Fact]
-    public void A_page_gets_back_its_all_visible_flag_in_a_shared_request()
-    {
-        using var path = new PagePath();
-        path.Files.Evicted.Remember(Key(2), isAllVisible: true, [], reports: 0);
-        Assert.Equal([0, 4], Answer(path, (Key(1), 1), (Key(2), 1)).Select(read => (int)Receive(read.Process).Pages[10]));
     }
 
     [Fact]
@@ -146,7 +135,7 @@ public sealed class MissesTests
 
     private static void Ask(Socket process, int block, int count)
     {
-        byte[] request = [.. "RDPG"u8, 1, 0, 12, 0, .. new byte[8], .. "base/5/16384"u8];
+        byte[] request = [.. "RDPG"u8, 1, 0, 12, 0, .. new byte[16], .. "base/5/16384"u8];
         BinaryPrimitives.WriteInt32LittleEndian(request.AsSpan(8), block);
         BinaryPrimitives.WriteInt32LittleEndian(request.AsSpan(12), count);
         process.Send(request);

@@ -7,6 +7,7 @@ using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Shim;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -16,7 +17,9 @@ namespace Redoubt.Compute.Tests.Paging;
 internal sealed class PagePath : IDisposable
 {
     public const int Blocks = 1024;
+    public const string TableName = "base/5/16384";
     public const int Size = PageRedo.PageSize;
+    public static readonly FileId Table = FileId.Of(TableName);
     public static readonly OsAccount Me = new("me", 0, 0, MustChange: false);
     private readonly FakeSegment _segment = new(isWell: true);
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -27,24 +30,25 @@ internal sealed class PagePath : IDisposable
     {
         Directory.CreateDirectory(Path.GetDirectoryName(TableFile)!);
         NativeFile.CreateSparse(TableFile, Blocks * Size, Me);
-        NativeFile.CreateZeroed(Path.Combine(Folder, "cache"), CachePage.LengthFor(1 << 30), Me);
+        NativeFile.CreateZeroed(Path.Combine(Folder, "cache"), CachePage.Length, Me);
         NativeFile.CreateZeroed(Path.Combine(Folder, "locks"), 4096, Me);
         var (page, locks) = (new CachePage(Path.Combine(Folder, "cache")), new FileLocks(Path.Combine(Folder, "locks")));
-        Files = new CacheFiles(Folder, PgVersion.Pg17, page, locks, new EvictedPages());
+        Files = new CacheFiles(Folder, PgVersion.Pg17, page, locks, PageMap.Create(Path.Combine(Folder, "map"), 1 << 30, Me));
+        Files.Map.SetLength(TableName, Blocks * Size);
         _segment.Answer = keys =>
         {
             Requests.Enqueue(keys);
             return Serves(keys) ? (PageStream.Packed, Pack(keys.Select(Stored))) : (PageStream.Refused, "damaged"u8.ToArray());
         };
         _source = new PageSource(new FixedTargets(_segment.Target), timeoutMs: 1, Metrics);
-        Fetcher = new PageFetcher(_source, freeSpace: null, Files.Evicted, new GroupRouter(groups), Metrics);
+        Fetcher = new PageFetcher(_source, freeSpace: null, new GroupRouter(groups), Metrics);
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(Folder, "pairs")));
         _listener.Listen();
     }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("redoubt-paging-").FullName;
 
-    public string TableFile => Path.Combine(Folder, "base/5/16384");
+    public string TableFile => Path.Combine(Folder, TableName);
 
     public PageMetrics Metrics { get; } = NewMetrics();
 
@@ -115,18 +119,43 @@ internal sealed class PagePath : IDisposable
         return (new ShimRequest(new ShimConnection(agent), IsPrefetch: false, first, count, null, Stopwatch.GetTimestamp()), process);
     }
 
-    /// <summary>The table's blocks that are no holes.</summary>
-    public List<int> LocalBlocks()
+    /// <summary>A directory of a crashed run, in which these pages of the table were local.</summary>
+    public static LeftFolder Crashed(string folder, IEnumerable<byte[]> pages, ulong written = 1_000)
     {
-        using var file = File.OpenHandle(TableFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        return [.. Enumerable.Range(0, Blocks).Where(block => NativeFile.SeekData(file, block * (long)Size) == block * (long)Size)];
+        byte[] all = [.. pages.SelectMany(page => page)];
+        Directory.CreateDirectory(Path.Combine(folder, "base/5"));
+        File.WriteAllBytes(Path.Combine(folder, TableName), all);
+        using var map = PageMap.Create(Path.Combine(folder, "map"), 0, Me);
+        map.Pin(Table, 0, all);
+        var left = new LeftFolder(folder, End: 1_000, written);
+        left.Save(SavedMap.Of(map, withFiles: false));
+        return left;
+    }
+
+    public List<int> LocalBlocks() => [.. Enumerable.Range(0, Blocks).Where(block => Files.Map.SumOf(Table, block) != PageSum.Absent)];
+
+    /// <summary>Keeps pages as pgshim does.</summary>
+    public void Write(int block, ReadOnlySpan<byte> pages)
+    {
+        using var file = File.OpenHandle(TableFile, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        RandomAccess.Write(file, pages, block * (long)Size);
+        Files.Map.Pin(Table, block, pages);
+    }
+
+    /// <summary>Drops a written page as pgshim does.</summary>
+    public void Drop(int block, ulong lsn = 0, bool isVisible = false)
+    {
+        using var hold = Files.Map.Enter(Table, (uint)(block / PageMap.ChunkPages));
+        hold.Create().Dropped = lsn;
+        hold.Entry.Visible = (ushort)(isVisible ? 1 << (block % PageMap.ChunkPages) : 0);
+        hold.Evict((ushort)(1 << (block % PageMap.ChunkPages)));
     }
 
     public byte[] Local(int block)
     {
         byte[] page = new byte[Size];
         using var file = File.OpenHandle(TableFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        Assert.Equal(Size, RandomAccess.Read(file, page, block * (long)Size));
+        Assert.True(Files.Map.TryRead(file, Table, block, page));
         return page;
     }
 
@@ -139,6 +168,7 @@ internal sealed class PagePath : IDisposable
         _listener.Dispose();
         Files.Page.Dispose();
         Files.Locks.Dispose();
+        Files.Map.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
 }

@@ -1,5 +1,6 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages.Shim;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -23,7 +24,7 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
             ? new(
                 new PrefetchQueue(() => cache.NewFiller(fetcher), PrefetchQueue.UnitsFor(cache.IsStorageRemote), metrics, logger),
                 () => cache.MostAhead,
-                () => cache.HasSpareRoom)
+                () => cache.TakesAnyPage)
             : null;
 
     /// <summary>Takes note of a request. True if it waits for a prefetch of its first page, which then answers it.</summary>
@@ -49,8 +50,8 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
         }
         else if (!waits && hasSpareRoom())
         {
-            uint chunk = first.Block % Unit / CachePage.ChunkPages * CachePage.ChunkPages;
-            ulong neighbours = Mask(chunk, CachePage.ChunkPages) & ~Mask(first.Block % Unit, (uint)count);
+            uint chunk = first.Block % Unit / PageMap.ChunkPages * PageMap.ChunkPages;
+            ulong neighbours = Mask(chunk, PageMap.ChunkPages) & ~Mask(first.Block % Unit, (uint)count);
             queue.AddGuess(UnitOf(first), neighbours);
         }
 

@@ -35,7 +35,8 @@ internal sealed class Misses(
     }
 
     private static bool CanShare(in ShimRequest request) =>
-        request is { OtherPath: null, Count: > 0 and <= MostShared, First.Fork: not Fork.FreeSpaceMap };
+        request is { OtherPath: null, Count: > 0 and <= MostShared, First.Fork: not Fork.FreeSpaceMap }
+            and ({ AtLeast: 0 } or { First.Fork: Fork.Main });
 
     /// <summary>Removes the first request, and those that can share a request with it.</summary>
     private List<ShimRequest> TakeBatch(List<ShimRequest> requests)
@@ -107,19 +108,21 @@ internal sealed class Misses(
     private bool TryAnswerTogether(List<ShimRequest> batch, int pages, Span<byte> buffer)
     {
         Span<PageKey> keys = stackalloc PageKey[pages];
+        Span<ulong> atLeast = stackalloc ulong[pages];
         int next = 0;
         ulong left;
         foreach (var request in batch)
         {
             for (uint i = 0; i < request.Count; i++)
             {
+                atLeast[next] = request.AtLeast;
                 keys[next++] = request.First with { Block = request.First.Block + i };
             }
         }
 
         try
         {
-            left = fetcher.Get(keys, buffer.Slice(Header, pages * Size), waits: false);
+            left = fetcher.Get(keys, buffer.Slice(Header, pages * Size), waits: false, atLeast);
         }
         catch (PageUnavailableException)
         {
@@ -149,7 +152,7 @@ internal sealed class Misses(
         {
             if (request.Count > 0 && request.OtherPath is null)
             {
-                left = fetcher.Get(request.First, request.Count, pages);
+                left = fetcher.Get(request.First, request.Count, pages, request.AtLeast);
                 metrics.Pages.Inc(request.Count);
             }
             else if (request.Count == 0 || spilled?.TryGet(request.OtherPath!, request.First.Block, request.Count, pages.Span) != true)

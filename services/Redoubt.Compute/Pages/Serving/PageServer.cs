@@ -27,6 +27,7 @@ internal sealed class PageServer : IDisposable
     private readonly WorkerPool _workers = new("pages");
     private readonly Prefetcher? _prefetcher;
     private readonly Misses _misses;
+    private readonly LocalCache? _cache;
     private readonly PageMetrics _metrics;
     private readonly ILogger _logger;
     private readonly Thread _accepting;
@@ -47,6 +48,7 @@ internal sealed class PageServer : IDisposable
     public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, LocalCache? cache, PageMetrics metrics, ILogger logger)
     {
         (_prefetcher, _metrics, _logger, _listen) = (Prefetcher.For(cache, fetcher, metrics, logger), metrics, logger, Listen);
+        _cache = cache;
         _misses = new Misses(fetcher, cache?.SpilledFiles, cache?.NewAdmission(), _workers, metrics, logger);
         File.Delete(socketPath);
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -189,7 +191,11 @@ internal sealed class PageServer : IDisposable
 
             foreach (var request in _received)
             {
-                if (_prefetcher?.Takes(request) != true && !request.IsPrefetch)
+                if (request.IsQuestion)
+                {
+                    connection.SendLsn((request.OtherPath is null ? _cache?.LoggedSince(request.First) : null) ?? ulong.MaxValue);
+                }
+                else if (_prefetcher?.Takes(request) != true && !request.IsPrefetch)
                 {
                     misses.Add(request);
                 }

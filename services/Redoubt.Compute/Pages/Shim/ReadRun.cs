@@ -1,3 +1,4 @@
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages.Shim;
@@ -6,7 +7,7 @@ namespace Redoubt.Compute.Pages.Shim;
 internal sealed class ReadRun
 {
     /// <summary>So many pages may lie between two that are asked for: they are in PostgreSQL's buffers, or local.</summary>
-    private const uint Gap = 2 * Cache.CachePage.ChunkPages;
+    private const uint Gap = 2 * PageMap.ChunkPages;
 
     private PageKey _next;
     private int _length;

@@ -22,12 +22,13 @@ internal sealed class ShimConnection(Socket socket)
     public const uint ReadAgain = 114; // EALREADY
 
     private const uint Magic = 0x47504452;
-    private const int RequestLength = 16;
+    private const int RequestLength = 24;
     private const int MaxPath = 256;
     private const int MaxBlocks = 32;
     private const int DoNotKeep = 1 << 16;
     private const ushort Get = 1;
     private const ushort Prefetch = 2;
+    private const ushort LoggedSince = 3;
 
     private readonly byte[] _buffer = new byte[4 * (RequestLength + MaxPath)];
     private int _received;
@@ -47,7 +48,7 @@ internal sealed class ShimConnection(Socket socket)
         {
             ushort operation = BinaryPrimitives.ReadUInt16LittleEndian(rest[4..]);
             int length = RequestLength + BinaryPrimitives.ReadUInt16LittleEndian(rest[6..]);
-            if (BinaryPrimitives.ReadUInt32LittleEndian(rest) != Magic || operation is not (Get or Prefetch)
+            if (BinaryPrimitives.ReadUInt32LittleEndian(rest) != Magic || operation is not (Get or Prefetch or LoggedSince)
                 || length > RequestLength + MaxPath)
             {
                 return false;
@@ -58,7 +59,7 @@ internal sealed class ShimConnection(Socket socket)
                 break;
             }
 
-            requests.Add(Parse(rest[..length], operation == Prefetch));
+            requests.Add(Parse(rest[..length], operation));
             rest = rest[length..];
         }
 
@@ -75,6 +76,9 @@ internal sealed class ShimConnection(Socket socket)
     /// <summary>Sends a reply without pages.</summary>
     public void SendStatus(uint status) => Send(stackalloc byte[ReplyLength], status, flags: 0);
 
+    /// <summary>Answers a question.</summary>
+    public void SendLsn(ulong lsn) => Send(BitConverter.GetBytes(lsn));
+
     /// <summary>Ends the connection: the process's read fails or is repeated.</summary>
     public void Break()
     {
@@ -88,20 +92,29 @@ internal sealed class ShimConnection(Socket socket)
         }
     }
 
-    private ShimRequest Parse(ReadOnlySpan<byte> request, bool isPrefetch)
+    private ShimRequest Parse(ReadOnlySpan<byte> request, ushort operation)
     {
         Span<char> path = stackalloc char[request.Length - RequestLength];
         path = path[..Encoding.UTF8.GetChars(request[RequestLength..], path)];
         string? other = RelPath.TryParse(path, out var first) ? null : path.ToString();
         uint block = BinaryPrimitives.ReadUInt32LittleEndian(request[8..]), count = BinaryPrimitives.ReadUInt32LittleEndian(request[12..]);
         first = first with { Block = first.Block + block };
-        return new ShimRequest(this, isPrefetch, first, count <= MaxBlocks ? (int)count : 0, other, Stopwatch.GetTimestamp());
+        return new ShimRequest(this, operation == Prefetch, first, count <= MaxBlocks ? (int)count : 0, other, Stopwatch.GetTimestamp())
+        {
+            AtLeast = BinaryPrimitives.ReadUInt64LittleEndian(request[16..]),
+            IsQuestion = operation == LoggedSince,
+        };
     }
 
     private void Send(Span<byte> reply, uint status, int flags)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(reply, status);
         BinaryPrimitives.WriteInt32LittleEndian(reply[4..], ((reply.Length - ReplyLength) / PageRedo.PageSize) | flags);
+        Send(reply);
+    }
+
+    private void Send(ReadOnlySpan<byte> reply)
+    {
         try
         {
             while (!reply.IsEmpty)

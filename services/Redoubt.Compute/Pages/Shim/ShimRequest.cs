@@ -10,4 +10,11 @@ namespace Redoubt.Compute.Pages.Shim;
 /// <param name="OtherPath">The path of a file that storage does not know, such as a temporary one.</param>
 /// <param name="ReceivedAt">A <see cref="System.Diagnostics.Stopwatch"/> timestamp.</param>
 internal readonly record struct ShimRequest(
-    ShimConnection Connection, bool IsPrefetch, PageKey First, int Count, string? OtherPath, long ReceivedAt);
+    ShimConnection Connection, bool IsPrefetch, PageKey First, int Count, string? OtherPath, long ReceivedAt)
+{
+    /// <summary>Storage has the pages from this LSN on.</summary>
+    public ulong AtLeast { get; init; }
+
+    /// <summary>It wants no pages, but asks from which LSN on storage has the file.</summary>
+    public bool IsQuestion { get; init; }
+}

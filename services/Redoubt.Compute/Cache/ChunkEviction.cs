@@ -1,0 +1,151 @@
+using System.Numerics;
+using Microsoft.Win32.SafeHandles;
+using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>Takes pages out of one open file. The map changes first, so a reader never believes a hole. Each call returns freed bytes.</summary>
+/// <param name="cache">Has the file.</param>
+/// <param name="file">It, as it was listed.</param>
+/// <param name="handle">Belongs to this.</param>
+/// <param name="serial">Of its entry in the map, from before the open.</param>
+internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile file, SafeFileHandle handle, ulong serial) : IDisposable
+{
+    private const int Size = PageMap.PageSize;
+
+    /// <summary>Null when the file is another's by now, or nobody's.</summary>
+    public static ChunkEviction? Open(CacheFiles cache, in LocalFiles.RelationFile file)
+    {
+        try
+        {
+            ulong serial = cache.Map.Look(file.Id, MapEntry.OfFile).Serial;
+            var handle = File.OpenHandle(file.Path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            if (LocalFiles.IsThere(file))
+            {
+                return new ChunkEviction(cache, file, handle, serial);
+            }
+
+            handle.Dispose();
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            // Dropped.
+        }
+
+        return null;
+    }
+
+    /// <summary>For a relation whose WAL storage has up to <paramref name="durable"/>. It reads no page.</summary>
+    public long Evict(uint chunk, ulong durable) => Locked(() =>
+    {
+        ushort stay, go;
+        using (var hold = cache.Map.Enter(file.Id, chunk))
+        {
+            if (!hold.Exists)
+            {
+                return 0;
+            }
+
+            ref var entry = ref hold.Entry;
+            ushort local = entry.PagesAbove(PageSum.Zeros);
+            stay = entry.Newest <= durable ? (ushort)(local & entry.Pinned) : local;
+            go = (ushort)(entry.Stored & ~stay);
+            entry.Dropped = (go & local) == 0 ? entry.Dropped : Math.Max(entry.Dropped, entry.Newest);
+            hold.Evict(go);
+            entry.Used = 0;
+            if (stay != 0)
+            {
+                entry.Touch(cache.Page.Tick); // not looked at again soon
+            }
+        }
+
+        return Punch(chunk, go, stay);
+    });
+
+    /// <summary>Sends the pages of a temporary file's chunk to storage. Nobody waits for that: what is written meanwhile stays.</summary>
+    public long Spill(uint chunk, SpilledFiles spilled, byte[] buffer)
+    {
+        int pages = RandomAccess.Read(handle, buffer, chunk * (long)PageMap.ChunkLength) / Size;
+        var sums = cache.Map.Look(file.Id, chunk).Sums;
+        uint sent = 0;
+        for (int i = 0; i < pages; i++)
+        {
+            sent |= sums[i] > PageSum.Zeros && PageSum.Of(buffer.AsSpan(i * Size, Size)) == sums[i] ? 1u << i : 0;
+        }
+
+        return sent == 0 || !spilled.Put(file.Temporary!, chunk, buffer, sent) ? 0 : Locked(() =>
+        {
+            using (var hold = cache.Map.Enter(file.Id, chunk))
+            {
+                for (int i = 0; i < pages; i++)
+                {
+                    sent &= hold.Entry.Sums[i] == sums[i] ? uint.MaxValue : ~(1u << i);
+                }
+
+                if (sent != 0)
+                {
+                    hold.Evict((ushort)sent);
+                }
+            }
+
+            return Punch(chunk, (ushort)sent, stay: (ushort)~sent);
+        });
+    }
+
+    /// <summary>Frees the space of chunks without a page, which XFS allocates for an extent size hint or around a reflinked block.</summary>
+    public long FreeGaps() => Locked(() =>
+    {
+        long from = 0;
+        for (long at = 0; at < file.Length + PageMap.ChunkLength; at += PageMap.ChunkLength)
+        {
+            if (at < file.Length && cache.Map.Look(file.Id, (uint)(at / PageMap.ChunkLength)).Stored == 0)
+            {
+                continue;
+            }
+
+            if (at > from)
+            {
+                NativeFile.PunchHole(handle, from, at - from);
+            }
+
+            from = at + PageMap.ChunkLength;
+        }
+
+        return Math.Max(0, file.Allocated - LocalFiles.AllocatedOf(file.Path));
+    });
+
+    public void Dispose() => handle.Dispose();
+
+    private long Locked(Func<long> work)
+    {
+        cache.Locks.Enter(file.Id.Low);
+        try
+        {
+            return cache.Map.Look(file.Id, MapEntry.OfFile).Serial == serial ? work() : 0;
+        }
+        finally
+        {
+            cache.Locks.Exit(file.Id.Low);
+        }
+    }
+
+    /// <summary>One call reaches across the pages that neither go nor stay.</summary>
+    private long Punch(uint chunk, ushort go, ushort stay)
+    {
+        long freed = 0;
+        for (int first = 0; first < PageMap.ChunkPages; first++)
+        {
+            int count = BitOperations.TrailingZeroCount((stay | (1 << PageMap.ChunkPages)) >> first);
+            int going = BitOperations.PopCount((uint)((go >> first) & ((1 << count) - 1)));
+            if (going > 0 && NativeFile.PunchHole(handle, (((long)chunk * PageMap.ChunkPages) + first) * Size, (long)count * Size))
+            {
+                freed += (long)going * Size;
+            }
+
+            first += count;
+        }
+
+        return freed;
+    }
+}

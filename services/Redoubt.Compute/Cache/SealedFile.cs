@@ -1,0 +1,24 @@
+using System.IO.Hashing;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>A file on the cache's disk that ends with a hash of its contents.</summary>
+internal static class SealedFile
+{
+    private const int HashLength = 16;
+
+    public static void Write(string path, ReadOnlySpan<byte> contents)
+    {
+        using var file = File.Create(path);
+        file.Write(contents);
+        file.Write(XxHash128.Hash(contents));
+    }
+
+    /// <exception cref="IOException">It is missing or damaged.</exception>
+    public static byte[] Read(string path)
+    {
+        byte[] file = File.ReadAllBytes(path);
+        bool isIntact = file.Length >= HashLength && XxHash128.Hash(file.AsSpan(..^HashLength)).SequenceEqual(file.AsSpan(^HashLength));
+        return isIntact ? file[..^HashLength] : throw new IOException($"{path} is damaged");
+    }
+}

@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using System.Numerics;
+using Redoubt.Compute.Postgres;
+using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>
+/// Writes the cache's dirty pages to the disk, in short batches, once they reach half of their <see cref="DirtyLimit"/>. Only this thread
+/// waits for the disk. pgshim drops what would exceed the limit (disk.c).
+/// </summary>
+internal sealed class Writeback : IDisposable
+{
+    private const int IdleMs = 2_000;
+
+    /// <summary>Finding the dirty chunks takes at most this share of the time.</summary>
+    private const int ScanShare = 20;
+
+    private readonly CacheFiles _cache;
+    private readonly DirtyLimit _limit = new();
+    private readonly bool _keepsPages;
+    private readonly Thread _thread;
+    private volatile bool _stopping;
+    private volatile bool _isSaturated;
+    private long _measuredAt;
+
+    /// <param name="cache">The thread ends when it is closed.</param>
+    /// <param name="keepsPages">False: every page is dropped that may be.</param>
+    public Writeback(CacheFiles cache, bool keepsPages)
+    {
+        _cache = cache;
+        _keepsPages = keepsPages;
+        Publish();
+        _thread = new Thread(Run) { Name = "writeback", IsBackground = true };
+        _thread.Start();
+    }
+
+    /// <summary>True while more pages come than the disk can write.</summary>
+    public bool IsSaturated => _isSaturated || !_keepsPages;
+
+    /// <summary>Call it before the cache is closed. It does not wait for the disk.</summary>
+    public void Dispose()
+    {
+        _stopping = true;
+        if (_cache.TryEnter())
+        {
+            _cache.Page.WakeWriteback();
+            _cache.Exit();
+        }
+    }
+
+    private void Run()
+    {
+        long dirtyBefore = 0;
+        while (_cache.TryEnter())
+        {
+            long began = Stopwatch.GetTimestamp();
+            List<(FileId File, uint Chunk)> chunks = [];
+            try
+            {
+                _cache.Page.WaitForBacklog(() => _stopping || HasBacklog(), IdleMs);
+                _limit.NoteIdle(Stopwatch.GetElapsedTime(began));
+                if (_stopping)
+                {
+                    return;
+                }
+
+                if (_isSaturated || _cache.Map.Dirty != dirtyBefore)
+                {
+                    Publish();
+                }
+
+                dirtyBefore = _cache.Map.Dirty;
+                began = Stopwatch.GetTimestamp();
+                chunks = HasBacklog() ? FindDirty() : chunks;
+            }
+            finally
+            {
+                _cache.Exit();
+            }
+
+            var pause = Stopwatch.GetElapsedTime(began) * ScanShare;
+            WriteAll(chunks);
+            pause -= Stopwatch.GetElapsedTime(began);
+            if (pause.TotalMilliseconds >= 1)
+            {
+                Thread.Sleep(pause);
+                _limit.NoteIdle(pause);
+            }
+        }
+    }
+
+    private bool HasBacklog() => _cache.Map.Dirty > _limit.Most / 2;
+
+    private void Publish()
+    {
+        if (_limit.FileCache == 0 || Environment.TickCount64 - _measuredAt >= IdleMs)
+        {
+            _limit.FileCache = MachineMemory.FileCacheBytes();
+            _measuredAt = Environment.TickCount64;
+        }
+
+        _isSaturated = _limit.IsSaturated;
+        _cache.Page.SetDirtyLimits(_keepsPages ? _limit.Most : 0, _limit.MostForced);
+    }
+
+    private List<(FileId File, uint Chunk)> FindDirty()
+    {
+        var chunks = _cache.Map.Scan().Where(entry => entry.Number != MapEntry.OfFile && entry.Dirty != 0)
+            .Select(entry => (entry.File, Chunk: entry.Number)).ToList();
+        chunks.Sort((a, b) => (a.File.Low, a.Chunk).CompareTo((b.File.Low, b.Chunk)));
+        return chunks;
+    }
+
+    private void WriteAll(List<(FileId File, uint Chunk)> chunks)
+    {
+        for (int next = 0; next < chunks.Count && !_stopping && _cache.TryEnter();)
+        {
+            var (file, first) = chunks[next];
+            int pages = 0;
+            for (; next < chunks.Count && chunks[next].File == file && pages < _limit.Batch / PageMap.PageSize; next++)
+            {
+                pages += TakeDirty(file, chunks[next].Chunk);
+            }
+
+            string? name = _cache.Map.NameOf(file);
+            _cache.Exit();
+
+            long began = Stopwatch.GetTimestamp();
+            if (name is not null)
+            {
+                Write(Path.Combine(_cache.Root, name), first, chunks[next - 1].Chunk);
+            }
+
+            if (_cache.TryEnter())
+            {
+                _limit.NoteBatch((long)pages * PageMap.PageSize, Stopwatch.GetElapsedTime(began), _cache.Map.Dirty);
+                _cache.Map.AddDirty(-pages);
+                Publish();
+                _cache.Exit();
+            }
+        }
+    }
+
+    /// <summary>The pages still count as dirty bytes. One that is written again from now on counts anew.</summary>
+    private int TakeDirty(FileId file, uint chunk)
+    {
+        using var hold = _cache.Map.Enter(file, chunk);
+        int pages = BitOperations.PopCount(hold.Entry.Dirty);
+        if (pages > 0)
+        {
+            hold.Entry.Dirty = 0;
+        }
+
+        return pages;
+    }
+
+    private static void Write(string path, uint firstChunk, uint lastChunk)
+    {
+        try
+        {
+            using var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            NativeFile.WriteBack(handle, firstChunk * (long)PageMap.ChunkLength, (lastChunk - firstChunk + 1L) * PageMap.ChunkLength);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The file was dropped. A page that the disk loses fails its checksum.
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Processes.PageMaps;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>Migrates a data directory that a release up to 0.4.0 has stopped cleanly, and that has no page map.</summary>
+internal static class UnmappedDirectory
+{
+    /// <summary>
+    /// Enters what only the directory has: unlogged relations, and the exact values of sequences. All other pages become absent, since
+    /// nothing proves them and storage has them.
+    /// </summary>
+    /// <param name="directory">No PostgreSQL runs in it.</param>
+    /// <param name="map">Empty, and the directory's.</param>
+    /// <param name="forks">Has the init forks.</param>
+    public static void Migrate(DataDirectory directory, PageMap map, ForkSizes forks)
+    {
+        byte[] page = new byte[PageRedo.PageSize];
+        foreach (string path in Directory.GetFiles(directory.Root, "*", LocalFiles.Everything))
+        {
+            string name = Path.GetRelativePath(directory.Root, path);
+            if (!RelPath.TryParse(name, out var first))
+            {
+                continue;
+            }
+
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            long length = RandomAccess.GetLength(file);
+            bool isUnlogged = !first.IsSlru && first.Fork != Fork.Init && forks.IsUnlogged(first.Rel);
+            bool isSequence = first.Fork == Fork.Main && length == page.Length && RandomAccess.Read(file, page, 0) > 0 && SequencePage.Is(page);
+            if (!isUnlogged && !isSequence)
+            {
+                directory.MakeAbsent(name, length);
+                continue;
+            }
+
+            map.SetLength(name, length);
+            var id = FileId.Of(name);
+            for (long block = 0; RandomAccess.Read(file, page, block * page.Length) == page.Length; block++)
+            {
+                map.Pin(id, block, page);
+            }
+        }
+    }
+}

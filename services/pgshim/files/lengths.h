@@ -1,0 +1,35 @@
+/*
+ * The page map's entries of files. The map has a file's length from its first open, and the file follows the map. So a file that was cut
+ * or deleted from outside hides no rows: its pages fail their checksums, and are fetched again. Paths are relative to the data directory.
+ */
+#ifndef PGSHIM_LENGTHS_H
+#define PGSHIM_LENGTHS_H
+#include "map.h"
+
+#pragma GCC visibility push(hidden)
+
+/* Call it after each open. Returns the serial number of the file's entry, or 0 with errno. */
+uint64_t open_in_map(int fd, const char *path);
+
+/* Negative if the file with that serial number was unlinked. */
+off_t length_in_map(struct file_id id, uint64_t serial);
+
+/* Both need the file's lock. The first is for a file that a write has extended. New pages are absent. The second returns 0 or -1. */
+void note_length(struct file_id id, off_t length);
+int resize_file(int fd, struct file_id id, off_t length);
+
+/* The name is a new file's now. */
+void forget_file(const char *path);
+
+/* Like unlink. */
+int unlink_in_map(const char *path);
+
+/* Makes an empty file if the map has one that the file system lacks. Returns whether it is there then. Preserves errno. */
+int recreate_if_mapped(const char *path);
+
+/* A descriptor that can write the file, which the caller closes if it is not fd. PostgreSQL opens SLRU files read-only. */
+int writable(int fd);
+
+#pragma GCC visibility pop
+
+#endif

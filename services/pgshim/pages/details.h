@@ -1,0 +1,41 @@
+/*
+ * What a page has that its WAL does not give back. Redo makes the same page but for hints, and for these:
+ *
+ *   command IDs of tuples    Their transaction needs them to tell its commands apart. The page map keeps them.
+ *   the all-visible flag     Its record is younger than the page's LSN. The page map keeps it.
+ *   a sequence's values      Up to 32 are handed out without WAL. The page is pinned; after damage they are skipped, as after a crash.
+ *   a speculative insertion  Another session may wait for its token. Only the cache has the page.
+ *   a B-tree's cycle ID      A running VACUUM finds split pages by it. Only the cache has the page.
+ *   no LSN                   GIN, GiST and SP-GiST indexes are logged at the end of their build. Only the cache has the page.
+ */
+#ifndef PGSHIM_DETAILS_H
+#define PGSHIM_DETAILS_H
+#include "../files/map.h"
+
+#pragma GCC visibility push(hidden)
+
+#define MOST_RUNS (PAGE / 24) /* a tuple's header alone takes that much */
+
+struct page_details
+{
+    uint64_t lsn; /* 0 if it is no position in the WAL */
+    uint8_t pinned, only, visible;
+    uint32_t run_count;
+    struct command_run runs[MOST_RUNS];
+};
+
+/* For a page that is about to be written. It takes the relation to be logged. */
+void find_details(int fd, const char *page, struct page_details *details);
+
+/* Replaces what an entry has of a page. Returns 0, or -1 with ENOSPC. */
+int save_details(struct map_entry *entry, uint32_t block, const struct page_details *details);
+
+/* Completes a page that may have come from storage. */
+void restore_details(struct file_id id, uint32_t block, const struct page_state *state, char *page);
+
+/* Such a page from storage must not be kept: the run after a crash would reuse it without the flag. */
+int lacks_flag(const struct page_state *state, const char *page);
+
+#pragma GCC visibility pop
+
+#endif
