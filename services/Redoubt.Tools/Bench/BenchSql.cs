@@ -24,6 +24,15 @@ internal static class BenchSql
         return (T)(await command.ExecuteScalarAsync(cancellation))!;
     }
 
+    /// <summary>Ends a load with <c>VACUUM ANALYZE</c>.</summary>
+    /// <returns>The 10^6 bytes that the tables have, with their indexes.</returns>
+    public static async Task<double> VacuumAndMeasureAsync(string connectionString, CancellationToken cancellation)
+    {
+        await ExecuteAsync(connectionString, "VACUUM ANALYZE", cancellation);
+        return await QueryAsync<double>(
+            connectionString, "SELECT sum(pg_total_relation_size(relid))::float8 / 1e6 FROM pg_stat_user_tables", cancellation);
+    }
+
     /// <summary>Where the log ends, in bytes.</summary>
     public static Task<long> LogEndAsync(string connectionString, CancellationToken cancellation) =>
         QueryAsync<long>(connectionString, "SELECT pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')::bigint", cancellation);

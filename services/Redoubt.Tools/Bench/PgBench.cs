@@ -61,21 +61,14 @@ internal sealed partial class PgBench
         (await RunAtRateAsync(script, clients, seconds, rate, cancellation)).Latencies;
 
     /// <summary>The same, with the figures of the whole run.</summary>
-    public async Task<(Result Whole, LatencyFigures Latencies)> RunAtRateAsync(
-        string script, int clients, int seconds, int rate, CancellationToken cancellation)
-    {
-        var logs = Directory.CreateTempSubdirectory("redoubt-pgbench-");
-        try
-        {
-            string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.FullName, "log")}"];
-            var whole = await RunScriptAsync(script, [.. Transactions(clients, seconds + 1), "-R", $"{rate}", .. logging], cancellation);
-            return (whole, ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), seconds));
-        }
-        finally
-        {
-            logs.Delete(recursive: true);
-        }
-    }
+    public Task<(Result Whole, LatencyFigures Latencies)> RunAtRateAsync(
+        string script, int clients, int seconds, int rate, CancellationToken cancellation) =>
+        RunLoggedAsync([(script, 1)], [.. Transactions(clients, seconds + 1), "-R", $"{rate}"], seconds, cancellation);
+
+    /// <summary>Runs scripts at full speed, each as often as its weight says. The latencies are those of all transactions.</summary>
+    public Task<(Result Whole, LatencyFigures Latencies)> RunMixAsync(
+        IReadOnlyList<(string Text, int Weight)> scripts, int clients, int seconds, CancellationToken cancellation) =>
+        RunLoggedAsync(scripts, Transactions(clients, seconds), lastSeconds: int.MaxValue, cancellation);
 
     /// <summary>The latencies of the last seconds in its log: "client transaction microseconds script second microsecond lag".</summary>
     public static LatencyFigures ParseLog(IEnumerable<string> lines, int seconds)
@@ -111,17 +104,52 @@ internal sealed partial class PgBench
 
     private static string[] Transactions(int clients, int seconds, string protocol = "prepared") => ["-n", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-T", $"{seconds}"];
 
-    private async Task<Result> RunScriptAsync(string text, string[] arguments, CancellationToken cancellation)
+    private async Task<(Result Whole, LatencyFigures Latencies)> RunLoggedAsync(
+        IReadOnlyList<(string Text, int Weight)> scripts, string[] arguments, int lastSeconds, CancellationToken cancellation)
     {
-        string script = Path.GetTempFileName();
+        var logs = Directory.CreateTempSubdirectory("redoubt-pgbench-");
         try
         {
-            await File.WriteAllTextAsync(script, text, cancellation);
-            return Parse(await RunAsync([.. arguments, "-f", script], cancellation));
+            string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.FullName, "log")}"];
+            var whole = await RunScriptsAsync(scripts, [.. arguments, .. logging], cancellation);
+            return (whole, ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), lastSeconds));
         }
         finally
         {
-            File.Delete(script);
+            logs.Delete(recursive: true);
+        }
+    }
+
+    private Task<Result> RunScriptAsync(string text, string[] arguments, CancellationToken cancellation) =>
+        RunScriptsAsync([(text, 1)], arguments, cancellation);
+
+    private async Task<Result> RunScriptsAsync(
+        IReadOnlyList<(string Text, int Weight)> scripts, string[] arguments, CancellationToken cancellation)
+    {
+        var folder = Directory.CreateTempSubdirectory("redoubt-pgbench-");
+        try
+        {
+            List<string> files = [];
+            foreach (var (index, (text, weight)) in scripts.Index())
+            {
+                string file = Path.Combine(folder.FullName, $"{index}.sql");
+                await File.WriteAllTextAsync(file, text, cancellation);
+                files.Add($"--file={file}@{weight}");
+            }
+
+            string output = await RunAsync([.. arguments, .. files], cancellation);
+
+            // pgbench counts these and goes on.
+            if (Failed().Match(output) is { Success: true } failed)
+            {
+                throw new CliException($"{failed.Groups[1]} transactions met a deadlock or a serialization failure; report this as a bug.");
+            }
+
+            return Parse(output);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
         }
     }
 
@@ -140,4 +168,7 @@ internal sealed partial class PgBench
 
     [GeneratedRegex(@"transactions actually processed: (\d+)")]
     private static partial Regex Done();
+
+    [GeneratedRegex(@"number of failed transactions: ([1-9]\d*)")]
+    private static partial Regex Failed();
 }
