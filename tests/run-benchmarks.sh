@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # run-benchmarks.sh FOLDER [all | NAME...]: runs the benchmarks that docs/reference/benchmarks.md quotes, one after the other, on the
 # release build. Each writes NAME.json and NAME.log. A result that is there is kept, so the same command continues an interrupted run.
-# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take five hours more.
+# That takes about 50 minutes on two cores, and needs root and 20 GB of disk. "all" adds the slow parts, which take six hours more.
 # tests/draw-benchmarks.sh draws the manual's chart from the folder.
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
@@ -56,6 +56,10 @@ everyday            280 everyday --copies 3
 disks-eighth       1500 commit --copies 3 --disk-iops 375 --disk-mbps 16 --seconds 450
 disks-whole        2600 commit --copies 3 --disk-iops 3000 --disk-mbps 125 --seconds 900
 disks-unlimited     800 commit --copies 3 --part sustained
+disks-load          750 load --copies 3 --disk-mbps 125 --rounds 1
+disks-reads        1200 reads --copies 3 --disk-iops 375
+disks-orders       1500 orders --copies 3 --disk-iops 375 --seconds 450
+orders              800 orders --copies 3
 gateway-pool        345 gateway --part pool --seconds 2 --copies 1
 gateway-state        60 gateway --part state --seconds 3 --copies 1
 gateway-idle        200 gateway --part idle --seconds 1 $shards

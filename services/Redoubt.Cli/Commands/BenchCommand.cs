@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Commands.Benchmarks;
-using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
@@ -27,11 +26,12 @@ internal static class BenchCommand
 
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
-        Traffic(), BenchCommitCommand.Create(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
+        Traffic(), BenchCommitCommand.Create(), BenchLoadCommand.Create(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(), BenchImportCommand.Create(),
         BenchUpgradeCommand.Create(), BenchHistoryCommand.Create(), BenchSamplingCommand.Create(), BenchSizeCommand.Create(),
         BenchStoragePoolCommand.Create(),
-        BenchRegionsCommand.Create(), BenchCostCommand.Create(), BenchEverydayCommand.Create(),
+        BenchRegionsCommand.Create(), BenchCostCommand.Create(), BenchEverydayCommand.Create(), BenchOrdersCommand.Create(),
+        BenchReadsCommand.Create(),
     };
 
     private static Command Traffic()
@@ -39,22 +39,6 @@ internal static class BenchCommand
         var (seconds, scale) = (Seconds(30), Scale(20));
         return Make("traffic", "Measure the bytes sent per transaction, against what stock PostgreSQL writes to its disk.", "traffic --seconds 30", [seconds, scale], (options, parsed, cancellation) =>
             TrafficBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale) }, cancellation));
-    }
-
-    private static Command Load()
-    {
-        var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 2048 };
-        mib.Within(1, MostMiB);
-        var against = new Option<string?>("--against-wal-compression")
-        {
-            Description = "Also compare Redoubt with itself under this wal_compression.",
-        };
-        against.AcceptOnlyFromAmong(WalCompression.Off, WalCompression.Pglz, WalCompression.Lz4, WalCompression.Zstd);
-        const string does = "Measure COPY, CREATE INDEX, a bulk UPDATE, memory and concurrent read latency, "
-            + "against stock with as many copies.";
-        var disks = new DiskOptions();
-        return Make("load", does, "load --mb 2048", [mib, against, .. disks.All], disks.Around((options, parsed, cancellation) => LoadBench.RunAsync(
-            options with { MiB = [parsed.GetValue(mib)] }, parsed.GetValue(against), cancellation)), Rounds(3), ZoneDelayOption.Create());
     }
 
     private static Command Recovery()
@@ -227,7 +211,7 @@ internal static class BenchCommand
                 + "idle: the parent's commits beside idle branches.",
         };
         part.AcceptOnlyFromAmong(BranchBench.Parts);
-        const string does = "Measure the time and the space that a branch takes, against CREATE DATABASE … TEMPLATE, and what idle branches cost their parent.";
+        const string does = "Measure the time and the space that a branch takes, against CREATE DATABASE … TEMPLATE. Also measures what idle branches cost their parent.";
         return Make("branch", does, "branch --part create --mb 100,5120", [seconds, mib, rounds, branches, part], (options, parsed, cancellation) =>
         {
             string? only = parsed.GetValue(part);

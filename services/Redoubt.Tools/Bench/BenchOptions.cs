@@ -69,6 +69,9 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>For a stock server that has to be steady although it was just stopped for a copy, which is a checkpoint.</summary>
     public BenchOptions WithoutFullPages => With("full_page_writes", "off");
 
+    /// <summary>A stock server that has run for a while reuses WAL files. A new one would write each twice, first with zeros.</summary>
+    public BenchOptions ReusingWalFiles => With("wal_init_zero", "off");
+
     /// <summary>Standbys that a stock primary needs for as many copies.</summary>
     public int Standbys => Copies - 1;
 

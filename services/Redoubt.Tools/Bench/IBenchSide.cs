@@ -7,6 +7,9 @@ namespace Redoubt.Tools.Bench;
 /// <summary>Redoubt or its comparator, as a benchmark sees them.</summary>
 internal interface IBenchSide
 {
+    /// <summary>What a message calls it.</summary>
+    string Name => this is StockCluster ? "stock PostgreSQL" : "Redoubt";
+
     /// <summary>Npgsql's, to the primary, over TCP.</summary>
     string ConnectionString { get; }
 

@@ -4,6 +4,8 @@ using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Postgres;
+using Redoubt.Tools.Bench.Costs;
+using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench;
@@ -12,6 +14,7 @@ namespace Redoubt.Tools.Bench;
 /// COPY of much data, then CREATE INDEX and UPDATE on it, beside a stock primary with as many durable copies: speed, Redoubt's memory,
 /// and what a session waits that reads another table meanwhile. One side is gone when the other starts. Both servers are started again
 /// before the load, so that the reads find nothing in shared buffers: Redoubt has those pages in storage only.
+/// On limited disks, stock has three servers whatever the number of copies, and every server has the same memory.
 /// </summary>
 internal static class LoadBench
 {
@@ -25,15 +28,20 @@ internal static class LoadBench
         double Megabytes, double Seconds, double LogMiB, IReadOnlyDictionary<string, RoleUsage> Roles, LatencyFigures Reads,
         double SettledSeconds)
     {
+        /// <summary>For each MB, until all copies have applied it; null where the servers share a disk.</summary>
+        public WorkCost? Cost { get; init; }
+
         public double Speed => Megabytes / Seconds;
 
         public double? Cpu(params ReadOnlySpan<string> roles) => RoleParts.Sum(Roles, r => r.CpuSeconds, roles);
     }
 
     /// <param name="options">Its first size is that of the load.</param>
+    /// <param name="memory">Of each server on limited disks; null without limits.</param>
     /// <param name="compression">A <c>wal_compression</c> with which Redoubt is measured once more; null: none.</param>
     /// <param name="cancellation">Gives up.</param>
-    public static async Task<BenchReport> RunAsync(BenchOptions options, string? compression, CancellationToken cancellation)
+    public static async Task<BenchReport> RunAsync(
+        BenchOptions options, MemoryBudget? memory, string? compression, CancellationToken cancellation)
     {
         int mib = options.MiB[0];
         string bin = await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation);
@@ -42,32 +50,42 @@ internal static class LoadBench
             throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
         }
 
+        var sides = memory is null ? (Redoubt: options, Stock: options.ReusingWalFiles) : AgainstThreeServers.SidesOf(options, memory);
+        string peer = sides.Stock.Peer;
         var (((ours, (agent, storage, idle)), other), theirs) = await options.InTurnAsync(
             () => options.InTurnAsync(
-                () => MeasureRedoubtAsync(options, IdleFor, cancellation),
+                () => MeasureRedoubtAsync(sides.Redoubt, memory, IdleFor, cancellation),
                 async () => compression is null ? null
-                    : (await MeasureRedoubtAsync(options.With(WalCompression.Parameter, compression), TimeSpan.Zero, cancellation)).Steps),
+                    : (await MeasureRedoubtAsync(
+                        sides.Redoubt.With(WalCompression.Parameter, compression), memory, TimeSpan.Zero, cancellation)).Steps),
             async () =>
             {
-                // A server that has run for a while reuses WAL files. A new one would write each twice, first with zeros.
                 options.Say($"starting a stock PostgreSQL {options.Postgres}");
-                await using var stock = await StockCluster.StartAsync(options.With("wal_init_zero", "off"), cancellation);
+                await using var stock = await StockCluster.StartAsync(sides.Stock, cancellation);
                 await ReadProber.PrepareAsync(stock.ConnectionString, cancellation);
                 await stock.AddStandbysAsync(cancellation);
-                return await MeasureAsync(stock, mib, options.Say, cancellation);
+                return await MeasureAsync(stock, options, memory, cancellation);
             });
 
         var report = new BenchReport("load");
         string[] names = [$"COPY of {mib} MiB", "CREATE INDEX", "bulk UPDATE"];
         for (int i = 0; i < names.Length; i++)
         {
-            report.Add(names[i], "MB/s", ours[i].Speed, theirs[i].Speed, options.Peer);
+            report.Add(names[i], "MB/s", ours[i].Speed, theirs[i].Speed, peer);
             AddTimes(report, names[i], ours[i], theirs[i]);
             report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count, label: "concurrent reads");
             report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs,
                 label: "concurrent read latency, p50");
             report.AddPart(names[i], "a read of another session, p99", "ms", ours[i].Reads.P99Ms, theirs[i].Reads.P99Ms,
                 label: "concurrent read latency, p99");
+        }
+
+        foreach (var (step, our, their) in names.Zip(ours, theirs))
+        {
+            if ((our.Cost, their.Cost) is ({ } ourCost, { } theirCost))
+            {
+                WorkCost.ReportTotals(report, $"{step}, for each MB", ourCost, theirCost, peer);
+            }
         }
 
         foreach (var (step, our, their) in names.Zip(ours, other ?? []))
@@ -77,7 +95,7 @@ internal static class LoadBench
             AddTimes(report, name, our, their);
         }
 
-        report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), options.Peer,
+        report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), peer,
             label: "concurrent read latency, maximum");
         report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
         report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
@@ -87,6 +105,11 @@ internal static class LoadBench
             + $"Idle memory is the largest resident size (VmRSS) {IdleFor.TotalSeconds:0} s after the last step, with PostgreSQL running.");
         report.Notes.Add($"wal_compression is {WalCompressors.OrOff(WalCompression.Default, bin)} on Redoubt, "
             + $"and {WalCompressors.OrOff(WalCompression.Lz4, bin)} on stock.");
+        if (memory is not null)
+        {
+            report.Notes.Add(memory.Note);
+        }
+
         return report;
     }
 
@@ -99,29 +122,33 @@ internal static class LoadBench
     }
 
     private static async Task<(Step[] Steps, (double Agent, double Storage, double Idle) Memory)> MeasureRedoubtAsync(
-        BenchOptions options, TimeSpan idleFor, CancellationToken cancellation)
+        BenchOptions options, MemoryBudget? memory, TimeSpan idleFor, CancellationToken cancellation)
     {
         options.Say($"starting Redoubt{(options.Settings.TryGetValue(WalCompression.Parameter, out string? own) ? $" (WAL: {own})" : "")}");
         await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
         await ReadProber.PrepareAsync(redoubt.ConnectionString, cancellation);
         await redoubt.RestartComputeAsync(cancellation);
-        var steps = await MeasureAsync(redoubt, options.MiB[0], options.Say, cancellation);
+        var steps = await MeasureAsync(redoubt, options, memory, cancellation);
         var (agent, storage) = await redoubt.MemoryAsync("VmHWM");
         await Task.Delay(idleFor, cancellation);
         return (steps, (agent, storage, (await redoubt.MemoryAsync("VmRSS")).Storage));
     }
 
-    private static async Task<Step[]> MeasureAsync(IBenchSide side, int mib, Action<string> say, CancellationToken cancellation)
+    private static Task<Step[]> MeasureAsync(IBenchSide side, BenchOptions options, MemoryBudget? memory, CancellationToken cancellation) =>
+        memory?.WithinAsync(side, () => StepsAsync(side, options, cancellation)) ?? StepsAsync(side, options, cancellation);
+
+    private static async Task<Step[]> StepsAsync(IBenchSide side, BenchOptions options, CancellationToken cancellation)
     {
+        var (mib, say) = (options.MiB[0], options.Say);
         await BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Table, cancellation);
         await side.SettleAsync(cancellation);
         side.Disks.Limit(await side.ProcessesAsync());
         await using var prober = await ReadProber.StartAsync(side.ConnectionString, cancellation);
         await using var connection = new NpgsqlConnection(side.ConnectionString);
         await connection.OpenAsync(cancellation);
-        var copy = await StepAsync(side, prober, mib, () => CopyRows.SendAsync(connection, (long)mib << 20, cancellation), cancellation);
+        var copy = await CountedAsync(() => CopyRows.SendAsync(connection, (long)mib << 20, cancellation));
         say($"COPY {copy.Seconds:0.0} s, {copy.Speed:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
-        var index = await StepAsync(side, prober, mib, () => ExecuteAsync(connection, CopyRows.Index, cancellation), cancellation);
+        var index = await CountedAsync(() => ExecuteAsync(connection, CopyRows.Index, cancellation));
         say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
 
         // With the index, the UPDATE would measure inserts at its random places.
@@ -129,9 +156,24 @@ internal static class LoadBench
         await side.SettleAsync(cancellation);
         string sql = $"{CopyRows.Update("load")} WHERE ctid < '({MostUpdatedPages},0)'";
         long rows = 0;
-        var update = await StepAsync(side, prober, 0, async () => rows = await ExecuteAsync(connection, sql, cancellation), cancellation);
+        var update = await CountedAsync(async () => rows = await ExecuteAsync(connection, sql, cancellation));
         say($"UPDATE of {rows:N0} rows {update.Seconds:0.0} s, maximum read latency {update.Reads.LongestMs:0} ms");
-        return [copy, index, update with { Megabytes = rows * CopyRows.RowBytes / 1e6 }];
+        double updated = rows * CopyRows.RowBytes / 1e6;
+        return [copy, index, update with { Megabytes = updated, Cost = update.Cost is { } cost ? cost with { Units = updated } : null }];
+
+        async Task<Step> CountedAsync(Func<Task> work)
+        {
+            // Traffic through the zones' relay would not be counted.
+            if (options.Disks is null || options.Zones is not null)
+            {
+                return await StepAsync(side, prober, mib, work, cancellation);
+            }
+
+            Step? step = null;
+            var used = await WorkCost.OfAsync(
+                side, async () => (step = await StepAsync(side, prober, mib, work, cancellation)).Megabytes, cancellation);
+            return step! with { Cost = used };
+        }
     }
 
     private static async Task<Step> StepAsync(IBenchSide side, ReadProber prober, int mib, Func<Task> work, CancellationToken cancellation)

@@ -11,6 +11,7 @@ internal static class BenchCommitCommand
     public static Command Create()
     {
         var (seconds, scale, disks) = (BenchCommand.Seconds(12), BenchCommand.Scale(20), new DiskOptions());
+        var memory = new MemoryOption();
         var rounds = BenchCommand.Rounds(3, "Number of turns of each side for each row. They share --seconds.");
         var clients = NumbersOption.Create("--clients", "Client counts to measure.", BenchCommand.MostClients, 1, 4, 16, 64);
         var rate = new Option<int>("--rate") { Description = "Inserts per second in the latency rows.", DefaultValueFactory = _ => 500 };
@@ -27,7 +28,10 @@ internal static class BenchCommitCommand
         return BenchCommand.Make(
             "commit", "Measure commit throughput, latency and CPU time, against a stock primary with as many durable copies.",
             "commit --zone-delay 1ms",
-            [seconds, scale, clients, rate.Within(1, 100_000), size.Within(1, DiskOptions.MostMb), part, rounds, .. disks.All],
+            [
+                seconds, scale, clients, rate.Within(1, 100_000), size.Within(1, DiskOptions.MostMb), part, rounds, .. disks.All,
+                memory.Option,
+            ],
             disks.Around(RunAsync), zoneDelay: ZoneDelayOption.Create());
 
         Task<BenchReport> RunAsync(BenchOptions options, ParseResult parsed, CancellationToken cancellation)
@@ -38,7 +42,7 @@ internal static class BenchCommitCommand
             options = options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = counts };
             if (!parts.Contains(SustainedBench.Part))
             {
-                parsed.WarnNoEffect("without --part sustained", size);
+                parsed.WarnNoEffect("without --part sustained", size, memory.Option);
                 return CommitBench.RunAsync(options, parsed.GetValue(rounds), parts, parsed.GetValue(rate), cancellation);
             }
 
@@ -54,7 +58,9 @@ internal static class BenchCommitCommand
                 Seconds = parsed.IsGiven(seconds) ? options.Seconds : SustainedBench.UsualSeconds,
                 Clients = parsed.IsGiven(clients) ? counts : [SustainedBench.UsualClients],
             };
-            return new SustainedBench(options, parsed.GetValue(size), cancellation).RunAsync();
+            return new SustainedBench(
+                options, memory.Read(parsed), side => new Sysbench(side, Sysbench.WriteOnly, parsed.GetValue(size), cancellation),
+                cancellation).RunAsync("commit");
         }
     }
 }

@@ -17,8 +17,8 @@ internal static class BenchFailoverCommand
         part.AcceptOnlyFromAmong([.. FailoverSample.Parts]);
         var rounds = new Option<int>("--rounds") { Description = "How often each fault is measured.", DefaultValueFactory = _ => 2 };
         var output = ClusterOptions.Output();
-        const string Does = "Time from a fault to the next commit, on a three-node Kubernetes that it starts on this machine, "
-            + "beside the time that Kubernetes itself takes to react. Needs root.";
+        const string Does = "Time from a fault to the next commit, on a three-node Kubernetes that it starts on this machine. "
+            + "The baseline is the time that Kubernetes itself takes to react. Needs root.";
         var command = new Command("failover", $"{Does}\n\nExample: ./redoubt bench failover --part cut --rounds 5")
         {
             part, rounds.Within(1, 100), output,

@@ -9,7 +9,8 @@ internal sealed class CostBench(BenchOptions options, int megabytes, int rate, C
 
     public async Task<BenchReport> RunAsync()
     {
-        var (ours, theirs, peer) = await AgainstThreeServers.MeasureAsync(options, MeasureAsync, cancellation);
+        _ = Programs.Require("sysbench");
+        var (ours, theirs, peer) = await AgainstThreeServers.MeasureAsync(options, memory: null, MeasureAsync, cancellation);
         var report = new BenchReport("cost");
         report.Add("idle, memory", "MiB", ours[0].MemoryMiB, theirs[0].MemoryMiB, peer);
         foreach (var (name, our, their) in ((string[])["an idle second", "a loaded MB", "a transaction"]).Zip(ours, theirs))
@@ -24,7 +25,7 @@ internal sealed class CostBench(BenchOptions options, int megabytes, int rate, C
 
     private async Task<WorkCost[]> MeasureAsync(IBenchSide side)
     {
-        var sysbench = new Sysbench(side.ConnectionString, megabytes, cancellation);
+        var sysbench = new Sysbench(side.ConnectionString, Sysbench.WriteOnly, megabytes, cancellation);
         options.Say("resting");
         await side.SettleAsync(cancellation);
         await RestAsync();
@@ -32,7 +33,7 @@ internal sealed class CostBench(BenchOptions options, int megabytes, int rate, C
         [
             await WorkCost.OfAsync(side, RestAsync, cancellation),
             await SettledAsync("loading", sysbench.LoadAsync),
-            await SettledAsync("writing", async () => (await sysbench.WriteAsync(Clients, options.Seconds, rate)).Transactions),
+            await SettledAsync("writing", async () => (await sysbench.RunAsync(Clients, options.Seconds, rate)).Transactions),
         ];
 
         // What a side puts off belongs to the work that caused it.

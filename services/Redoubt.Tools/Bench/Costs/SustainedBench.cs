@@ -1,32 +1,37 @@
+using Redoubt.Local;
 using Redoubt.Processes;
 using Redoubt.Tools.Bench.Disks;
 
 namespace Redoubt.Tools.Bench.Costs;
 
-/// <summary>Writes at full speed to data that is larger than memory, through several checkpoints.</summary>
-internal sealed class SustainedBench(BenchOptions options, int megabytes, CancellationToken cancellation)
+/// <summary>Runs a workload at full speed on data that is larger than memory, through several checkpoints.</summary>
+/// <param name="options">Of both sides.</param>
+/// <param name="memory">Of each server.</param>
+/// <param name="workloadOf">Gets a side's connection string.</param>
+/// <param name="cancellation">Stops the run.</param>
+internal sealed class SustainedBench(
+    BenchOptions options, MemoryBudget memory, Func<string, IWorkload> workloadOf, CancellationToken cancellation)
 {
     /// <summary>Its <c>--part</c> of <c>bench commit</c>.</summary>
     public const string Part = "sustained";
 
     public const int UsualSeconds = 180, UsualClients = 32;
 
-    /// <summary>For each server's sessions and file cache.</summary>
-    private const int FreeMemoryMiB = 384;
-
     private const int Checkpoints = 3, ShortestCheckpointSeconds = 30, WarmUpSeconds = 20;
 
-    public async Task<BenchReport> RunAsync()
+    /// <param name="bench">The report's name.</param>
+    /// <exception cref="CliException">A side has violated a consistency condition of the workload.</exception>
+    public async Task<BenchReport> RunAsync(string bench)
     {
         int every = Math.Max(ShortestCheckpointSeconds, options.Seconds / Checkpoints);
         var (ours, theirs, peer) =
-            await AgainstThreeServers.MeasureAsync(options.With("checkpoint_timeout", $"{every}s"), MeasureAsync, cancellation);
-        var report = new BenchReport("commit");
-        foreach (var (clients, our, their) in options.Clients.Zip(ours, theirs))
+            await AgainstThreeServers.MeasureAsync(options.With("checkpoint_timeout", $"{every}s"), memory, MeasureAsync, cancellation);
+        var report = new BenchReport(bench);
+        foreach (var (clients, our, their) in options.Clients.Zip(ours.Turns, theirs.Turns))
         {
             string name = $"{Plural.Of(clients, "client")}, {Part}";
-            report.Add(name, "tps", our.Tps, their.Tps, peer);
-            report.Add($"{name}, p99", "ms", our.P99Ms, their.P99Ms, peer);
+            report.Add(name, "tps", our.Run.Tps, their.Run.Tps, peer);
+            report.Add($"{name}, p99", "ms", our.Run.P99Ms, their.Run.P99Ms, peer);
             WorkCost.Report(report, $"{Plural.Of(clients, "client")}, a transaction", our.Cost, their.Cost, peer);
             if ((our.Applied, their.Applied) is ({ } storage, { } standby))
             {
@@ -35,49 +40,60 @@ internal sealed class SustainedBench(BenchOptions options, int megabytes, Cancel
             }
         }
 
-        report.Notes.Add($"sysbench's oltp_write_only over {megabytes} MB for {options.Seconds} s, with a checkpoint due every {every} s. "
-            + $"After the load, each server has {FreeMemoryMiB} MiB more for sessions and file cache.");
+        report.Add("shared memory within the primary's limit", "MiB", ours.SharedMiB, theirs.SharedMiB, peer);
+        report.Notes.Add($"{ours.Workload} over {ours.Megabytes:0} MB for {options.Seconds} s, with a checkpoint due every {every} s.");
+        report.Notes.Add(memory.Note);
         return report;
     }
 
-    private async Task<List<Result>> MeasureAsync(IBenchSide side)
+    private async Task<Result> MeasureAsync(IBenchSide side)
     {
-        var sysbench = new Sysbench(side.ConnectionString, megabytes, cancellation);
+        var workload = workloadOf(side.ConnectionString);
         options.Say("loading");
-        await sysbench.LoadAsync();
+        double megabytes = await workload.LoadAsync();
         await side.SettleAsync(cancellation);
 
-        // A slow disk would take minutes to fill the file cache, and the run would measure that.
+        // A slow disk would take minutes to fill the caches, and the run would measure that.
         options.Say("warming up");
-        side.Disks.LimitMemory(await side.ProcessesAsync(), FreeMemoryMiB);
-        await sysbench.WriteAsync(options.Clients[0], Math.Min(WarmUpSeconds, options.Seconds), rate: 0);
+        await workload.RunAsync(options.Clients[0], Math.Min(WarmUpSeconds, options.Seconds));
         await side.SettleAsync(cancellation);
         side.Disks.Limit(await side.ProcessesAsync());
-        List<Result> rows = [];
+        List<Turn> turns = [];
         foreach (int clients in options.Clients)
         {
-            options.Say($"writing with {Plural.Of(clients, "client")}");
-            var run = await sysbench.WriteAsync(clients, Math.Max(1, options.Seconds / Checkpoints), rate: 0);
-            var before = await AppliedAsync(side);
-            var cost = await WorkCost.OfAsync(
-                side, async () => (run = await sysbench.WriteAsync(clients, options.Seconds, rate: 0)).Transactions, cancellation);
-            rows.Add(new(run.Tps, run.P99Ms, cost, before is null ? null : (await AppliedAsync(side))!.RatesSince(before)));
+            options.Say($"running with {Plural.Of(clients, "client")}");
+            turns.Add(await TurnAsync(side, workload, clients));
         }
 
-        return rows;
+        var result = new Result(workload.Description, megabytes, turns, side.Disks.PrimarySharedMiB);
+        side.Disks.Unthrottle();
+        if (await workload.ViolationsAsync() is [_, ..] violations)
+        {
+            throw new CliException($"After the run, {side.Name} violates {string.Join(", ", violations)}; report this as a bug.");
+        }
+
+        return result;
     }
 
-    /// <returns>Null on limited disks, where standbys take minutes to catch up.</returns>
-    private async Task<ApplyProgress?> AppliedAsync(IBenchSide side)
+    private async Task<Turn> TurnAsync(IBenchSide side, IWorkload workload, int clients)
     {
-        if (options.Disks is { } limits && limits != DiskLimits.None)
-        {
-            return null;
-        }
+        var run = await workload.RunAsync(clients, Math.Max(1, options.Seconds / Checkpoints));
 
+        // On limited disks, standbys take minutes to catch up.
+        bool countsApply = !workload.IsReadOnly && (options.Disks ?? DiskLimits.None) == DiskLimits.None;
+        var before = countsApply ? await AppliedAsync(side) : null;
+        var cost = await WorkCost.OfAsync(
+            side, async () => (run = await workload.RunAsync(clients, options.Seconds)).Transactions, cancellation);
+        return new Turn(run, cost, before is null ? null : (await AppliedAsync(side)).RatesSince(before));
+    }
+
+    private async Task<ApplyProgress> AppliedAsync(IBenchSide side)
+    {
         await side.CatchUpAsync(cancellation);
         return await ApplyProgress.NowAsync(side, cancellation);
     }
 
-    private sealed record Result(double Tps, double P99Ms, WorkCost Cost, (double Busiest, double All)? Applied);
+    private sealed record Turn(WorkloadRun Run, WorkCost Cost, (double Busiest, double All)? Applied);
+
+    private sealed record Result(string Workload, double Megabytes, List<Turn> Turns, double SharedMiB);
 }

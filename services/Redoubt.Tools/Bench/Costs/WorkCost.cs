@@ -37,22 +37,28 @@ internal sealed record WorkCost(
     }
 
     /// <summary>Adds the rows of one unit of work.</summary>
-    public static void Report(BenchReport report, string of, WorkCost ours, WorkCost theirs, string peer)
+    public static void ReportTotals(BenchReport report, string of, WorkCost ours, WorkCost theirs, string peer)
     {
         Add("CPU time", "ms", cost => cost.Roles.Values.Sum(role => role.CpuSeconds) * 1000);
         Add("written to all disks", "KB", cost => cost.Disks.Sum(disk => disk.BytesWritten) / 1e3);
         Add("written to the primary's disk", "KB", cost => cost.Disks[0].BytesWritten / 1e3);
         Add("on the network", "KB", cost => cost.NetworkBytes / 1e3);
         Add("between zones", "KB", cost => cost.ZoneBytes / 1e3);
+
+        void Add(string name, string unit, Func<WorkCost, double> total) =>
+            report.Add($"{of}, {name}", unit, total(ours) / ours.Units, total(theirs) / theirs.Units, peer);
+    }
+
+    /// <summary>Adds those rows, and their breakdown by role and by disk.</summary>
+    public static void Report(BenchReport report, string of, WorkCost ours, WorkCost theirs, string peer)
+    {
+        ReportTotals(report, of, ours, theirs, peer);
         RoleParts.Add(report, of, "CPU time", "ms", roles => CpuMs(ours, roles), roles => CpuMs(theirs, roles));
         AddRequests("reads", disk => disk.Reads);
         AddRequests("writes", disk => disk.Writes);
 
         static double? CpuMs(WorkCost cost, ReadOnlySpan<string> roles) =>
             RoleParts.Sum(cost.Roles, role => role.CpuSeconds * 1000 / cost.Units, roles);
-
-        void Add(string name, string unit, Func<WorkCost, double> total) =>
-            report.Add($"{of}, {name}", unit, total(ours) / ours.Units, total(theirs) / theirs.Units, peer);
 
         void AddRequests(string name, Func<DiskCounters, long> count)
         {

@@ -23,7 +23,7 @@ internal static class LimitProof
         try
         {
             await using var disk = await LoopDisk.MountAsync(folder);
-            disk.Group.Limit(limits, memoryMiB: null, []);
+            disk.Group.Limit(limits, memory: null, []);
             foreach (var (kind, mode, isDirect) in Kinds)
             {
                 // The gaps keep small requests from being merged.

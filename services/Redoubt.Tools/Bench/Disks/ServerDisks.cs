@@ -18,6 +18,12 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
         }
     }
 
+    /// <summary>Whether the kernel has killed a process at its server's memory limit.</summary>
+    public bool HasRunOutOfMemory => _disks.Exists(disk => disk.Group.MemoryKills > 0);
+
+    /// <summary>The shared memory that counts against the primary's limit.</summary>
+    public double PrimarySharedMiB => _disks[0].Group.SharedMiB;
+
     /// <summary>Mounts the next server's folder.</summary>
     public async Task AddAsync(string folder)
     {
@@ -30,13 +36,28 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
     public DiskCounters[] Count() => [.. _disks.Select(disk => disk.Count())];
 
     /// <summary>Puts the limits of the disks in force.</summary>
-    public void Limit(IReadOnlyList<ProcessRoot> servers) => Limit(servers, limits, memoryMiB: null);
-
-    /// <summary>Empties the file cache first, which would not count otherwise.</summary>
-    public void LimitMemory(IReadOnlyList<ProcessRoot> servers, int memoryMiB)
+    public void Limit(IReadOnlyList<ProcessRoot> servers)
     {
-        _disks.ForEach(disk => FileCache.Drop(disk.Folder));
-        Limit(servers, DiskLimits.None, memoryMiB);
+        foreach (var (disk, server) in _disks.Zip(servers))
+        {
+            disk.Group.Limit(limits!, memory: null, TreeOf(server).Pids.SelectMany(pids => pids));
+        }
+    }
+
+    /// <summary>Gives each server so much memory in all, with what it has already.</summary>
+    /// <param name="servers">They are idle.</param>
+    /// <param name="totalMiB">For a server's processes, shared buffers and file cache.</param>
+    /// <param name="buffersMiB">How much of that a server's shared buffers can take from the file cache.</param>
+    public void LimitMemory(IReadOnlyList<ProcessRoot> servers, int totalMiB, Func<ProcessRoot, int> buffersMiB)
+    {
+        foreach (var (disk, server) in _disks.Zip(servers))
+        {
+            // Memory stays with the cgroup in which it was first touched. So the file cache is emptied, and the rest is deducted.
+            FileCache.Drop(disk.Folder);
+            var tree = TreeOf(server);
+            int heldMiB = (int)Math.Round(tree.MemoryMiB("Pss_Anon") + tree.MemoryMiB("Pss_Shmem"));
+            disk.Group.Limit(DiskLimits.None, (totalMiB - heldMiB, totalMiB - buffersMiB(server)), tree.Pids.SelectMany(pids => pids));
+        }
     }
 
     /// <summary>Comes before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.</summary>
@@ -44,11 +65,5 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
 
-    private void Limit(IReadOnlyList<ProcessRoot> servers, DiskLimits? inForce, int? memoryMiB)
-    {
-        foreach (var (disk, server) in _disks.Zip(servers))
-        {
-            disk.Group.Limit(inForce!, memoryMiB, UsageSnapshot.Take([server], new HashSet<int>()).Pids.SelectMany(pids => pids));
-        }
-    }
+    private static UsageSnapshot TreeOf(ProcessRoot server) => UsageSnapshot.Take([server], new HashSet<int>());
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Disks;
@@ -20,20 +21,29 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
     /// <summary>A process enters by writing its id there.</summary>
     public string Members => $"{_folder}/cgroup.procs";
 
+    /// <summary>How many processes the kernel has killed at the memory limit.</summary>
+    public long MemoryKills => Counter(IsUnified ? "memory.events" : "memory.oom_control", "oom_kill");
+
+    /// <summary>The shared memory that counts against the limit.</summary>
+    public double SharedMiB => Counter("memory.stat", "shmem") / 1048576.0;
+
     /// <param name="limits">Of the device.</param>
-    /// <param name="memoryMiB">What the processes may take beyond what they have now, with the file cache; null: any amount.</param>
+    /// <param name="memory">
+    /// What the processes may take beyond what they have now, with the file cache, and the most that the file cache can have. Null leaves
+    /// the limit as it is.
+    /// </param>
     /// <param name="pids">The server's.</param>
     /// <exception cref="CliException">The kernel does not allow it.</exception>
-    public void Limit(DiskLimits limits, int? memoryMiB, IEnumerable<int> pids)
+    public void Limit(DiskLimits limits, (int MoreMiB, int FileCacheMiB)? memory, IEnumerable<int> pids)
     {
         try
         {
             Directory.CreateDirectory(_folder);
             Throttle(limits);
-            if (memoryMiB is { } mib)
+            if (memory is var (moreMiB, fileCacheMiB))
             {
-                File.WriteAllText($"{_folder}/{(IsUnified ? "memory.max" : "memory.limit_in_bytes")}", $"{mib}M");
-                LimitDirtyPages(isStrict: true, "max_bytes", ((long)mib << 20) * DirtyPercent / 100);
+                File.WriteAllText($"{_folder}/{(IsUnified ? "memory.max" : "memory.limit_in_bytes")}", $"{moreMiB}M");
+                LimitDirtyPages(isStrict: true, "max_bytes", ((long)fileCacheMiB << 20) * DirtyPercent / 100);
             }
 
             pids.ToList().ForEach(Enter);
@@ -73,6 +83,9 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
 
     private static string OwnMemoryGroup() =>
         File.ReadLines("/proc/self/cgroup").Select(line => line.Split(':', 3)).FirstOrDefault(fields => fields[1] == "memory")?[2] ?? "";
+
+    private long Counter(string file, string name) => File.ReadLines($"{_folder}/{file}").Select(line => line.Split(' '))
+        .Where(words => words[0] == name).Sum(words => long.Parse(words[1], CultureInfo.InvariantCulture));
 
     private void Enter(int pid)
     {

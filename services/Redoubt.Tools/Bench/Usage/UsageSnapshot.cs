@@ -15,9 +15,9 @@ internal sealed class UsageSnapshot
     /// <summary>The processes of each role.</summary>
     public ILookup<string, int> Pids => _entries.ToLookup(e => e.Value.Role, e => e.Key.Pid);
 
-    /// <summary>The proportional set size of those processes now.</summary>
-    public double MemoryMiB() =>
-        _entries.Keys.Sum(p => ProcFile.TryRead($"/proc/{p.Pid}/smaps_rollup") is { } text ? ProcFile.Number(text, "Pss") : 0) / 1024.0;
+    /// <summary>The proportional set size of those processes now, or the part of it that a field of <c>smaps_rollup</c> has.</summary>
+    public double MemoryMiB(string field = "Pss") =>
+        _entries.Keys.Sum(p => ProcFile.TryRead($"/proc/{p.Pid}/smaps_rollup") is { } text ? ProcFile.Number(text, field) : 0) / 1024.0;
 
     /// <summary>Looks at all trees.</summary>
     /// <param name="roots">The trees.</param>
