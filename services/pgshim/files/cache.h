@@ -20,6 +20,7 @@ struct cache_page
     uint64_t reads;                                  /* pages read */
     uint32_t disk_readers, most_disk_readers;        /* processes in a read of a file, and how many it serves well; see disk.c */
     uint32_t miss_us;                                /* recent time of a read from storage */
+    uint64_t disk_round;                             /* the latest reads that waited for the disk */
     uint32_t wanted __attribute__((aligned(64)));    /* PostgreSQL: counts requests for space; the agent sleeps on it */
     uint32_t agent_sleeps;
     uint32_t measured __attribute__((aligned(64)));  /* agent: counts its measurements and evictions; waiters sleep on it */

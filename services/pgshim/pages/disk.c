@@ -2,8 +2,8 @@
  * Writes: the map counts dirty bytes, the agent writes them back and sets their limits (Writeback.cs). The kernel thus never has to slow a
  * writer, which could be one that writes WAL.
  *
- * Reads: the number of processes that may wait for the disk is halved after a read that took longer than two from storage, and grows by
- * one after a quicker one. The others ask storage, unless the kernel has their page in memory.
+ * Reads: only so many processes may wait for the disk that it answers as fast as storage, on average. The others ask storage, unless the
+ * kernel has their page in memory. Averages, because a throttled disk serves a burst at once and then nothing.
  */
 #include "disk.h"
 
@@ -13,7 +13,8 @@
 #define MOST_WRITEBACK_WAIT_MS 1000
 #define MOST_DISK_READERS 256
 #define FROM_MEMORY_US 40    /* a quicker read says nothing of the disk */
-#define MEMORY_READS_A_STEP 64
+#define READS_OF_ROUND 64
+#define ONE_READ (1ULL << 48) /* in disk_round, above the sum of their microseconds */
 
 #define LOAD(field) __atomic_load_n(&(field), __ATOMIC_RELAXED)
 #define STORE(field, value) __atomic_store_n(&(field), value, __ATOMIC_RELAXED)
@@ -65,11 +66,15 @@ int disk_is_busy(int fd, off_t off)
 
 static void judge_read(int64_t took_us, int pages)
 {
-    static unsigned memory_reads;
-    uint32_t most = LOAD(cache->most_disk_readers);
-    if (took_us > 2 * ((int64_t) LOAD(cache->miss_us) + FROM_MEMORY_US * pages)) STORE(cache->most_disk_readers, most / 2 + (most < 2));
-    else if (most < MOST_DISK_READERS && (took_us > FROM_MEMORY_US * pages || ++memory_reads % MEMORY_READS_A_STEP == 0))
-        STORE(cache->most_disk_readers, most + 1);
+    uint64_t round, most = LOAD(cache->most_disk_readers), disk_us, miss_us;
+    if (took_us <= FROM_MEMORY_US * pages) return;
+    round = __atomic_add_fetch(&cache->disk_round, ONE_READ + (uint64_t) (took_us - FROM_MEMORY_US * (pages - 1)), __ATOMIC_RELAXED);
+    if (round / ONE_READ != READS_OF_ROUND) return;
+    STORE(cache->disk_round, 0);
+    disk_us = round % ONE_READ / READS_OF_ROUND;
+    miss_us = LOAD(cache->miss_us);
+    most = disk_us > miss_us ? most * miss_us / disk_us : most + 1 + most / 8;
+    STORE(cache->most_disk_readers, (uint32_t) (most < 1 ? 1 : most > MOST_DISK_READERS ? MOST_DISK_READERS : most));
 }
 
 ssize_t read_from_disk(int fd, const struct iovec *iov, int n, off_t off)
@@ -88,5 +93,6 @@ ssize_t read_from_disk(int fd, const struct iovec *iov, int n, off_t off)
 
 void note_miss(int64_t began)
 {
-    if (cache) STORE(cache->miss_us, (uint32_t) ((15 * (int64_t) LOAD(cache->miss_us) + now_us() - began) / 16));
+    int64_t took_us = now_us() - began;
+    if (cache) STORE(cache->miss_us, (uint32_t) (((READS_OF_ROUND - 1) * (int64_t) LOAD(cache->miss_us) + took_us) / READS_OF_ROUND));
 }

@@ -106,7 +106,8 @@ static int fetch_timed(int fd, uint32_t block, uint32_t count, uint64_t at_least
 {
     int64_t began = now_us();
     int result = fetch_pages(fd_paths[fd], block, count, at_least, pages);
-    if (count == 1) note_miss(began);
+    /* The wait for a prefetch includes its write to the local disk. */
+    if (count == 1 && result != READ_AGAIN) note_miss(began);
     return result;
 }
 
