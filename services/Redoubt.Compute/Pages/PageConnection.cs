@@ -19,6 +19,10 @@ public sealed class PageConnection : IDisposable
 
     /// <summary>An answer that has begun goes on within this time (ms).</summary>
     private const int ReplyTimeoutMs = 2_000;
+
+    /// <summary>Half of the time after which storage closes a connection that has not said who it is (ms).</summary>
+    private const int ResumeWithinMs = 5_000;
+    private readonly long _dialedAt = Environment.TickCount64;
     private readonly byte[] _request = new byte[PageStream.MaxRequest];
     private readonly byte[] _buffer = new byte[3 * PageStream.MostPackedBytes];
     private StreamDial? _dial;
@@ -39,6 +43,12 @@ public sealed class PageConnection : IDisposable
 
     /// <summary>True until it is through.</summary>
     public bool IsConnecting => _dial is not null;
+
+    /// <summary>Its last request is not answered yet.</summary>
+    internal bool IsUnfinished => _answered != _asked;
+
+    /// <summary>The process has accepted it and still waits for the rest of its handshake, which the next request can finish.</summary>
+    internal bool CanResumeHandshake => _dial?.Events == NativePoll.Readable && Environment.TickCount64 - _dialedAt < ResumeWithinMs;
 
     /// <summary>For poll(2).</summary>
     public int Descriptor => _dial?.Descriptor ?? (int)Stream.Socket.Handle;

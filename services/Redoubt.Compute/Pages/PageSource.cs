@@ -307,7 +307,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     private void Drop(Question question, ReadOutcome outcome)
     {
         question.Target.Latency.End(question.Began, outcome);
-        if (question.Connection.IsConnecting)
+        if (question.Connection.IsConnecting && !(outcome == ReadOutcome.Overtaken && question.Connection.CanResumeHandshake))
         {
             question.Connection.Dispose();
         }
