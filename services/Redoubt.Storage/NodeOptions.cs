@@ -44,7 +44,7 @@ public record NodeOptions
     public TimeSpan GatherFor { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Block cache of all page stores of the process (bytes). Hot pages take up to half of it.</summary>
-    public long BlockCacheBytes { get; init; } = 48L << 20;
+    public long BlockCacheBytes { get; init; } = (long)PageCacheSize.LeastMib << 20;
 
     /// <summary>Rate of the background scrub (bytes per second).</summary>
     public long ScrubBytesPerSecond { get; init; } = 4L << 20;
@@ -148,7 +148,7 @@ public record NodeOptions
             Zone = s.Optional(Variables.Zone) ?? "",
             LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
             LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
-            BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
+            BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, PageCacheSize.MostMib, PageCacheSize.DefaultMib()) << 20,
             RestoreBytesPerSecond = (long)s.Number("REDOUBT_RESTORE_MB_PER_S", 0, 1 << 20, 0) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
             ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
