@@ -45,6 +45,10 @@ public static partial class NativeIo
     /// <summary>Gives back the memory that holds a file's durable bytes. Best effort.</summary>
     public static void DropCache(SafeFileHandle file) => _ = PosixFAdvise(file, 0, 0, 4 /* POSIX_FADV_DONTNEED */);
 
+    /// <summary>Turns the kernel's read-ahead for a descriptor off, or on again.</summary>
+    internal static void AdviseRandom(SafeFileHandle file, bool isRandom) =>
+        _ = PosixFAdvise(file, 0, 0, isRandom ? 1 /* POSIX_FADV_RANDOM */ : 0 /* POSIX_FADV_NORMAL */);
+
     /// <summary>Has the kernel begin to write what is changed of a file, and does not wait for it. Makes nothing durable.</summary>
     public static void BeginWriteBack(SafeFileHandle file) => _ = SyncFileRange(file, 0, 0, 2 /* SYNC_FILE_RANGE_WRITE */);
 

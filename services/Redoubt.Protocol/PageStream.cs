@@ -10,8 +10,8 @@ namespace Redoubt.Protocol;
 /// </summary>
 /// <remarks>
 /// Little-endian. Request: u32 length of what follows, u32 number, u64 epoch, u64 read point, u64 complete at, u8 flags (1: the next 24 bytes are
-/// a trace id and a span id; 2: the reply may be packed), 24 bytes, n × <see cref="PageKey.EncodedLength"/> bytes of keys. Reply: u32 length of what follows, u32 number of the request,
-/// u32 status, then n × 8192 bytes (status 0; zeros for a page without a version) or a sentence (status 1), or for each page a u16 length and
+/// a trace id and a span id; 2: the reply may be packed; 4: it may report the disk wait), 24 bytes, n × <see cref="PageKey.EncodedLength"/> bytes of keys. Reply: u32 length of what follows, u32 number of the request,
+/// u16 status, u16 disk wait (<see cref="WriteDiskWait"/>; 0 unless asked for, and up to release 0.4.0), then n × 8192 bytes (status 0; zeros for a page without a version) or a sentence (status 1), or for each page a u16 length and
 /// so many bytes as <see cref="PackedPage"/> has them (status 2; no bytes for a page without a version). Segments of release 0.1.0 never pack.
 /// </remarks>
 public static class PageStream
@@ -54,6 +54,9 @@ public static class PageStream
 
     private const byte HasTrace = 1;
     private const byte MayPack = 2;
+    private const byte MayReportDisk = 4;
+    private const int DiskWaitOffset = 10;
+    private const double DiskWaitUnitMs = 0.01;
 
     /// <summary>Writes what comes before a packed page of so many bytes; returns the length of both.</summary>
     public static int WritePackedPrefix(Span<byte> destination, int length)
@@ -73,6 +76,7 @@ public static class PageStream
         var trace = destination[32..RequestHeaderLength];
         trace.Clear();
         trace[0] = request.TakesPacked ? MayPack : default;
+        trace[0] |= request.TakesDiskWait ? MayReportDisk : default;
         if (request.Trace != default)
         {
             trace[0] |= HasTrace;
@@ -93,7 +97,7 @@ public static class PageStream
             (trace[0] & HasTrace) != 0
                 ? new ActivityContext(ActivityTraceId.CreateFromBytes(trace[1..17]), ActivitySpanId.CreateFromBytes(trace[17..]), ActivityTraceFlags.Recorded, isRemote: true)
                 : default)
-        { TakesPacked = (trace[0] & MayPack) != 0 };
+        { TakesPacked = (trace[0] & MayPack) != 0, TakesDiskWait = (trace[0] & MayReportDisk) != 0 };
     }
 
     /// <summary>Writes what comes before a reply's pages or sentence.</summary>
@@ -103,6 +107,13 @@ public static class PageStream
         BinaryPrimitives.WriteUInt32LittleEndian(destination[4..], number);
         BinaryPrimitives.WriteUInt32LittleEndian(destination[8..], status);
     }
+
+    /// <summary>Adds to a reply's header how long the copy's recent requests have waited for its disk: the mean, at most 655 ms.</summary>
+    internal static void WriteDiskWait(Span<byte> reply, double ms) =>
+        BinaryPrimitives.WriteUInt16LittleEndian(reply[DiskWaitOffset..], (ushort)Math.Min(ms / DiskWaitUnitMs, ushort.MaxValue));
+
+    /// <summary>The disk wait in a reply's header (ms).</summary>
+    internal static double ReadDiskWait(ReadOnlySpan<byte> reply) => BinaryPrimitives.ReadUInt16LittleEndian(reply[DiskWaitOffset..]) * DiskWaitUnitMs;
 }
 
 /// <summary>A request of a page stream, without its keys.</summary>
@@ -115,4 +126,7 @@ public readonly record struct PageStreamRequest(uint Number, ulong Epoch, ulong 
 {
     /// <summary>The reply may be <see cref="PageStream.Packed"/>.</summary>
     public bool TakesPacked { get; init; }
+
+    /// <summary>The reply may report the disk wait. An earlier compute would take it for a part of the status.</summary>
+    internal bool TakesDiskWait { get; init; }
 }

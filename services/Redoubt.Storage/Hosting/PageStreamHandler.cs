@@ -93,6 +93,7 @@ internal sealed class PageStreamHandler(StreamChannel channel, Segment segment, 
                 var packing = segment.ReadPackedAsync(at, _keys.AsMemory(0, count), _reply.AsMemory(PageStream.ReplyHeaderLength, length));
                 length = packing.IsCompletedSuccessfully ? packing.Result : packing.AsTask().GetAwaiter().GetResult();
                 PageStream.WriteReply(_reply, header.Number, PageStream.Packed, length);
+                PageStream.WriteDiskWait(_reply, header.TakesDiskWait ? segment.DiskWaitMs : 0);
                 return PageStream.ReplyHeaderLength + length;
             }
 

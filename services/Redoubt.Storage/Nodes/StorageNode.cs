@@ -35,7 +35,13 @@ internal sealed class StorageNode : IDisposable
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
         int openFiles = Math.Clamp(Descriptors.Limit / 8 / options.ActiveSegments, 128, 4096);
-        Cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = openFiles, CountsHits = options.CountsCacheHits };
+        Cache = new RocksCache(options.BlockCacheBytes)
+        {
+            OpenFiles = openFiles,
+            CountsHits = options.CountsCacheHits,
+            ReadAhead = new ReadAhead(options.DataDir),
+        };
+        DiskWaits = new DiskWaits(Cache.ReadAhead);
         Hot = new HotPages(options.BlockCacheBytes / 2, Cache.Yield);
         BranchBuffers = new WriteBuffers(BranchSpace.AllWriteBufferBytes);
         TenantBuffers = new WriteBuffers(TenantSpace.AllWriteBufferBytes);
@@ -61,6 +67,8 @@ internal sealed class StorageNode : IDisposable
     public RocksCache Cache { get; }
 
     public HotPages Hot { get; }
+
+    public DiskWaits DiskWaits { get; }
 
     /// <summary>The memory limit for the write buffers of all branches.</summary>
     public WriteBuffers BranchBuffers { get; }

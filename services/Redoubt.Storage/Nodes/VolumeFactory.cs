@@ -75,6 +75,7 @@ internal sealed class VolumeFactory : IDisposable
         Options = options,
         Cache = _node.Cache,
         Hot = _node.Hot,
+        DiskWaits = _node.DiskWaits,
         WriteBufferBytes = NodeOptions.WriteBufferBytes,
         Metrics = metrics,
         Peers = _peers,

@@ -8,8 +8,9 @@ namespace Redoubt.Storage.Pacing;
 /// </summary>
 /// <remarks>
 /// The first rule that applies decides. A volume that is short of space works at full pace. One whose writer is starting rests
-/// (decision 0112). One that takes much WAL works slowly (Aurora, SIGMOD 2017, 3.3), because a nice value does not act on the disk. An idle
-/// tenant pauses long (decision 0140). A branch also rests and slows down for its root, and the root never does for a branch.
+/// (decision 0112). One that takes much WAL (Aurora, SIGMOD 2017, 3.3), or whose reads wait for the disk, works slowly, because a nice
+/// value does not act on the disk. An idle tenant pauses long (decision 0140). A branch also rests and slows down for its root, and the
+/// root never does for a branch.
 /// </remarks>
 internal sealed class WorkBudget
 {
@@ -21,6 +22,10 @@ internal sealed class WorkBudget
 
     /// <summary>Seconds after which a load has left no work behind.</summary>
     private const int QuietLooks = 10;
+
+    /// <summary>The disk is busy while page requests wait longer for it, in the mean (ms).</summary>
+    private const double BusyDiskMs = 1;
+    private static readonly TimeSpan BusyDiskLasts = TimeSpan.FromSeconds(2);
 
     /// <summary>A start of a compute, and its first reads.</summary>
     private static readonly TimeSpan RestLasts = TimeSpan.FromSeconds(1.5);
@@ -35,6 +40,7 @@ internal sealed class WorkBudget
     private readonly WorkBudget? _root;
     private readonly (ulong Scl, long AtMs, int Quiet)?[] _loads;
     private long? _restBeganAt;
+    private long? _diskBusyAt;
     private bool _hasRestEnded;
     private long? _endedRestOfRoot;
 
@@ -79,7 +85,18 @@ internal sealed class WorkBudget
     }
 
     /// <summary>By what work that neither a read nor free space depends on divides its pace: 1 or <see cref="BusySlowdown"/>.</summary>
-    public int Slowdown => WasBusyWithin(looks: 1) ? BusySlowdown : _root?.Slowdown ?? 1;
+    public int Slowdown => WasBusyWithin(looks: 1) || IsDiskBusy ? BusySlowdown : _root?.Slowdown ?? 1;
+
+    private bool IsDiskBusy
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _diskBusyAt is { } at && _time.GetElapsedTime(at) < BusyDiskLasts;
+            }
+        }
+    }
 
     /// <summary>When this volume's own rest began; null: there is none.</summary>
     private long? RestUnderWay
@@ -126,6 +143,18 @@ internal sealed class WorkBudget
             {
                 bool isBusy = scl > before + (ulong)(BusyRate * (nowMs - at) / 1_000);
                 _loads[group] = (scl, nowMs, isBusy ? 0 : Math.Min(quiet + 1, QuietLooks));
+            }
+        }
+    }
+
+    /// <summary>A page request has ended, and <see cref="DiskWaits.MeanMs"/> is this.</summary>
+    public void NoteRead(double diskMs)
+    {
+        if (diskMs > BusyDiskMs)
+        {
+            lock (_gate)
+            {
+                _diskBusyAt = _time.GetTimestamp();
             }
         }
     }

@@ -13,10 +13,17 @@ internal sealed class PageReader(PgVersion version)
     private const int MostRowsPassed = 24;
     private const int MostBytesPassed = 24 << 10;
 
+    /// <summary>So many pages that each follow the one before are a scan.</summary>
+    private const int ScanAfter = 3;
+
     private readonly List<(int Offset, int Length, ulong Lsn)> _changes = [];
     private byte[] _bytes = new byte[16 << 10];
     private int _used;
     private (int Offset, int Length) _image;
+
+    /// <summary>The page after the last one that was read, and how many have followed each other up to it.</summary>
+    private PageKey _next;
+    private int _followed;
 
     /// <summary>The rows so far need no earlier page.</summary>
     private bool _hasBase;
@@ -63,6 +70,7 @@ internal sealed class PageReader(PgVersion version)
     {
         Reset();
         view.Require(key);
+        NoteOrder(view, key);
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
         Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
@@ -127,6 +135,7 @@ internal sealed class PageReader(PgVersion version)
         bool isParentThere = isThere && _isParentThere;
         Reset();
         view.Require(key);
+        NoteOrder(view, key);
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
         Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
@@ -174,6 +183,16 @@ internal sealed class PageReader(PgVersion version)
         catch (StoreCorruptException)
         {
             return false;
+        }
+    }
+
+    private void NoteOrder(in PageView view, in PageKey key)
+    {
+        _followed = key == _next ? Math.Min(_followed + 1, ScanAfter) : 0;
+        _next = key with { Block = key.Block + 1 };
+        if (_followed == ScanAfter)
+        {
+            view.Rows.NoteScan();
         }
     }
 

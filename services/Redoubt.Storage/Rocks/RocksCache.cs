@@ -1,3 +1,5 @@
+using Redoubt.Storage.Disks;
+
 namespace Redoubt.Storage.Rocks;
 
 /// <summary>An LRU cache of blocks that several databases share. Databases that use it keep it alive after it is disposed.</summary>
@@ -9,7 +11,7 @@ internal sealed class RocksCache : IDisposable
     public RocksCache(long bytes) => (_bytes, Handle) = (bytes, RocksNative.rocksdb_cache_create_lru((nuint)bytes));
 
     /// <summary>The same blocks for the databases of a branch. <paramref name="shared"/> outlives it.</summary>
-    public RocksCache(RocksCache shared, BranchStoreOptions branch) => (Handle, Branch) = (shared.Handle, branch);
+    public RocksCache(RocksCache shared, BranchStoreOptions branch) => (Handle, Branch, ReadAhead) = (shared.Handle, branch, shared.ReadAhead);
 
     /// <summary>Null: its databases are no branch's.</summary>
     public BranchStoreOptions? Branch { get; }
@@ -19,6 +21,9 @@ internal sealed class RocksCache : IDisposable
 
     /// <inheritdoc cref="NodeOptions.CountsCacheHits"/>
     public bool CountsHits { get; init; } = true;
+
+    /// <summary>Is told of its databases' scans; null: nobody turns read-ahead off.</summary>
+    public ReadAhead? ReadAhead { get; init; }
 
     public nint Handle { get; private set; }
 

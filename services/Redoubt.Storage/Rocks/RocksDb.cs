@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Redoubt.Storage.Disks;
 
 namespace Redoubt.Storage.Rocks;
 
@@ -14,7 +15,9 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <summary>The size that a compaction gives its tables.</summary>
     public const long TableBytes = 16 << 20;
 
-    private const ulong MinBlobBytes = 4 << 10;
+    /// <summary>Values of this size stand in blob files.</summary>
+    public const ulong MinBlobBytes = 4 << 10;
+
     private const ulong BlobFileBytes = 64 << 20;
     // rocksdb/statistics.h: BLOCK_CACHE_MISS, BLOCK_CACHE_HIT, kExceptHistogramOrTimers.
     private const uint CacheMiss = 0;
@@ -36,6 +39,7 @@ internal sealed unsafe class RocksDb : IRowStore
     private readonly nint _options;
     private readonly string _folder;
     private readonly BranchStoreOptions? _branch;
+    private readonly ReadAhead? _readAhead;
     private readonly IdleIterators _idle = new();
     private readonly RocksHandle _handle;
     private volatile bool _hasTakenFiles;
@@ -55,6 +59,7 @@ internal sealed unsafe class RocksDb : IRowStore
     {
         _folder = folder;
         _branch = cache.Branch;
+        _readAhead = cache.ReadAhead;
         RocksNative.rocksdb_writeoptions_disable_WAL(_writes, 1);
         RocksNative.rocksdb_flushoptions_set_wait(_flush, 1);
         nint table = RocksNative.rocksdb_block_based_options_create();
@@ -321,6 +326,11 @@ internal sealed unsafe class RocksDb : IRowStore
             SetOption("blob_garbage_collection_force_threshold", (share < 1 ? 0 : LittleGarbage).ToString(CultureInfo.InvariantCulture));
         }
 
+        if (collects && GetNumber("rocksdb.num-running-compactions") > 0)
+        {
+            _readAhead?.NoteCompaction();
+        }
+
         if (collects != _collectsBlobs)
         {
             _collectsBlobs = collects;
@@ -356,18 +366,21 @@ internal sealed unsafe class RocksDb : IRowStore
         // A file that is taken over moves no sequence number.
         if (!fillCache || _hasTakenFiles)
         {
-            return new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans));
+            return new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans)) { ReadAhead = _readAhead, IsScan = !fillCache };
         }
 
         nint used = _idle.Take(RocksNative.rocksdb_get_latest_sequence_number(Handle), out var made);
-        return new RocksIterator(used != 0 ? used : RocksNative.rocksdb_create_iterator(Handle, _reads), _idle, made);
+        return new RocksIterator(used != 0 ? used : RocksNative.rocksdb_create_iterator(Handle, _reads), _idle, made) { ReadAhead = _readAhead };
     }
+
+    /// <inheritdoc cref="ReadAhead.NoteScan"/>
+    public void NoteScan() => _readAhead?.NoteScan();
 
     /// <summary>Lets go of the memory and files that finished reads still hold (<see cref="IdleIterators"/>).</summary>
     public void EndIdleReads() => _idle.Clear();
 
     /// <summary>A consistent view for a pass over much, in which values that stand in blob files are empty.</summary>
-    public Iterator NewWalk() => new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, _walks));
+    public Iterator NewWalk() => new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, _walks)) { ReadAhead = _readAhead };
 
     public void Dispose()
     {
@@ -490,7 +503,7 @@ internal sealed unsafe class RocksDb : IRowStore
         RocksNative.rocksdb_options_set_level0_file_num_compaction_trigger(options, MostNewTables);
         RocksNative.rocksdb_options_set_bytes_per_sync(options, 1 << 20);
 
-        // The kernel reads ahead of a scan, whose pages lie side by side; otherwise each would be a disk read.
+        // The kernel reads ahead of a scan, whose pages lie side by side; otherwise each would be a disk read. See ReadAhead.
         RocksNative.rocksdb_options_set_advise_random_on_open(options, 0);
 
         // What was dropped is rows of deletions, small beside what they delete: without this they would wait for as much new data before anything is freed.

@@ -1,3 +1,5 @@
+using Redoubt.Storage.Disks;
+
 namespace Redoubt.Storage.Rocks;
 
 /// <summary>An iterator of RocksDB.</summary>
@@ -8,6 +10,11 @@ internal sealed unsafe class RocksIterator(nint handle, IdleIterators? idle = nu
     : Iterator
 {
     private nint _handle = handle;
+
+    public ReadAhead? ReadAhead { get; init; }
+
+    /// <summary>It passes over much, so each value from a blob file is a part of a scan.</summary>
+    public bool IsScan { get; init; }
 
     private nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksIterator));
 
@@ -46,8 +53,15 @@ internal sealed unsafe class RocksIterator(nint handle, IdleIterators? idle = nu
     {
         nuint length;
         byte* value = RocksNative.rocksdb_iter_value(Handle, &length);
+        if (IsScan && length >= RocksDb.MinBlobBytes)
+        {
+            NoteScan();
+        }
+
         return new ReadOnlySpan<byte>(value, checked((int)length));
     }
+
+    public override void NoteScan() => ReadAhead?.NoteScan();
 
     public override void ThrowOnError()
     {

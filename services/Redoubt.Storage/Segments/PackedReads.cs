@@ -12,6 +12,8 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
 {
     private readonly ConcurrentBag<PackedReader> _readers = [];
 
+    public double DiskWaitMs => context.DiskWaits.MeanMs;
+
     /// <summary>Reads pages, all at one read point. Throws as <see cref="PageReads.GetPagesAsync"/>.</summary>
     /// <param name="at">Who reads, and where.</param>
     /// <param name="keys">Of the pages.</param>
@@ -38,6 +40,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
             }
 
             int length = read ?? await RepairAsync(at, keys, reply).ConfigureAwait(false);
+            context.Budget.NoteRead(DiskWaitMs);
             context.Metrics.Read(Stopwatch.GetElapsedTime(began), keys.Length);
             return length;
         }
@@ -51,6 +54,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
     private int? TryRead(in ReadAt at, ReadOnlySpan<PageKey> keys, Span<byte> reply, ref BaseMisses misses)
     {
         using var lease = reads.Acquire(at.CompleteAt);
+        using var measured = context.DiskWaits.Measure();
         var reader = _readers.TryTake(out var pooled)
             ? pooled
             : new PackedReader(context.Options.PgVersion, context.Heat, context.Options.Node.CoalesceAfter);

@@ -53,6 +53,9 @@ internal sealed record SegmentContext(
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }
 
+    /// <summary>The process's.</summary>
+    public DiskWaits DiskWaits { get; init; } = new();
+
     /// <summary>The root's history window; null: there is none, or this is a branch's segment.</summary>
     public Window.HistoryWindow? Window { get; init; }
 

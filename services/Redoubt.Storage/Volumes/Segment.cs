@@ -291,6 +291,9 @@ internal sealed partial class Segment : IDisposable
     public ValueTask<int> ReadPackedAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply) =>
         _parts.Packed.ReadAsync(at, keys, reply);
 
+    /// <inheritdoc cref="DiskWaits.MeanMs"/>
+    public double DiskWaitMs => _parts.Packed.DiskWaitMs;
+
     /// <inheritdoc cref="PageReads.ChecksumPagesAsync"/>
     public IAsyncEnumerable<PageChecksums> ChecksumPagesAsync(ChecksumPagesRequest request, CancellationToken cancellation) =>
         _parts.Reads.ChecksumPagesAsync(request, cancellation);

@@ -23,6 +23,9 @@ internal sealed record VolumeParts
     /// <summary>The node's.</summary>
     public required HotPages Hot { get; init; }
 
+    /// <summary>The node's.</summary>
+    public required DiskWaits DiskWaits { get; init; }
+
     /// <summary>What the volume's page stores gather in memory, all groups together.</summary>
     public required long WriteBufferBytes { get; init; }
 
@@ -90,6 +93,7 @@ internal sealed record VolumeParts
             Time = Options.Time,
             Disk = Disk,
             Hot = Hot,
+            DiskWaits = DiskWaits,
             RunInBackground = Environment.ProcessorCount > 1 ? Scheduler.Background.RunAsync : null,
             Window = Window,
             IsArchived = () => Archive is not null || IsBackedUp?.Invoke() == true,

@@ -25,6 +25,18 @@ public sealed class WorkBudgetTests
         }
     }
 
+    [Fact]
+    public void Work_that_can_wait_is_slow_only_while_reads_wait_for_the_disk()
+    {
+        var budget = Root();
+        budget.NoteRead(diskMs: 0.5);
+        Assert.Equal(1, budget.Slowdown);
+        budget.NoteRead(diskMs: 5);
+        Assert.Equal(WorkBudget.BusySlowdown, budget.Slowdown);
+        _time.Skip(TimeSpan.FromSeconds(3));
+        Assert.Equal(1, budget.Slowdown);
+    }
+
     [Theory]
     [InlineData(1, true)]
     [InlineData(12, false)]

@@ -188,6 +188,39 @@ public sealed class PackedReplyTests : IAsyncLifetime
         Assert.Contains("epoch", _client.ReadRefusal(_writer.End, Key(0)), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Replies_report_the_disk_wait_to_a_compute_that_asks_and_memory_counts_as_none()
+    {
+        await StartAsync(copies: 1);
+        var random = new Random(5);
+        PageKey[] keys = [.. Keys(Table, 48).Reverse()];
+        await AppendAsync([.. keys.Select(key => TestRecords.FullPage(key, Noise(random)))]);
+        _client.TakesDiskWait = true;
+        _client.ReadPacked(_writer.End, keys);
+
+        // In ascending order they are a scan, which hot pages do not serve.
+        Array.Reverse(keys);
+        Segment.ReleaseMemory();
+        for (int read = 0; read < 1_000 && _client.DiskWait == 0; read++)
+        {
+            ReadAheadTests.DropCache(_volume.DataDir(0));
+            _client.ReadPacked(_writer.End, keys);
+        }
+
+        Assert.True(_client.DiskWait > 0);
+        _client.TakesDiskWait = false;
+        _client.ReadPacked(_writer.End, keys[0]);
+        Assert.Equal(0, _client.DiskWait);
+
+        _client.TakesDiskWait = true;
+        for (int read = 0; read < 2_000; read++)
+        {
+            _client.ReadPacked(_writer.End, keys[0]);
+        }
+
+        Assert.Equal(0, _client.DiskWait);
+    }
+
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()

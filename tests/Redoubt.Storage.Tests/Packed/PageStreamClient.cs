@@ -19,6 +19,12 @@ internal sealed class PageStreamClient : IDisposable
         _stream.Write(new StreamHello(PageStream.Magic, volume.Volume, 0, epoch).Encode());
     }
 
+    /// <summary>False: it asks as a compute of release 0.4.0 does.</summary>
+    public bool TakesDiskWait { get; set; }
+
+    /// <summary>Of the last reply (ms).</summary>
+    public double DiskWait { get; private set; }
+
     /// <summary>The pages of a packed reply as they were sent.</summary>
     public static List<byte[]> Split(ReadOnlySpan<byte> reply)
     {
@@ -80,7 +86,11 @@ internal sealed class PageStreamClient : IDisposable
     private byte[] Ask(ulong at, PageKey[] keys, uint expected)
     {
         byte[] request = new byte[PageStream.RequestHeaderLength + (keys.Length * PageKey.EncodedLength)];
-        var header = new PageStreamRequest(++_number, _epoch, at, at, default) { TakesPacked = expected != PageStream.Pages };
+        var header = new PageStreamRequest(++_number, _epoch, at, at, default)
+        {
+            TakesPacked = expected != PageStream.Pages,
+            TakesDiskWait = TakesDiskWait,
+        };
         PageStream.WriteRequest(request, header, keys.Length * PageKey.EncodedLength);
         for (int i = 0; i < keys.Length; i++)
         {
@@ -92,7 +102,8 @@ internal sealed class PageStreamClient : IDisposable
         _stream.ReadExactly(reply);
         byte[] body = new byte[BinaryPrimitives.ReadInt32LittleEndian(reply) + 4 - reply.Length];
         _stream.ReadExactly(body);
-        uint status = BinaryPrimitives.ReadUInt32LittleEndian(reply.AsSpan(8));
+        uint status = BinaryPrimitives.ReadUInt32LittleEndian(reply.AsSpan(8)) & (TakesDiskWait ? ushort.MaxValue : uint.MaxValue);
+        DiskWait = PageStream.ReadDiskWait(reply);
         Assert.Equal(_number, BinaryPrimitives.ReadUInt32LittleEndian(reply.AsSpan(4)));
         Assert.True(status == expected, status == PageStream.Refused ? Encoding.UTF8.GetString(body) : $"status {status}");
         return body;

@@ -193,6 +193,7 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
         using var batch = new WriteBatch();
         foreach (byte[] key in keys)
         {
+            files.NoteScan();
             if (store.Get(key) is { } value)
             {
                 batch.Put(key, value);
