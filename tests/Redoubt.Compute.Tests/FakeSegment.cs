@@ -63,6 +63,9 @@ internal sealed class FakeSegment : IDisposable
     /// <summary>Makes the status and the body of the reply for some keys; without it, every page is of 42s.</summary>
     public Func<PageKey[], (uint Status, byte[] Body)>? Answer { get; set; }
 
+    /// <summary>The disk wait that its replies report (ms).</summary>
+    public double DiskMs { get; set; }
+
     public void Dispose()
     {
         _listener.Dispose();
@@ -148,6 +151,7 @@ internal sealed class FakeSegment : IDisposable
                     }
 
                     PageStream.WriteReply(reply, BinaryPrimitives.ReadUInt32LittleEndian(request.AsSpan(4)), status, pages);
+                    PageStream.WriteDiskWait(reply, DiskMs);
                     stream.Write(reply);
                 }
             }

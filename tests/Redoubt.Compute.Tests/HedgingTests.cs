@@ -34,5 +34,14 @@ public sealed class HedgingTests
         Assert.InRange(Hedging.Patience(Target(), Target(), asked: 1, pages: 64).TotalMilliseconds, 30, 50);
     }
 
+    [Fact]
+    public void A_read_that_queues_at_a_busy_disk_is_not_sent_to_another_disk_too()
+    {
+        // A throttled disk has just answered some reads at once, and holds the next for 100 ms.
+        var busy = Target();
+        busy.Latency.DiskMs = 5;
+        Assert.InRange(Hedging.Patience(busy, Target(), asked: 1).TotalMilliseconds, 150, 500);
+    }
+
     private static ReadTarget Target(ulong behind = 0) => new(null!, new SegmentLatency(), behind);
 }

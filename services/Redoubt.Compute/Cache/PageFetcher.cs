@@ -26,6 +26,9 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, G
 
     public GroupRouter Router => router;
 
+    /// <summary>Pages with the same route can share a request.</summary>
+    internal (int Group, int Holder) RouteOf(in PageKey key) => (router.GroupOf(key), source.HolderOf(router.GroupOf(key), key));
+
     /// <summary>Gets consecutive pages.</summary>
     /// <param name="first">The first.</param>
     /// <param name="count">How many, at most <see cref="PageStream.MaxPages"/>.</param>

@@ -10,6 +10,9 @@ public static class Hedging
     /// <summary>Log that a segment applies in a millisecond, about (bytes).</summary>
     private const double AppliedPerMs = 64 << 10;
 
+    /// <summary>Whatever their distribution, at most one in so many waits is so many times their mean. A busy disk adds no more hedges than that.</summary>
+    private const double DiskWaits = 32;
+
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
 
@@ -31,7 +34,8 @@ public static class Hedging
             return Silence;
         }
 
-        var patience = TimeSpan.FromMilliseconds(((last.IsTrial ? next : last).Latency.Milliseconds * 4) + (next.Behind / AppliedPerMs));
+        var usual = (last.IsTrial ? next : last).Latency;
+        var patience = TimeSpan.FromMilliseconds(Math.Max(usual.Milliseconds * 4, usual.DiskMs * DiskWaits) + (next.Behind / AppliedPerMs));
         var shortest = Shortest + (PerPage * (pages - 1));
         return patience < shortest ? shortest : patience > Longest ? Longest : patience;
     }

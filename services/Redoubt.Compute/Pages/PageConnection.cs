@@ -41,6 +41,9 @@ public sealed class PageConnection : IDisposable
     /// <summary>The run of the storage process that it was made for.</summary>
     internal ulong Run { get; }
 
+    /// <summary>The disk wait that the last answer reported (ms).</summary>
+    internal double DiskMs { get; private set; }
+
     /// <summary>True until it is through.</summary>
     public bool IsConnecting => _dial is not null;
 
@@ -78,7 +81,8 @@ public sealed class PageConnection : IDisposable
     /// <exception cref="SocketException">The connection is broken.</exception>
     public void Ask(ulong epoch, GroupPosition readPoint, ReadOnlySpan<byte> keys, ActivityContext trace)
     {
-        PageStream.WriteRequest(_request, new PageStreamRequest(++_asked, epoch, readPoint.At, readPoint.GroupEnd, trace) { TakesPacked = true }, keys.Length);
+        var header = new PageStreamRequest(++_asked, epoch, readPoint.At, readPoint.GroupEnd, trace) { TakesPacked = true, TakesDiskWait = true };
+        PageStream.WriteRequest(_request, header, keys.Length);
         keys.CopyTo(_request.AsSpan(PageStream.RequestHeaderLength));
         _requestLength = PageStream.RequestHeaderLength + keys.Length;
         if (!IsConnecting)
@@ -176,9 +180,10 @@ public sealed class PageConnection : IDisposable
         var header = _buffer.AsSpan(_start, PageStream.ReplyHeaderLength);
         int length = BinaryPrimitives.ReadInt32LittleEndian(header) - (PageStream.ReplyHeaderLength - 4);
         _answered = BinaryPrimitives.ReadUInt32LittleEndian(header[4..]);
+        DiskMs = PageStream.ReadDiskWait(header);
         _start += PageStream.ReplyHeaderLength;
         return length is >= 0 and <= PageStream.MaxReply && _asked - _answered <= int.MaxValue
-            ? (BinaryPrimitives.ReadUInt32LittleEndian(header[8..]), length)
+            ? (BinaryPrimitives.ReadUInt16LittleEndian(header[8..]), length)
             : throw new SocketException((int)SocketError.MessageSize);
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -9,7 +10,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// Gets pages of one group from storage, on the calling thread: asks one segment that is complete for the read point, the first of <see cref="ReadOrder"/>; a second
+/// Gets pages of one group from storage, on the calling thread: asks one segment that is complete for the read point, their holder by <see cref="ReadSpread"/> or the first of <see cref="ReadOrder"/>; a second
 /// one when the first is slow; others when it fails; and waits, rather than failing, while none can serve. No answer is never a page.
 /// </summary>
 public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics metrics, PageConnections? connections = null)
@@ -20,6 +21,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     private const string NoHolder = "no copy that holds them is connected and up to date";
     private readonly PageConnections _connections = connections ?? new();
     private readonly ManualResetEventSlim _stopping = new();
+    private readonly ReadSpread?[] _spreads = new ReadSpread[GroupRouter.MaxGroups];
 
     /// <summary>Reads pages, zeros for one without a version.</summary>
     /// <param name="group">The group that holds them all.</param>
@@ -32,20 +34,37 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     {
         long deadline = Environment.TickCount64 + timeoutMs;
         string last = "no segment is connected";
+        var spread = _spreads[group] ??= new();
+        Span<int> parts = stackalloc int[keys.Length / PageKey.EncodedLength];
         while (true)
         {
             var readPoint = targets.ReadPoint(group, keys, atLeast);
             var candidates = readPoint.At < atLeast ? [] : targets.Candidates(group, readPoint);
+            spread.Observe(CollectionsMarshal.AsSpan(candidates));
             if (candidates.Exists(static c => c.Holds != Partitions.All))
             {
                 var needed = Partitions.Of(keys);
                 if (Partitions.Shards.All(needed.Overlaps) && candidates.Exists(static c => c.Holds.ShardNumbers().Length == 1))
                 {
-                    GetByShard(group, keys, pages, waits, atLeast);
+                    // An SLRU page is on every copy, and goes with the first shard.
+                    Classify(keys, parts, Partitions.Shards[0], static (first, key) => first.Holds(key) ? 0 : 1);
+                    GetInParts(group, keys, parts, pages, waits, atLeast);
                     return;
                 }
 
                 last = candidates.RemoveAll(c => !c.Holds.Covers(needed)) > 0 && candidates.Count == 0 ? NoHolder : last;
+            }
+
+            if (spread.IsActive)
+            {
+                Classify(keys, parts, spread, static (spread, key) => spread.HolderOf(key));
+                if (parts.ContainsAnyExcept(parts[0]))
+                {
+                    GetInParts(group, keys, parts, pages, waits, atLeast);
+                    return;
+                }
+
+                ReadSpread.Prefer(candidates, parts[0]);
             }
 
             if (candidates.Count > 0 && TryGet(candidates, readPoint, keys, pages, ref last))
@@ -93,6 +112,9 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         TaskCreationOptions.LongRunning,
         TaskScheduler.Default);
 
+    /// <summary>Pages with the same number can share a request now.</summary>
+    internal int HolderOf(int group, in PageKey key) => _spreads[group]?.HolderOf(key) ?? ReadSpread.AnyCopy;
+
     /// <summary>Gives its idle streams to the caller, for another source on the same storage processes.</summary>
     internal PageConnections TakeConnections() => _connections.Take();
 
@@ -103,22 +125,33 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         _connections.Dispose();
     }
 
-    private void GetByShard(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits, ulong atLeast)
+    private static void Classify<T>(ReadOnlySpan<byte> keys, Span<int> parts, T by, Func<T, PageKey, int> partOf)
     {
-        int count = keys.Length / PageKey.EncodedLength;
-        Span<byte> some = stackalloc byte[keys.Length];
-        Span<int> places = stackalloc int[count];
-        byte[] scattered = ArrayPool<byte>.Shared.Rent(pages.Length);
-        foreach (var shard in Partitions.Shards)
+        for (int i = 0; i < parts.Length; i++)
         {
-            int taken = 0;
-            for (int i = 0; i < count; i++)
+            parts[i] = partOf(by, PageKey.Read(keys[(i * PageKey.EncodedLength)..]));
+        }
+    }
+
+    /// <summary>Makes one request for the pages of each part.</summary>
+    private void GetInParts(int group, ReadOnlySpan<byte> keys, ReadOnlySpan<int> parts, Span<byte> pages, bool waits, ulong atLeast)
+    {
+        Span<byte> some = stackalloc byte[keys.Length];
+        Span<int> places = stackalloc int[parts.Length];
+        byte[] scattered = ArrayPool<byte>.Shared.Rent(pages.Length);
+        for (int first = 0; first < parts.Length; first++)
+        {
+            if (parts[..first].Contains(parts[first]))
             {
-                // An SLRU page is on every copy, and goes with the first shard.
-                var key = keys.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
-                if (Partitions.Shards[0].Holds(PageKey.Read(key)) == (shard == Partitions.Shards[0]))
+                continue;
+            }
+
+            int taken = 0;
+            for (int i = first; i < parts.Length; i++)
+            {
+                if (parts[i] == parts[first])
                 {
-                    key.CopyTo(some[(taken * PageKey.EncodedLength)..]);
+                    keys.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength).CopyTo(some[(taken * PageKey.EncodedLength)..]);
                     places[taken++] = i;
                 }
             }
@@ -271,6 +304,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
             }
 
             question.Connection.Receive(pages);
+            question.Target.Latency.DiskMs = question.Connection.DiskMs;
             (broken, answered) = (false, true);
             return true;
         }

@@ -29,21 +29,18 @@ internal static class ReadOrder
         Span<(int Rank, ulong Behind, double Score)> keys = stackalloc (int, ulong, double)[all.Length];
         for (int i = 0; i < all.Length; i++)
         {
-            var rank = RankOf(all[i], all, mayBeTried: !HasTrialFor(all[i], all[..i]));
+            var (isFar, isOverloaded) = Compare(all[i], all);
+            var rank = RankOf(all[i], isFar, isOverloaded, mayBeTried: !HasTrialFor(all[i], all[..i]));
+            bool isWell = !isOverloaded && !all[i].Latency.HasMissed && rank != Rank.FarBehind;
             keys[i] = ((int)rank, all[i].Behind, all[i].Latency.Score);
-            all[i] = all[i] with { IsTrial = rank == Rank.Trial };
+            all[i] = all[i] with { IsTrial = rank == Rank.Trial, IsFar = isFar, IsWell = isWell };
         }
 
         keys.Sort(all);
     }
 
-    private static Rank RankOf(in ReadTarget copy, ReadOnlySpan<ReadTarget> all, bool mayBeTried)
+    private static (bool IsFar, bool IsOverloaded) Compare(in ReadTarget copy, ReadOnlySpan<ReadTarget> all)
     {
-        if (copy.Behind > SoonApplied)
-        {
-            return Rank.FarBehind;
-        }
-
         bool isFar = false, isOverloaded = false;
         foreach (var other in all)
         {
@@ -52,6 +49,16 @@ internal static class ReadOrder
                 isFar |= other.IsInZone != copy.IsInZone ? other.IsInZone : other.Latency.Fastest + FurtherMs < copy.Latency.Fastest;
                 isOverloaded |= copy.Latency.Milliseconds > Math.Max(SlowMs, SlowTimes * other.Latency.Milliseconds);
             }
+        }
+
+        return (isFar, isOverloaded);
+    }
+
+    private static Rank RankOf(in ReadTarget copy, bool isFar, bool isOverloaded, bool mayBeTried)
+    {
+        if (copy.Behind > SoonApplied)
+        {
+            return Rank.FarBehind;
         }
 
         if (isFar || isOverloaded || copy.Latency.HasMissed)

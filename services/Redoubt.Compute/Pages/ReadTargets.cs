@@ -54,10 +54,19 @@ public readonly record struct ReadTarget(GrpcSegment Segment, SegmentLatency Lat
     /// <summary>It is known to be in the compute's zone.</summary>
     internal bool IsInZone { get; init; }
 
+    /// <summary>Its number in its group.</summary>
+    internal int Copy { get; init; }
+
+    /// <summary>Another holder of its pages is nearer.</summary>
+    internal bool IsFar { get; init; }
+
+    /// <summary>It answers, is not overloaded, and has little to apply.</summary>
+    internal bool IsWell { get; init; }
+
     /// <summary>It comes first only to be measured again, and is not waited for longer than the next one would be.</summary>
     internal bool IsTrial { get; init; }
 
     /// <summary>One that has applied its log up to a position.</summary>
     public static ReadTarget Of(GrpcSegment segment, SegmentLatency latency, ulong applied, GroupPosition readPoint) =>
-        new(segment, latency, readPoint.GroupEnd > applied ? readPoint.GroupEnd - applied : 0);
+        new(segment, latency, readPoint.GroupEnd > applied ? readPoint.GroupEnd - applied : 0) { Copy = segment.Copy };
 }

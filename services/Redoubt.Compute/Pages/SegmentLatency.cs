@@ -25,6 +25,9 @@ public sealed class SegmentLatency
     /// <summary>Its fastest answer, ms, which tells its distance. An error resets it, because the copy may have moved.</summary>
     internal double Fastest => Volatile.Read(ref _fastest);
 
+    /// <summary>How long its recent requests have waited for its disk, as its last answer reported: the mean, ms.</summary>
+    internal double DiskMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Its last question has ended without its answer.</summary>
     internal bool HasMissed => _hasMissed;
 

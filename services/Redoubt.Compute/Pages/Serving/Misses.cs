@@ -43,12 +43,13 @@ internal sealed class Misses(
     {
         var first = requests[0];
         var batch = new List<ShimRequest>(requests.Count) { first };
-        int group = fetcher.Router.GroupOf(first.First), pages = first.Count, kept = 0;
+        var route = fetcher.RouteOf(first.First);
+        int pages = first.Count, kept = 0;
         for (int i = 1; i < requests.Count; i++)
         {
             var next = requests[i];
             if (CanShare(first) && CanShare(next) && pages + next.Count <= PageStream.MaxPages
-                && fetcher.Router.GroupOf(next.First) == group)
+                && fetcher.RouteOf(next.First) == route)
             {
                 batch.Add(next);
                 pages += next.Count;
