@@ -26,6 +26,9 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, G
 
     public GroupRouter Router => router;
 
+    /// <inheritdoc cref="PageSource.IsStorageBusy"/>
+    internal bool IsStorageBusy => source.IsStorageBusy;
+
     /// <summary>Pages with the same route can share a request.</summary>
     internal (int Group, int Holder) RouteOf(in PageKey key) => (router.GroupOf(key), source.HolderOf(router.GroupOf(key), key));
 

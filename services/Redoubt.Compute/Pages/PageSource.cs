@@ -18,10 +18,14 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 {
     private const int AttemptTimeoutMs = 10_000;
     private const int RetryDelayMs = 20;
+    private const double BusyDiskMs = 1;
     private const string NoHolder = "no copy that holds them is connected and up to date";
     private readonly PageConnections _connections = connections ?? new();
     private readonly ManualResetEventSlim _stopping = new();
     private readonly ReadSpread?[] _spreads = new ReadSpread[GroupRouter.MaxGroups];
+
+    /// <summary>True if the copy that answered last waits for its disk, so that a needless read delays a needed one.</summary>
+    internal bool IsStorageBusy { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Reads pages, zeros for one without a version.</summary>
     /// <param name="group">The group that holds them all.</param>
@@ -305,6 +309,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 
             question.Connection.Receive(pages);
             question.Target.Latency.DiskMs = question.Connection.DiskMs;
+            IsStorageBusy = question.Connection.DiskMs > BusyDiskMs;
             (broken, answered) = (false, true);
             return true;
         }

@@ -12,7 +12,7 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// </summary>
 /// <param name="queue">Fetches them.</param>
 /// <param name="mostAhead">Pages that scans may be read ahead.</param>
-/// <param name="hasSpareRoom">True while more pages evict nothing.</param>
+/// <param name="hasSpareRoom">True while more pages evict nothing, and no disk is busy.</param>
 internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<bool> hasSpareRoom) : IDisposable
 {
     private const uint Unit = PageStream.MaxPages;
@@ -24,7 +24,7 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
             ? new(
                 new PrefetchQueue(() => cache.NewFiller(fetcher), PrefetchQueue.UnitsFor(cache.IsStorageRemote), metrics, logger),
                 () => cache.MostAhead,
-                () => cache.TakesAnyPage)
+                () => cache.TakesAnyPage && !fetcher.IsStorageBusy)
             : null;
 
     /// <summary>Takes note of a request. True if it waits for a prefetch of its first page, which then answers it.</summary>
