@@ -3,15 +3,18 @@
 # binaries, and compares what psql prints. Between files the compute is wiped now and then: WIPES=6 after one of six, WIPES=0 never. CACHE=64m: its disk is a tmpfs of that size, for root only.
 # The isolation files follow where SOURCE/src/test/isolation/isolationtester has been made (./configure && make -C src/test/isolation).
 # GATEWAY=1: through --pool and --reads auto, while other clients take every backend between transactions. KEEP=FOLDER keeps the outputs.
+# PAGES=dropped: the compute drops every page that it may. PAGES=damaged: bytes of its logged relations and SLRUs change at random. Both have few shared buffers.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 source=${1:?usage: tests/regress.sh SOURCE [17|18]} major=${2:-17} wipes=${WIPES:-6}
-[ -z "${GATEWAY:-}" ] || wipes=0
+[ -z "${GATEWAY:-}${PAGES:-}" ] || wipes=0
+[ "${PAGES:-}" != dropped ] || export REDOUBT_TEST_DROP_PAGES=1
 regress=$(readlink -f "$source")/src/test/regress isolation=$(readlink -f "$source")/src/test/isolation
 [ -f "$regress/parallel_schedule" ] || { echo "$regress/parallel_schedule is not there: SOURCE is an unpacked PostgreSQL source" >&2; exit 2; }
 cd "$root"
 scratch=$(mktemp -d) name=regress-$major
 cleanup() {
+  [ -z "${damaging:-}" ] || kill "$damaging" 2>/dev/null || true
   [ -z "${stock_pid:-}" ] || { kill -INT "$stock_pid" && wait "$stock_pid"; } 2>/dev/null || true
   [ -z "${KEEP:-}" ] || cp -r "$scratch/stock" "$scratch/redoubt" "$KEEP" || true
   ./redoubt down --name "$name" --destroy >/dev/null 2>&1 || true
@@ -27,7 +30,8 @@ if [ -n "${CACHE:-}" ]; then
   mount -t tmpfs -o "size=$CACHE,huge=never" redoubt-regress "$scratch/disk"
   ln -s "$scratch/disk" "$home/$name/compute"
 fi
-./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --auth trust --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
+echo "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: $name}, spec: {postgres: {parameters: {shared_buffers: 4MB}}}}" >"$scratch/small.yaml"
+./redoubt up --name "$name" ${PAGES:+-f "$scratch/small.yaml"} --postgres "$major" --port 5470 --copies "${COPIES:-6}" --auth trust --detach ${GATEWAY:+--pool 1 --replicas 1 --reads auto} >"$scratch/up"
 redoubt=$(grep -o 'postgresql://[^ /]*' "$scratch/up" | head -1)
 bin=$(./redoubt bindir --postgres "$major")
 PATH=$bin:$PATH
@@ -56,6 +60,18 @@ compete() {
   printf 'BEGIN;\n\\sleep %s ms\nCOMMIT;\n' "$3" >"$scratch/compete.sql"
   PGOPTIONS='-c search_path=nowhere' pgbench -n -c $(($2 + 1)) -T 86400 -f "$scratch/compete.sql" "$server/$1" >/dev/null &
   competitors=$!
+}
+
+# Files that were written lately are the likeliest to be read again.
+damage() {
+  local data file size
+  data=$(psql -XqAt "$redoubt/postgres" -c 'SHOW data_directory')
+  while sleep 0.5; do
+    for file in $(find "$data"/{base,global,pg_xact,pg_multixact} -type f -size +0 -mmin -0.2 -name '[0-9]*' 2>/dev/null | shuf -n 20); do
+      size=$(stat -c %s "$file" 2>/dev/null) && [ "$size" != 0 ] && [ ! -e "${file%_*}_init" ] && [ ! -e "${file}_init" ] || continue
+      printf x | dd of="$file" bs=1 seek=$((SRANDOM % size)) conv=notrunc,nocreat status=none 2>/dev/null || true
+    done
+  done
 }
 
 run() {
@@ -88,10 +104,12 @@ run() {
   compete
 }
 
+[ "${PAGES:-}" != damaged ] || { damage & damaging=$!; }
 run redoubt "$redoubt" &
 ours=$!
 run stock "$stock"
 wait "$ours"
+[ -z "${damaging:-}" ] || kill "$damaging"
 files=0 different=0
 for out in "$scratch"/stock/*.out; do
   files=$((files + 1))
@@ -102,5 +120,7 @@ for out in "$scratch"/stock/*.out; do
   fi
 done
 echo "$files files, $different differ; the compute was wiped $(cat "$scratch/wipes" 2>/dev/null | wc -l) times"
+[ -z "${PAGES:-}" ] || curl -s "$(./redoubt status --name "$name" -o json | jq -r '.processes[] | select(.name == "compute").metrics')" |
+  grep -E '^redoubt_cache_(dropped|damaged|failed_reads)'
 [ -z "${GATEWAY:-}" ] || ./redoubt status --name "$name" | grep 'replicas have answered'
 ./redoubt verify cluster --name "$name" | tail -20

@@ -30,6 +30,6 @@ internal static class WrongPages
     {
         string[] parts = path.Split("/pgdata/");
         name = parts[1];
-        return PageMap.Open(Path.Combine(parts[0], PageMap.LinkName));
+        return PageMap.Open(PageMap.PathOf(parts[0]));
     }
 }

@@ -17,6 +17,9 @@ internal sealed class Writeback : IDisposable
     /// <summary>Finding the dirty chunks takes at most this share of the time.</summary>
     private const int ScanShare = 20;
 
+    /// <summary>A killed process can leave bytes counted that no chunk has.</summary>
+    private static readonly TimeSpan EmptyPause = TimeSpan.FromMilliseconds(5);
+
     private readonly CacheFiles _cache;
     private readonly DirtyLimit _limit = new();
     private readonly bool _keepsPages;
@@ -82,7 +85,7 @@ internal sealed class Writeback : IDisposable
 
             var pause = Stopwatch.GetElapsedTime(began) * ScanShare;
             WriteAll(chunks);
-            pause -= Stopwatch.GetElapsedTime(began);
+            pause = chunks.Count == 0 ? EmptyPause : pause - Stopwatch.GetElapsedTime(began);
             if (pause.TotalMilliseconds >= 1)
             {
                 Thread.Sleep(pause);
@@ -97,8 +100,15 @@ internal sealed class Writeback : IDisposable
     {
         if (_limit.FileCache == 0 || Environment.TickCount64 - _measuredAt >= IdleMs)
         {
-            _limit.FileCache = MachineMemory.FileCacheBytes();
             _measuredAt = Environment.TickCount64;
+            try
+            {
+                _limit.FileCache = MachineMemory.FileCacheBytes();
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // No descriptor is left, or the cgroup has just changed. The last figure stands.
+            }
         }
 
         _isSaturated = _limit.IsSaturated;

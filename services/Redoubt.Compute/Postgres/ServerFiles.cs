@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
@@ -26,8 +25,6 @@ public sealed class ServerFiles
     /// <summary>A change stream's reader or a history command reads no page of a table twice, so more would only fill the disk.</summary>
     private const long ReaderDisk = 2L << 30;
 
-    private const string SharedMemory = "/dev/shm";
-    private const string Prefix = "redoubt-";
     private const string InUse = "in-use";
     private const int ClearingPatienceMs = 2_000;
 
@@ -49,8 +46,7 @@ public sealed class ServerFiles
         _options = options;
         _account = account;
         string beside = Path.Combine(options.DataDir, "run");
-        string own = Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(options.DataDir)))[..16];
-        MemoryFolder = Path.Combine(Directory.Exists(SharedMemory) ? SharedMemory : Path.GetTempPath(), own);
+        MemoryFolder = SharedMemory.FolderOfCompute(options.DataDir);
 
         // In unix_socket_directories and in a connection's host these would make a list, a port or a quotation of it.
         SocketFolder = Encoding.UTF8.GetByteCount(beside) <= LongestSocketFolder && beside.AsSpan().IndexOfAny(",:\"") < 0 ? beside : MemoryFolder;
@@ -130,7 +126,7 @@ public sealed class ServerFiles
     /// <summary>Which pages of the data directory are local; from <see cref="Prepare"/> until <see cref="Release"/>.</summary>
     internal PageMap Map => _map ?? throw new InvalidOperationException("the shared memory is not prepared");
 
-    private string MapFile => Path.Combine(MemoryFolder, "pgshim.map");
+    private string MapFile => PageMap.PathOf(_options.DataDir);
 
     /// <summary>Where the shim reports which pages are in use.</summary>
     public string UsageRing => Path.Combine(MemoryFolder, "pgshim.usage");
@@ -200,7 +196,6 @@ public sealed class ServerFiles
         };
         NativeFile.CreateZeroed(CachePage, Cache.CachePage.Length, _account);
         _map = PageMap.Create(MapFile, Budget.Size, _account);
-        LinkMap();
         long length = Cache.ChangedPages.LengthFor(Budget.Size);
         NativeFile.CreateZeroed(ChangedPages, length, _account);
         if (Left?.Changed.Length == length)
@@ -216,17 +211,6 @@ public sealed class ServerFiles
         if (_options.WarmsCache)
         {
             NativeFile.CreateZeroed(UsageRing, Warming.UsageRing.Length, _account);
-        }
-    }
-
-    /// <summary>For <c>verify cluster</c>. The link is in place from the directory's first start, when its disk had room.</summary>
-    private void LinkMap()
-    {
-        string link = Path.Combine(_options.DataDir, PageMap.LinkName);
-        if (new FileInfo(link).LinkTarget != MapFile)
-        {
-            File.Delete(link);
-            File.CreateSymbolicLink(link, MapFile);
         }
     }
 
@@ -257,7 +241,7 @@ public sealed class ServerFiles
     /// directory can use stays as long as the directory does.</summary>
     private void RemoveAbandonedMemory()
     {
-        foreach (string folder in Directory.EnumerateDirectories(Path.GetDirectoryName(MemoryFolder)!, Prefix + "*"))
+        foreach (string folder in Directory.EnumerateDirectories(Path.GetDirectoryName(MemoryFolder)!, SharedMemory.ComputePrefix + "*"))
         {
             try
             {

@@ -90,7 +90,7 @@ internal sealed class ClusterVerifier : IDisposable
             string? replica = process.Uri is { } uri
                 ? new Npgsql.NpgsqlConnectionStringBuilder(primary) { Port = new Uri(uri).Port }.ConnectionString : null;
             await CheckpointAsync(primary, replica, cancellation);
-            using var map = PageMap.Open(Path.Combine(process.DataDir, PageMap.LinkName));
+            using var map = PageMap.Open(PageMap.PathOf(process.DataDir));
             var local = new LocalComparison(process.DataDir, map, kinds, router, FetchAsync, Report);
             await local.RunAsync(() => CheckpointAsync(primary, replica, cancellation), cancellation);
             Report.PagesCompared += local.Compared;

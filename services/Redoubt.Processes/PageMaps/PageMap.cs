@@ -14,9 +14,6 @@ public sealed unsafe class PageMap : IDisposable
     public const int ChunkPages = 16;
     public const int ChunkLength = ChunkPages * PageSize;
 
-    /// <summary>A link beside the data directory that leads to the map of the running compute.</summary>
-    public const string LinkName = "page-map";
-
     private const uint Magic = 0x4D504452;
     private const uint Version = 1;
     private const int BucketsAt = 8, SerialAt = 80, DirtyAt = 128, WritesAt = 136, DroppedAt = 144, DamagedAt = 152, LostAt = 160;
@@ -53,6 +50,9 @@ public sealed unsafe class PageMap : IDisposable
     public long Lost => Counter(LostAt);
 
     internal MapArena Entries { get; }
+
+    /// <summary>Where a running compute with this absolute data folder has its map.</summary>
+    public static string PathOf(string dataDir) => Path.Combine(SharedMemory.FolderOfCompute(dataDir), "pgshim.map");
 
     /// <summary>Makes a map in which no page is local, with buckets for a cache of that many bytes.</summary>
     /// <exception cref="IOException">There is no room.</exception>

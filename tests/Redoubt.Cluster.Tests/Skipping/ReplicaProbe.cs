@@ -62,7 +62,7 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
             """));
         string folder = (await cluster.StatusAsync()).Processes.Single(p => p.Name == name).DataDir!;
         var file = FileId.Of(await QueryAsync<string>($"SELECT pg_relation_filepath('{relation}')"));
-        using var map = PageMap.Open(Path.Combine(folder, PageMap.LinkName));
+        using var map = PageMap.Open(PageMap.PathOf(folder));
         for (long block = 0; block < map.Look(file, MapEntry.OfFile).Length / PageRedo.PageSize; block++)
         {
             if (map.SumOf(file, block) != PageSum.Absent)

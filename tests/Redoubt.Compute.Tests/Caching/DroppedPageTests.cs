@@ -104,7 +104,7 @@ public sealed class DroppedPageTests
         Assert.Equal("200010000", await agent.QueryAsync("SELECT sum(id) FROM t"));
 
         var id = FileId.Of(Path.GetRelativePath(Path.Combine(agent.Folder, "pgdata"), file));
-        using var map = PageMap.Open(Path.Combine(agent.Folder, PageMap.LinkName));
+        using var map = PageMap.Open(PageMap.PathOf(agent.Folder));
         await Wait.UntilAsync("the map to forget the chunks", async () =>
         {
             await agent.ExecuteAsync("SELECT pg_log_standby_snapshot(), pg_logical_emit_message(true, 'test', '')");
