@@ -187,6 +187,18 @@ public sealed class SmallCacheTests
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT repeat(md5(i::text), 60) FROM generate_series(1, 20000) i");
     }
 
+    [Fact]
+    public async Task An_index_that_is_logged_after_its_build_fails_alone_when_it_outgrows_the_disk()
+    {
+        SmallDisks.RequireMounts();
+        using var disk = new SmallDisks(128, "compute");
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disk.Mount, parameters: new Dictionary<string, string> { ["shared_buffers"] = "1MB" });
+        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT ARRAY[repeat(md5(i::text), 12)] AS words FROM generate_series(1, 300000) i");
+        var error = await Assert.ThrowsAsync<PostgresException>(() => cluster.ExecuteAsync("CREATE INDEX ON t USING gin (words)"));
+        Assert.Equal(PostgresErrorCodes.DiskFull, error.SqlState);
+        Assert.StartsWith("could not extend", error.MessageText, StringComparison.Ordinal);
+    }
+
     private static async Task ChangeAsync(TestCluster cluster, int round)
     {
         await cluster.ExecuteAsync($"UPDATE pgbench_accounts SET abalance = {round} WHERE aid % 50 = {round}");

@@ -59,7 +59,8 @@ public sealed class XfsCacheTests : IDisposable
         string image = Path.Combine(_folder, "image");
         File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
         SmallDisks.Run("truncate", "--size=4G", image);
-        SmallDisks.Run("/sbin/mkfs.xfs", ["-q", "-m", "reflink=1", .. hintBlocks > 0 ? new[] { "-d", $"extszinherit={hintBlocks}" } : [], image]);
+        string[] hint = hintBlocks > 0 ? ["-d", $"extszinherit={hintBlocks}"] : [];
+        SmallDisks.Run("/sbin/mkfs.xfs", ["-q", "-m", "reflink=1", .. hint, image]);
         SmallDisks.Run("mount", "-o", "loop", image, Directory.CreateDirectory(Disk).FullName);
         _isMounted = true;
         Directory.CreateSymbolicLink(paths.Process("compute"), Directory.CreateDirectory(Path.Combine(Disk, "compute")).FullName);

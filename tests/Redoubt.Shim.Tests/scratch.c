@@ -36,8 +36,9 @@ int main(void)
     CHECK(all(0, 20, 9) && all(20, PAGE + 20, 0x77));
 
     /* Appends of any length, as logical decoding makes them. */
-    fd = open("base/pgsql_tmp/pgsql_tmp1.1", O_RDWR | O_CREAT | O_APPEND, 0600);
+    fd = open("base/pgsql_tmp/pgsql_tmp1.1", O_WRONLY | O_CREAT | O_APPEND, 0600);
     for (int i = 0; i < 20; i++) CHECK(write(fd, own, 1000) == 1000);
+    fd = open("base/pgsql_tmp/pgsql_tmp1.1", O_RDWR);
     CHECK(pread(fd, buffer, sizeof buffer, 0) == 20000 && all(0, 20000, 0x77));
 
     /* Only the disk has these bytes, so damage is an error. A new file of that name starts afresh. */

@@ -18,6 +18,7 @@ public sealed unsafe class CachePage : IDisposable
     private const uint Version = 4;
     private const int TickAt = 8;
     private const int OldestRunningAt = 12;
+    private const int MostEntriesAt = 16;
     private const int RoomAt = 64;
     private const int LowAt = 72;
     private const int ReadsAt = 80;
@@ -132,6 +133,13 @@ public sealed unsafe class CachePage : IDisposable
     {
         Volatile.Write(ref *(ulong*)(_memory + LogGoneAt), before.Value);
         Interlocked.MemoryBarrier();
+    }
+
+    /// <summary>About so many chunks may be cached, so that the page map fits its memory.</summary>
+    public uint MostEntries
+    {
+        get => *(uint*)(_memory + MostEntriesAt);
+        set => *(uint*)(_memory + MostEntriesAt) = value;
     }
 
     /// <summary>No transaction before this one runs, so pgshim need not remember its command IDs.</summary>

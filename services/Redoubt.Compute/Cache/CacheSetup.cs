@@ -12,6 +12,12 @@ namespace Redoubt.Compute.Cache;
 /// <param name="Owner">Owns PostgreSQL's files.</param>
 internal sealed record CacheSetup(string CachePage, string Locks, PageMap Map, DiskBudget Budget, bool IsDecoded, OsAccount Owner)
 {
+    /// <summary>Measures the bytes of memory that the kernel can use for files.</summary>
+    public required Func<long> FileCache { get; init; }
+
+    /// <summary>Bytes of memory that the map may take for cached chunks.</summary>
+    public required long MapBytes { get; init; }
+
     /// <summary>The files are as a sleep has left them.</summary>
     public bool IsWake { get; init; }
 }

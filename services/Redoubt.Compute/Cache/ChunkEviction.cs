@@ -5,7 +5,7 @@ using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Takes pages out of one open file. The map changes first, so a reader never believes a hole. Each call returns freed bytes.</summary>
+/// <summary>Takes pages out of one open file, first in the map and then on the disk. Each call returns freed bytes.</summary>
 /// <param name="cache">Has the file.</param>
 /// <param name="file">It, as it was listed.</param>
 /// <param name="handle">Belongs to this.</param>
@@ -74,7 +74,8 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
             sent |= sums[i] > PageSum.Zeros && PageSum.Of(buffer.AsSpan(i * Size, Size)) == sums[i] ? 1u << i : 0;
         }
 
-        return sent == 0 || !spilled.Put(file.Temporary!, chunk, buffer, sent) ? 0 : Locked(() =>
+        sent = sent != 0 && spilled.Put(file.Temporary!, chunk, buffer, sent) ? sent : 0;
+        return Locked(() =>
         {
             using (var hold = cache.Map.Enter(file.Id, chunk))
             {
@@ -83,6 +84,8 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
                     sent &= hold.Entry.Sums[i] == sums[i] ? uint.MaxValue : ~(1u << i);
                 }
 
+                // The map alone has a page of zeros.
+                sent |= (uint)(hold.Entry.Stored & ~hold.Entry.PagesAbove(PageSum.Zeros));
                 if (sent != 0)
                 {
                     hold.Evict((ushort)sent);
@@ -93,7 +96,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         });
     }
 
-    /// <summary>Frees the space of chunks without a page, which XFS allocates for an extent size hint or around a reflinked block.</summary>
+    /// <summary>Frees the space of chunks without a page, which XFS allocates for an extent size hint or a reflink.</summary>
     public long FreeGaps() => Locked(() =>
     {
         long from = 0;

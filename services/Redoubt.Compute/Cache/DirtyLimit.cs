@@ -1,6 +1,6 @@
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Decides how many bytes of the cache may be dirty, from the free memory and from how the disk has kept up. For one thread.</summary>
+/// <summary>Decides how many bytes of the cache may be dirty, from the free memory and the disk's rate. For one thread.</summary>
 /// <remarks>
 /// Memory absorbs a burst. Once the limit is reached, the disk is the bound: a long backlog then keeps no more pages than a short one,
 /// and the kernel may write it all at once, ahead of a commit's work in the file system's journal.

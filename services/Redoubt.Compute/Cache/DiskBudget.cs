@@ -17,6 +17,7 @@ internal sealed class DiskBudget
     private readonly int _keepFreePercent;
     private long _given;
     private long _there;
+    private long _mapped = long.MaxValue;
 
     /// <param name="folder">On the disk.</param>
     /// <param name="sizeFile">As <see cref="ReadGiven"/> takes it.</param>
@@ -32,7 +33,7 @@ internal sealed class DiskBudget
     public long MostByDefault { get; init; } = long.MaxValue;
 
     /// <summary>Bytes that the folder may take, with the reserve.</summary>
-    public long Size => Math.Min(Volatile.Read(ref _given) is < long.MaxValue and var given ? given : MostByDefault, _there);
+    public long Size => Math.Min(Volatile.Read(ref _given) is < long.MaxValue and var given ? given : MostByDefault, Math.Min(_there, _mapped));
 
     /// <summary>With less room than this, pages go.</summary>
     public long Low => Reserve / 2;
@@ -57,6 +58,12 @@ internal sealed class DiskBudget
     /// <summary>Takes what the file gives by now; the next look at the disk follows it.</summary>
     /// <exception cref="ConfigurationException">It says no size: nothing changes.</exception>
     public void Reread() => Volatile.Write(ref _given, ReadGiven(_sizeFile));
+
+    /// <summary>Limits the size to what the page map can describe: a chunk takes an entry, however few of its pages are cached.</summary>
+    /// <param name="allocated">Bytes on the disk.</param>
+    /// <param name="share">How much of its memory the map takes for them; 1 is all.</param>
+    public void FitMap(long allocated, double share) =>
+        _mapped = share < 0.5 ? long.MaxValue : Math.Max((long)(allocated / share), (long)ComputeEnvironment.AssuredDiskMb << 20);
 
     /// <summary>What may still come when so much is there.</summary>
     public long RoomFor(long allocated)

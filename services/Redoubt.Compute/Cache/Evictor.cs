@@ -245,6 +245,9 @@ internal sealed class Evictor : IDisposable
 
         Spilled.ForgetMissing(_files.Root);
 
+        long chunks = _cache.Map.Scan().LongCount(entry => entry.Number != MapEntry.OfFile && entry.Stored != 0);
+        _budget.FitMap(_files.Allocated, (double)chunks / _page.MostEntries);
+
         // What was taken during the look may be in it or not: it is counted.
         long taken = Math.Max(0, before - _page.Room);
         _budgetedRoom = _budget.RoomFor(_files.Allocated);

@@ -125,7 +125,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         return false;
     }
 
-    private int Place(int count, Span<byte> pages)
+    private int Place(int count, ReadOnlySpan<byte> pages)
     {
         if (!cache.TryEnter())
         {
@@ -159,7 +159,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
     }
 
     /// <summary>Puts consecutive pages into their file: with one write, unless some of them must be left out.</summary>
-    private int PlaceRun(int begin, int end, Span<byte> pages)
+    private int PlaceRun(int begin, int end, ReadOnlySpan<byte> pages)
     {
         var file = _holes[begin].File;
         cache.Locks.Enter(file.Id.Low);

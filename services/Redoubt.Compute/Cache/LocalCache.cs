@@ -1,4 +1,5 @@
 using Redoubt.Compute.Configuration;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -30,7 +31,7 @@ internal sealed class LocalCache : IDisposable
         _facts = facts;
         _readPoint = () => Enumerable.Range(0, options.Shape.Groups).Min(readPoint);
         KeepsPages = options.KeepsPages;
-        Page = new CachePage(files.CachePage);
+        Page = new CachePage(files.CachePage) { MostEntries = (uint)Math.Min(files.MapBytes / MapEntry.Size, int.MaxValue) };
         Locks = new FileLocks(files.Locks);
         Deferred = new DeferredFiles(options.PgData, options.PgVersion, files.Owner, Locks);
         _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, files.Map) { Deferred = Deferred };
@@ -49,7 +50,7 @@ internal sealed class LocalCache : IDisposable
             Write = write,
         };
         _evictor.Start();
-        _writeback = new Writeback(_shared, KeepsPages);
+        _writeback = new Writeback(_shared, files.FileCache, KeepsPages);
     }
 
     /// <summary>Of its disk.</summary>

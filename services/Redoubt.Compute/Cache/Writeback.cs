@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Numerics;
-using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
 using Redoubt.Processes.PageMaps;
 
@@ -22,6 +21,7 @@ internal sealed class Writeback : IDisposable
 
     private readonly CacheFiles _cache;
     private readonly DirtyLimit _limit = new();
+    private readonly Func<long> _fileCache;
     private readonly bool _keepsPages;
     private readonly Thread _thread;
     private volatile bool _stopping;
@@ -29,10 +29,12 @@ internal sealed class Writeback : IDisposable
     private long _measuredAt;
 
     /// <param name="cache">The thread ends when it is closed.</param>
+    /// <param name="fileCache">Measures <see cref="DirtyLimit.FileCache"/>.</param>
     /// <param name="keepsPages">False: every page is dropped that may be.</param>
-    public Writeback(CacheFiles cache, bool keepsPages)
+    public Writeback(CacheFiles cache, Func<long> fileCache, bool keepsPages)
     {
         _cache = cache;
+        _fileCache = fileCache;
         _keepsPages = keepsPages;
         Publish();
         _thread = new Thread(Run) { Name = "writeback", IsBackground = true };
@@ -103,7 +105,7 @@ internal sealed class Writeback : IDisposable
             _measuredAt = Environment.TickCount64;
             try
             {
-                _limit.FileCache = MachineMemory.FileCacheBytes();
+                _limit.FileCache = _fileCache();
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

@@ -368,7 +368,11 @@ internal sealed class ReplicaLife(
         }
 
         Lsn logBegins = _cache!.Leave(_logBegins);
-        _freeSpace!.Forget(_directory, options.PgVersion);
+        foreach (var rel in _freeSpace!.Served)
+        {
+            _directory.ResetFreeSpace(rel, leastBlocks: 0);
+        }
+
         _skipped?.ResetFreeSpace(_directory, options.PgVersion, _cache.Deferred);
         byte[] controlFile = _directory.ReadControl() ?? [];
         if (!control.TryEndRecovery(controlFile, checkpoint))

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Redoubt.Compute.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages;
@@ -19,15 +18,6 @@ public sealed class StandbyFreeSpace
         pages.Clear();
     }
 
-    /// <summary>PostgreSQL has ended, and goes on as a primary: its maps come from storage, page by page as they are read.</summary>
-    public void Forget(DataDirectory directory, PgVersion version)
-    {
-        foreach (var rel in _served.Keys)
-        {
-            for (uint segment = 0; RelPath.RelationFile(version, rel, Fork.FreeSpaceMap, segment) is var name && directory.LengthOf(name) is { } length; segment++)
-            {
-                directory.MakeAbsent(name, length);
-            }
-        }
-    }
+    /// <summary>The relations whose maps a promoted replica must get from storage instead.</summary>
+    public IEnumerable<RelFileLocator> Served => _served.Keys;
 }

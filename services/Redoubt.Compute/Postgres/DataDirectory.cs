@@ -404,6 +404,22 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         return new FileInfo(Path.Combine(root, path)) is { Exists: true } file ? file.Length : null;
     }
 
+    /// <summary>Makes all pages of a free space map absent, and extends it to so many.</summary>
+    public void ResetFreeSpace(in RelFileLocator rel, long leastBlocks)
+    {
+        for (uint segment = 0; ; segment++, leastBlocks -= RelPath.SegmentBlocks)
+        {
+            string name = RelPath.RelationFile(version, rel, Fork.FreeSpaceMap, segment);
+            long length = Math.Max(Math.Min(leastBlocks, RelPath.SegmentBlocks) * PageRedo.PageSize, LengthOf(name) ?? 0);
+            if (length == 0)
+            {
+                return;
+            }
+
+            MakeAbsent(name, length);
+        }
+    }
+
     /// <summary>Makes a file whose pages are all absent, in place of any that has its name.</summary>
     public void MakeAbsent(string path, long length)
     {

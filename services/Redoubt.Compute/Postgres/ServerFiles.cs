@@ -25,6 +25,9 @@ public sealed class ServerFiles
     /// <summary>A change stream's reader or a history command reads no page of a table twice, so more would only fill the disk.</summary>
     private const long ReaderDisk = 2L << 30;
 
+    /// <summary>The page map's part of <c>/dev/shm</c>, which has 64 MiB in Docker, and of the memory limit.</summary>
+    private const int MapShareOfSharedMemory = 4, MapShareOfMemory = 16;
+
     private const string InUse = "in-use";
     private const int ClearingPatienceMs = 2_000;
 
@@ -144,7 +147,13 @@ public sealed class ServerFiles
     internal DiskBudget? Budget { get; private set; }
 
     /// <summary>From <see cref="Prepare"/> on.</summary>
-    internal CacheSetup ForCache => new(CachePage, Locks, Map, Budget!, DecodedLocallyFrom.IsValid, _account);
+    internal CacheSetup ForCache => new(CachePage, Locks, Map, Budget!, DecodedLocallyFrom.IsValid, _account)
+    {
+        FileCache = MachineMemory.FileCacheBytes,
+        MapBytes = Math.Min(
+            NativeFile.Room(MemoryFolder).Size is > 0 and var size ? size / MapShareOfSharedMemory : long.MaxValue,
+            (MachineMemory.LimitMib() << 20) / MapShareOfMemory ?? long.MaxValue),
+    };
 
     /// <summary>What the shim reads at start.</summary>
     public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>

@@ -28,7 +28,8 @@ internal static class UnmappedDirectory
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             long length = RandomAccess.GetLength(file);
             bool isUnlogged = !first.IsSlru && first.Fork != Fork.Init && forks.IsUnlogged(first.Rel);
-            bool isSequence = first.Fork == Fork.Main && length == page.Length && RandomAccess.Read(file, page, 0) > 0 && SequencePage.Is(page);
+            bool isSequence = first.Fork == Fork.Main && length == page.Length
+                && RandomAccess.Read(file, page, 0) > 0 && SequencePage.Is(page);
             if (!isUnlogged && !isSequence)
             {
                 directory.MakeAbsent(name, length);

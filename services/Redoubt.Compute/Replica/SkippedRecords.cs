@@ -67,17 +67,9 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
                 blocks += length / PageRedo.PageSize;
             }
 
-            if (blocks == 0)
+            if (blocks > 0)
             {
-                continue;
-            }
-
-            long mapBlocks = FreeSpaceMap.BlocksFor((uint)(blocks - 1));
-            for (uint segment = 0; mapBlocks > 0; segment++, mapBlocks -= RelPath.SegmentBlocks)
-            {
-                string name = RelPath.RelationFile(version, table, Fork.FreeSpaceMap, segment);
-                long needed = Math.Min(mapBlocks, RelPath.SegmentBlocks) * PageRedo.PageSize;
-                directory.MakeAbsent(name, Math.Max(needed, directory.LengthOf(name) ?? 0));
+                directory.ResetFreeSpace(table, FreeSpaceMap.BlocksFor((uint)(blocks - 1)));
             }
         }
     }

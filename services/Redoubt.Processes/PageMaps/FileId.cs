@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Redoubt.Processes.PageMaps;
 
-/// <summary>A file's key in the <see cref="PageMap"/>: <c>file_id</c> of pgshim's map.c. Its lock has the key <paramref name="Low"/>.</summary>
+/// <summary>A file's key in the <see cref="PageMap"/>, as in pgshim's map.c. <paramref name="Low"/> chooses its lock.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 public readonly record struct FileId(ulong Low, uint High)
 {

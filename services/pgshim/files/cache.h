@@ -15,6 +15,7 @@
 struct cache_page
 {
     uint32_t magic, version, tick, oldest_running;   /* agent: CACHE_MAGIC, 4, its clock, no transaction before this one runs */
+    uint32_t most_entries;                           /* agent: it evicts so that about so many chunks are in the map */
     int64_t room __attribute__((aligned(64)));       /* free bytes; PostgreSQL subtracts, the agent adds */
     int64_t low;                                     /* agent: wake it when room falls below this */
     uint64_t reads;                                  /* pages read */

@@ -27,8 +27,8 @@ enum { SUM_ABSENT, SUM_ZEROS };
 /* A hash of the path in the data directory. */
 struct __attribute__((packed)) file_id { uint64_t low; uint32_t high; };
 
-/* Consecutive tuples of a page with one command ID. The slot is free while count is 0. */
-struct command_run { uint32_t page : 4, first : 12, count : 12, is_combo : 1, command; };
+/* Consecutive tuples of a page whose command IDs grow by one step, which is mostly 0. The slot is free while count is 0. */
+struct command_run { uint32_t page : 4, first : 12, count : 12, is_combo : 1, step : 3, command; };
 
 struct map_entry
 {

@@ -152,7 +152,7 @@ static int shim_truncate(const char *path, off_t length)
     const char *rel = is_active ? relative_path(path) : NULL;
     if (settle_file(AT_FDCWD, path) != 0) return -1;
     if (!rel || !tracked_path(rel)) return (int) syscall(SYS_truncate, path, length);
-    if ((fd = track_file(sys_openat(AT_FDCWD, path, O_WRONLY | O_CLOEXEC, 0), path)) < 0) return -1;
+    if ((fd = track_file(sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0), path)) < 0) return -1;
     result = shim_ftruncate(fd, length);
     saved = errno;
     close(fd);

@@ -24,6 +24,8 @@ static int open_pages(int dir, const char *path, int flags, mode_t mode)
     const char *rel = mapped_name(dir, path);
     int fd;
     if (!rel) return settle_and_open(dir, path, flags, mode);
+    /* A write of a part of a page reads the rest. */
+    if ((flags & O_ACCMODE) == O_WRONLY) flags = (flags & ~O_ACCMODE) | O_RDWR;
     if (flags & O_CREAT) recreate_if_mapped(rel);
     fd = settle_and_open(dir, path, flags, mode);
     if (fd < 0 && errno == ENOENT && recreate_if_mapped(rel)) fd = sys_openat(dir, path, flags, mode);

@@ -9,6 +9,7 @@
 
 #define FIRST_LSN LOG_FILE_SIZE /* below it are the counters that stand in for LSNs where nothing is logged */
 #define BOOTSTRAP_LSN 40        /* of what initdb makes before it writes WAL */
+#define MOST_STEP 7
 #define TUPLE_HEADER 23
 #define SEQUENCE_SPECIAL (PAGE - 8)
 #define BTREE_SPECIAL (PAGE - 16)
@@ -47,6 +48,17 @@ static int may_be_running(const struct abi_tuple *t, uint32_t oldest_running)
     return (int32_t) (t->t_xmax - oldest_running) >= 0;
 }
 
+/* Returns whether the tuple continues the run. */
+static int extend_run(struct command_run *run, uint32_t item, uint32_t is_combo, uint32_t command)
+{
+    uint32_t step = run->count == 1 ? command - run->command : run->step;
+    if ((uint32_t) run->first + run->count != item || run->is_combo != is_combo) return 0;
+    if (step > MOST_STEP || command != run->command + step * run->count) return 0;
+    run->step = step;
+    run->count++;
+    return 1;
+}
+
 /* Returns whether the runs describe the page. */
 static int find_commands(const char *page, struct page_details *d)
 {
@@ -59,9 +71,9 @@ static int find_commands(const char *page, struct page_details *d)
         if (tuple.ip_posid == ABI_SpecTokenOffsetNumber) return 0;
         uint32_t is_combo = (tuple.t_infomask & ABI_HEAP_COMBOCID) != 0;
         if ((tuple.t_cid == 0 && !is_combo) || !may_be_running(&tuple, oldest_running)) continue;
-        if (last && (uint32_t) last->first + last->count == i && last->command == tuple.t_cid && last->is_combo == is_combo) last->count++;
-        else if (d->run_count == MOST_RUNS) return 0;
-        else *(last = &d->runs[d->run_count++]) = (struct command_run) { 0, i, 1, is_combo, tuple.t_cid };
+        if (last && extend_run(last, i, is_combo, tuple.t_cid)) continue;
+        if (d->run_count == MOST_RUNS) return 0;
+        *(last = &d->runs[d->run_count++]) = (struct command_run) { 0, i, 1, is_combo, 0, tuple.t_cid };
     }
     return 1;
 }
@@ -92,12 +104,20 @@ void find_details(int fd, const char *page, struct page_details *d)
     d->pinned = d->only || (header.pd_special == SEQUENCE_SPECIAL && magic == ABI_SEQ_MAGIC);
 }
 
+/* Command IDs must leave shared memory to the entries that no write can do without. */
+static struct map_entry *add_runs(struct map_entry *entry)
+{
+    if (page_map->free || page_map->top / 2 < cache->most_entries) return map_add_extra(entry);
+    errno = ENOSPC;
+    return NULL;
+}
+
 int save_details(struct map_entry *entry, uint32_t block, const struct page_details *d)
 {
     uint32_t page = block % CHUNK_PAGES, saved = 0;
     for (uint32_t index = entry->extra; index || saved < d->run_count;)
     {
-        struct map_entry *extra = index ? &map_entries[index] : map_add_extra(entry);
+        struct map_entry *extra = index ? &map_entries[index] : add_runs(entry);
         if (!extra) return -1;
         for (struct command_run *slot = extra->runs; slot < extra->runs + RUNS_OF_ENTRY; slot++)
         {
@@ -122,7 +142,7 @@ static void restore_run(char *page, const struct command_run *run)
         struct abi_tuple tuple;
         uint32_t at = read_tuple(page, i, &tuple);
         if (!at) continue;
-        tuple.t_cid = run->command;
+        tuple.t_cid = run->command + run->step * (i - run->first);
         set_bits(&tuple.t_infomask, ABI_HEAP_COMBOCID, run->is_combo);
         memcpy(page + at, &tuple, sizeof tuple);
     }

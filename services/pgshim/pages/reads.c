@@ -170,16 +170,32 @@ static int read_pages(int fd, uint32_t block, uint32_t count, char *const *pages
     return 0;
 }
 
-int read_page(int fd, uint32_t block, char *page) { return read_pages(fd, block, 1, &page); }
+/* Logical decoding writes and reads its files a few bytes at a time. The buffer serves again while it has the page's checksum. */
+char *read_whole_page(int fd, uint32_t block)
+{
+    static char buffer[PAGE] __attribute__((aligned(4096)));
+    static uint64_t held_serial;
+    static uint32_t held_block;
+    struct page_state state;
+    char *page = buffer;
+    if (held_serial == fd_files[fd].serial && held_block == block && is_scratch(fd))
+    {
+        map_look(fd_files[fd].id, block, 1, &state, cache_tick());
+        if (state.sum == sum_of(page)) return page;
+    }
+    held_serial = fd_files[fd].serial, held_block = block;
+    if ((off_t) block * PAGE >= length_of_file(fd)) return memset(page, 0, PAGE);
+    return read_pages(fd, block, 1, &page) == 0 ? page : NULL;
+}
 
-/* Reads from `off` into one buffer. What is no whole page goes through a separate one. */
+/* Reads what is no whole page into one buffer. */
 static int read_parts(int fd, char *to, size_t length, off_t off)
 {
-    char page[PAGE] __attribute__((aligned(4096)));
     while (length > 0)
     {
         size_t skipped = (size_t) (off % PAGE), part = length < PAGE - skipped ? length : PAGE - skipped;
-        if (read_page(fd, (uint32_t) (off / PAGE), page) != 0) return -1;
+        const char *page = read_whole_page(fd, (uint32_t) (off / PAGE));
+        if (!page) return -1;
         memcpy(to, page + skipped, part);
         to += part, off += (off_t) part, length -= part;
     }

@@ -9,8 +9,11 @@
 ssize_t pages_preadv(int fd, const struct iovec *iov, int n, off_t off);
 ssize_t pages_read(int fd, void *buf, size_t count);
 
-/* Reads one page that begins inside the file, with zeros beyond its end. Returns 0, or -1 with errno. */
-int read_page(int fd, uint32_t block, char *page);
+/*
+ * Reads a page of which the caller wants a part, with zeros beyond the file's end. Returns NULL with errno, or a buffer that the caller may
+ * change and that lasts until the next call.
+ */
+char *read_whole_page(int fd, uint32_t block);
 
 /* For POSIX_FADV_WILLNEED. Returns false if the advice is for the kernel, because the first page is local. Preserves errno. */
 int prefetch_absent(int fd, off_t off, off_t length);

@@ -57,6 +57,13 @@ static int await_disk(int fd, off_t length)
     return has_room();
 }
 
+/* Growth that writes nothing needs no space now, but its pages may turn out to be pinned, as in a GIN index that is being built. */
+static int await_reserve(int fd, off_t length)
+{
+    if (!cache || is_small(fd, length)) return 1;
+    return __atomic_load_n(&cache->room, __ATOMIC_RELAXED) > -__atomic_load_n(&cache->low, __ATOMIC_RELAXED) / 2 || has_room();
+}
+
 /* After a failed write; hold no lock. Returns whether to try again. */
 static int await_room(struct room_wait *wait)
 {
@@ -139,7 +146,7 @@ static int grow(int fd, off_t length)
     {
         off_t end = length - size > GROWS_BY ? size + GROWS_BY : length;
         int is_stored = !skips_zeros(fd, end, &new_page), result = 0;
-        if (!may_grow(fd, end) || (is_stored && !await_disk(fd, end))) return -1;
+        if (!may_grow(fd, end) || !(is_stored ? await_disk(fd, end) : await_reserve(fd, end))) return -1;
         lock_word(lock_of(fd));
         if ((size = length_of_file(fd)) >= 0 && size < end) result = add_zeros(fd, size, end, is_stored);
         unlock_word(lock_of(fd));
@@ -157,6 +164,13 @@ static int enter_page(int fd, const struct change *c, int is_stored)
     uint32_t sum = is_stored || c->sum == SUM_ZEROS ? c->sum : SUM_ABSENT;
     struct map_hold hold = map_enter(fd_files[fd].id, c->block / CHUNK_PAGES);
     int result = map_create(&hold) ? save_details(hold.entry, c->block, &c->details) : -1;
+    if (result != 0 && hold.entry && is_stored)
+    {
+        /* The map has no space for its command IDs. */
+        static const struct page_details only_here = { .pinned = 1, .only = 1 };
+        result = save_details(hold.entry, c->block, &only_here);
+        if (c->details.lsn > hold.entry->newest) hold.entry->newest = c->details.lsn;
+    }
     if (result == 0)
     {
         hold.entry->sums[c->block % CHUNK_PAGES] = sum;
@@ -207,20 +221,20 @@ static int write_page(int fd, uint32_t block, const char *page, size_t length, o
     struct room_wait wait = { 0 };
     int may_drop;
     c.block = block, c.sum = sum_of(page), c.page = page, c.length = length;
-    if (end_of(&c) > size && !may_grow(fd, end_of(&c))) return -1;
+    if (end_of(&c) > size && !(may_grow(fd, end_of(&c)) && await_reserve(fd, end_of(&c)))) return -1;
     find_details(fd, page, &c.details);
     map_look(fd_files[fd].id, block, 1, &state, NO_USE);
     if (c.sum == SUM_ZEROS && fd_files[fd].is_main_fork) c.details.pinned = c.details.only = 0;
-    if (c.sum == SUM_ZEROS && skips_zeros(fd, end_of(&c), &state)) return leave_out(fd, &c, size);
+    if (c.sum == SUM_ZEROS && skips_zeros(fd, end_of(&c), &state) && leave_out(fd, &c, size) == 0) return 0;
 
     may_drop = !c.details.pinned && c.sum != SUM_ZEROS;
-    if (may_drop && !disk_takes(&state) && storage_has(fd, c.details.lsn)) return leave_out(fd, &c, size);
+    if (may_drop && !disk_takes(&state) && storage_has(fd, c.details.lsn) && leave_out(fd, &c, size) == 0) return 0;
     if (end_of(&c) > size && !await_disk(fd, end_of(&c))) return -1;
     if (!state.dirty && !is_small(fd, size)) await_writeback();
     while (keep(fd, &c, &state) != 0)
     {
         int error = errno;
-        if (may_drop && storage_has(fd, c.details.lsn)) return leave_out(fd, &c, size);
+        if (may_drop && storage_has(fd, c.details.lsn) && leave_out(fd, &c, size) == 0) return 0;
         errno = error;
         if (!await_room(&wait)) return -1;
     }
@@ -230,10 +244,9 @@ static int write_page(int fd, uint32_t block, const char *page, size_t length, o
 /* A checksum covers a whole page, so a part is written together with the rest. PostgreSQL does that only to temporary files. */
 static int write_part(int fd, const char *bytes, size_t length, off_t off, off_t size)
 {
-    char page[PAGE] __attribute__((aligned(4096)));
+    char *page = read_whole_page(fd, (uint32_t) (off / PAGE));
     off_t start = off / PAGE * PAGE, end = off + (off_t) length > size ? off + (off_t) length : size;
-    if (start >= size) memset(page, 0, PAGE);
-    else if (read_page(fd, (uint32_t) (off / PAGE), page) != 0) return -1;
+    if (!page) return -1;
     memcpy(page + (off - start), bytes, length);
     return write_page(fd, (uint32_t) (off / PAGE), page, end - start < PAGE ? (size_t) (end - start) : PAGE, size);
 }
@@ -261,12 +274,17 @@ ssize_t pages_pwritev(int fd, const struct iovec *iov, int n, off_t off)
 
 int pages_ftruncate(int fd, off_t length)
 {
-    char page[PAGE] __attribute__((aligned(4096)));
+    char page[PAGE];
     off_t size = length_of_file(fd), start = length / PAGE * PAGE;
     int result = 0;
     if (length < 0) { errno = EINVAL; return -1; }
     if (length >= size) return grow(fd, length);
-    if (length > start && read_page(fd, (uint32_t) (start / PAGE), page) != 0) return -1;
+    if (length > start)
+    {
+        const char *last = read_whole_page(fd, (uint32_t) (start / PAGE));
+        if (!last) return -1;
+        memcpy(page, last, PAGE);
+    }
     lock_word(lock_of(fd));
     if (length_of_file(fd) >= 0) result = resize_file(fd, fd_files[fd].id, start);
     unlock_word(lock_of(fd));

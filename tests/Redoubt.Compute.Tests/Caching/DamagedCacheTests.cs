@@ -5,6 +5,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests.Caching;
 
 /// <summary>Whatever happens to the cache's files, an answer is right, or an error for a page that only the cache had.</summary>
+[Full]
 public sealed class DamagedCacheTests
 {
     private const string Schema = """

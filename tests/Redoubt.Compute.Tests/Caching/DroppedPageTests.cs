@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests.Caching;
 
 /// <summary>A compute that drops every page it may gives the answers of one that keeps them all.</summary>
+[Full]
 public sealed class DroppedPageTests
 {
     private const string Evict = "SELECT count(pg_buffercache_evict(bufferid)) FROM pg_buffercache";
@@ -27,6 +28,7 @@ public sealed class DroppedPageTests
             UPDATE t SET n = n + 1 WHERE id % 3 = 0;
             FOR i IN 1..400 LOOP INSERT INTO t (n) VALUES (i); END LOOP;
             OPEN c;
+            FOR i IN 1..400 LOOP INSERT INTO t (id, n) VALUES (-i, i); END LOOP;
             UPDATE t SET n = n + 100 WHERE id % 6 = 0;
             DELETE FROM t WHERE id > 20200;
             PERFORM ({Evict});

@@ -100,5 +100,26 @@ public sealed class PageMapTests : IDisposable
         Assert.Equal(Stored(Key(100)), _path.Local(100));
     }
 
+    [Fact]
+    public void A_temporary_page_of_zeros_gives_its_space_back_without_being_sent()
+    {
+        _path.Write(0, new byte[Size]);
+        var (inode, length, allocated) = LocalFiles.State(_path.TableFile);
+        using var eviction = ChunkEviction.Open(_path.Files, new(_path.TableFile, default, Table, inode, length, allocated, TableName))!;
+        Assert.Equal(Size, eviction.Spill(0, new SpilledFiles([], "", "", epoch: 1), new byte[PageMap.ChunkLength]));
+        Assert.Equal(new byte[Size], _path.Local(0));
+    }
+
+    [Fact]
+    public void The_cache_shrinks_to_what_its_map_has_memory_for()
+    {
+        var budget = new DiskBudget(_path.Folder, sizeFile: null, keepFreePercent: 0) { MostByDefault = 1 << 30 };
+        long size = budget.Size;
+        budget.FitMap(allocated: 900 << 20, share: 1.5);
+        Assert.Equal(Math.Min(size, 600 << 20), budget.Size);
+        budget.FitMap(allocated: 1 << 20, share: 0.4);
+        Assert.Equal(size, budget.Size);
+    }
+
     public void Dispose() => _path.Dispose();
 }
