@@ -62,7 +62,7 @@ public sealed class DataDirectoryTests : IDisposable
         Directory.CreateDirectory(Path.Combine(data, "base", "5"));
         File.WriteAllText(Path.Combine(data, "base", "5", "1259"), "contents");
         string old = NewDirectory(data).Discard(data)!, file = Path.Combine(old, "base", "5", "1259");
-        File.WriteAllText(Path.Combine(old, LeftFolder.Mark), "0/2\n0/1\n");
+        new LeftFolder(old, End: 2, Written: 1).Save(new SavedMap([]));
 
         Assert.Equal("contents", AfterCleanup());
         LeftFolder.Forget(old);

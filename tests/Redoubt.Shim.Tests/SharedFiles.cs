@@ -1,8 +1,5 @@
 using System.Runtime.InteropServices;
 using Redoubt.Local.Toolchain;
-using Redoubt.Processes;
-using Redoubt.Processes.PageMaps;
-using Redoubt.Wal;
 
 namespace Redoubt.Shim.Tests;
 
@@ -38,24 +35,6 @@ internal sealed class SharedFiles
         ["REDOUBT_SHIM_MEMORY"] = _folder,
         ["REDOUBT_SHIM_COPY"] = "copy",
     };
-
-    /// <summary>Makes a page map in which all pages are local, except zeros in the named files, and returns its path.</summary>
-    public string MapPages(string data, params string[] withAbsent)
-    {
-        string path = Path.Combine(_folder, "map");
-        using var map = PageMap.Create(path, 0, OsAccount.ForPostgres());
-        foreach (string file in Directory.EnumerateFiles(data, "*", SearchOption.AllDirectories))
-        {
-            string name = Path.GetRelativePath(data, file);
-            var pages = RelPath.TryParse(name, out _) ? File.ReadAllBytes(file).Chunk(PageMap.PageSize) : [];
-            foreach (var (block, page) in pages.Index().Where(page => page.Item.Any(b => b != 0) || !withAbsent.Contains(name)))
-            {
-                map.Pin(FileId.Of(name), block, page);
-            }
-        }
-
-        return path;
-    }
 
     /// <summary>The mark of each block of a relation, as marks.c finds it.</summary>
     public Func<int, ulong> MarksOf(uint relation)

@@ -60,9 +60,7 @@ public sealed class SkippedReplayTests
         var files = new SharedFiles(skipping.Folder, major);
         await using var storage = new PageServer(files.Socket, primary.Data);
         await ReplayAsync(stock, primary, end, null);
-        var environment = await files.EnvironmentAsync();
-        environment["REDOUBT_SHIM_MAP"] = files.MapPages(skipping.Data, table, index);
-        await ReplayAsync(skipping, primary, end, environment);
+        await ReplayAsync(skipping, primary, end, await files.EnvironmentAsync());
 
         Assert.Empty(storage.Gets);
         Assert.All([table + "_vm", frozen, frozen + "_vm"], file => Assert.Equal(Read(stock, file), Read(skipping, file)));
@@ -110,6 +108,7 @@ public sealed class SkippedReplayTests
         byte[] all = Read(server, file);
         using var handle = File.OpenHandle(Path.Combine(server.Data, file), FileMode.Truncate, FileAccess.Write);
         RandomAccess.SetLength(handle, all.Length);
+        server.SparseFiles.Add(file);
         foreach (int block in Enumerable.Range(0, all.Length / Page).Where(isHeld))
         {
             RandomAccess.Write(handle, all.AsSpan(block * Page, Page), block * Page);

@@ -4,6 +4,7 @@ using Npgsql;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Shim.Tests;
 
@@ -26,6 +27,9 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     public string Folder { get; }
 
     public string Data => Path.Combine(Folder, "data");
+
+    /// <summary>In these files, pages of zeros are absent for pgshim. All other pages are local.</summary>
+    public HashSet<string> SparseFiles { get; } = [];
 
     public int Port { get; private set; }
 
@@ -64,6 +68,11 @@ internal sealed partial class TestPostgres : IAsyncDisposable
             start.Environment[name] = value;
         }
 
+        if (start.Environment.ContainsKey("REDOUBT_SHIM_SOCKET"))
+        {
+            start.Environment["REDOUBT_SHIM_MAP"] = MapPages();
+        }
+
         _process = Process.Start(start)!;
         var ready = new TaskCompletionSource();
         void Take(object _, DataReceivedEventArgs line)
@@ -93,6 +102,28 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     /// <summary>An immediate shutdown (SIGQUIT), after which the next start recovers.</summary>
     public Task CrashAsync() => EndAsync(3);
 
+    /// <summary>Makes the page map as an agent would, and returns its path.</summary>
+    private string MapPages()
+    {
+        string path = Path.Combine(Folder, "map");
+        using var map = PageMap.Create(path, 0, _account);
+        var names = Directory.EnumerateFiles(Data, "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(Data, file));
+        foreach (string name in names.Where(name => Tracked().IsMatch(name)))
+        {
+            byte[] pages = File.ReadAllBytes(Path.Combine(Data, name));
+            for (int block = 0; block < pages.Length / PageMap.PageSize; block++)
+            {
+                var page = pages.AsSpan(block * PageMap.PageSize, PageMap.PageSize);
+                if (page.ContainsAnyExcept((byte)0) || !SparseFiles.Contains(name))
+                {
+                    map.Pin(FileId.Of(name), block, page);
+                }
+            }
+        }
+
+        return path;
+    }
+
     private async Task EndAsync(int signal)
     {
         if (_process is { HasExited: false } process)
@@ -120,6 +151,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
                 long size = RandomAccess.GetLength(handle);
                 RandomAccess.SetLength(handle, 0);
                 RandomAccess.SetLength(handle, size);
+                copy.SparseFiles.Add(Path.GetRelativePath(copy.Data, file));
             }
         }
 

@@ -45,7 +45,7 @@ public sealed partial class SettingsTests
         string definition = File.ReadAllText(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"));
         string manual = File.ReadAllText(Repository.PathOf("docs", "reference", "configuration.md")).Split("\n## ")[1];
         Assert.NotEmpty(read);
-        Assert.All(read.Except(["REDOUBT_VOLUME_EXISTS"]), name =>
+        Assert.All(read.Except(["REDOUBT_VOLUME_EXISTS", "REDOUBT_TEST_DROP_PAGES"]), name =>
         {
             Assert.Contains($"'{name}'", definition, StringComparison.Ordinal);
             Assert.Contains($"has(self.{name})", definition, StringComparison.Ordinal);
