@@ -62,18 +62,6 @@ compete() {
   competitors=$!
 }
 
-# Files that were written lately are the likeliest to be read again.
-damage() {
-  local data file size
-  data=$(psql -XqAt "$redoubt/postgres" -c 'SHOW data_directory')
-  while sleep 0.5; do
-    for file in $(find "$data"/{base,global,pg_xact,pg_multixact} -type f -size +0 -mmin -0.2 -name '[0-9]*' 2>/dev/null | shuf -n 20); do
-      size=$(stat -c %s "$file" 2>/dev/null) && [ "$size" != 0 ] && [ ! -e "${file%_*}_init" ] && [ ! -e "${file}_init" ] || continue
-      printf x | dd of="$file" bs=1 seek=$((SRANDOM % size)) conv=notrunc,nocreat status=none 2>/dev/null || true
-    done
-  done
-}
-
 run() {
   local side=$1 server=$2 file setting
   mkdir -p "$scratch/$side/results" && chmod -R 777 "$scratch/$side"
@@ -104,7 +92,7 @@ run() {
   compete
 }
 
-[ "${PAGES:-}" != damaged ] || { damage & damaging=$!; }
+[ "${PAGES:-}" != damaged ] || { tests/damage-caches.sh "$(psql -XqAt "$redoubt/postgres" -c 'SHOW data_directory')/.." & damaging=$!; }
 run redoubt "$redoubt" &
 ours=$!
 run stock "$stock"
