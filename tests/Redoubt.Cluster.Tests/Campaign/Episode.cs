@@ -91,7 +91,7 @@ internal sealed class Episode
                 options = [.. options, "--storage-pool", pool.Paths.Folder];
             }
 
-            await cluster.UpAsync(plan.Postgres, "wal_level: logical", plan.Copies, options);
+            await cluster.UpAsync(plan.Postgres, $"wal_level: logical, shared_buffers: {TestBuffers.Size}", plan.Copies, options);
             await cluster.SqlAsync("postgres", $"CREATE DATABASE {LedgerDatabase.Database}");
             await cluster.SqlAsync(LedgerDatabase.Database, LedgerDatabase.Schema);
             await using var subject = new Subject(plan, cluster, archive, (await cluster.StatusAsync()).Endpoints!);

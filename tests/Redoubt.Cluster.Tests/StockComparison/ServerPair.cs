@@ -17,7 +17,7 @@ internal sealed class ServerPair(TestCluster cluster, StockPostgres stock, Journ
     private static readonly Dictionary<string, string> Parameters = new()
     {
         ["autovacuum"] = "off", ["checkpoint_timeout"] = "1d", ["max_wal_size"] = "4GB", ["wal_level"] = "logical",
-        ["max_prepared_transactions"] = $"{Batch.Size}", ["max_locks_per_transaction"] = "256",
+        ["max_prepared_transactions"] = $"{Batch.Size}", ["max_locks_per_transaction"] = "256", ["shared_buffers"] = TestBuffers.Size,
     };
 
     private static readonly Dictionary<string, string> StockParameters = new(Parameters)
