@@ -25,7 +25,7 @@
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
- *   REDOUBT_SHIM_DEFERRED    list of the files that are created at first use, relative to REDOUBT_SHIM_DATA; missing: all exist
+ *   REDOUBT_SHIM_DEFERRED    list of the files that are created at first use; missing: all exist
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
  */
 #include "base/system.h"

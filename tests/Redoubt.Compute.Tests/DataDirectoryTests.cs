@@ -93,7 +93,7 @@ public sealed class DataDirectoryTests : IDisposable
             var data = new BootstrapData { Forks = ForkSizes.Of(forks) };
             for (int life = 0; life < 12; life++)
             {
-                var directory = NewDirectory(Path.Combine(small, "pgdata"), defersFiles: false);
+                var directory = NewDirectory(Path.Combine(small, "pgdata"));
                 directory.Recreate();
                 directory.Write(data, new Dictionary<RelFileLocator, byte[]>());
             }
@@ -106,8 +106,8 @@ public sealed class DataDirectoryTests : IDisposable
         }
     }
 
-    private static DataDirectory NewDirectory(string data, bool defersFiles = true) =>
-        new(data, PgVersion.Pg17, new OsAccount(Environment.UserName, 0, 0, MustChange: false)) { DefersFiles = defersFiles };
+    private static DataDirectory NewDirectory(string data) =>
+        new(data, PgVersion.Pg17, new OsAccount(Environment.UserName, 0, 0, MustChange: false));
 
     private static bool Mount(string type, string options, string folder) => Run("mount", "-t", type, "-o", options, type, folder);
 

@@ -25,6 +25,8 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
 
     public string Root => root;
 
+    public PgVersion Version => version;
+
     /// <summary>Null where all files exist.</summary>
     public DeferredFiles? Deferred { get; init; }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -13,8 +14,8 @@ namespace Redoubt.Compute.Cache;
 /// </summary>
 internal sealed class DeferredFiles : IDisposable
 {
-    /// <summary>In the data directory, in a folder that base backups leave out.</summary>
-    public const string ListPath = "pg_stat_tmp/deferred-files";
+    /// <summary>Where a clean stop saves the list: in the data directory, in a folder that base backups leave out.</summary>
+    public const string SavedPath = "pg_stat_tmp/deferred-files";
 
     private const uint Magic = 0x31464452; // RDF1
     private const int CountAt = 4;
@@ -25,18 +26,22 @@ internal sealed class DeferredFiles : IDisposable
     private readonly PgVersion _version;
     private readonly OsAccount _owner;
     private readonly FileLocks _locks;
+    private readonly PageMap _map;
     private readonly SafeFileHandle _list;
     private readonly Lazy<ForkSizes> _forks;
 
-    public DeferredFiles(string root, PgVersion version, OsAccount owner, FileLocks locks)
+    public DeferredFiles(string root, PgVersion version, OsAccount owner, FileLocks locks, PageMap map)
     {
-        (_root, _version, _owner, _locks) = (root, version, owner, locks);
-        _list = File.OpenHandle(Path.Combine(root, ListPath), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        (_root, _version, _owner, _locks, _map) = (root, version, owner, locks, map);
+        _list = File.OpenHandle(PathBeside(map.Location), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         _forks = new Lazy<ForkSizes>(() =>
             new ForkSizes(Read(HeaderLength, BinaryPrimitives.ReadInt32LittleEndian(Read(CountAt, sizeof(int))) * PackedFork.Length)));
     }
 
     private int StatesAt => HeaderLength + _forks.Value.Bytes.Length;
+
+    /// <summary>The list has the lengths of files, so it is in shared memory with the page map, and not on the disk.</summary>
+    public static string PathBeside(string map) => Path.ChangeExtension(map, "deferred");
 
     /// <summary>
     /// A fork of several segments is not deferred: <c>mdnblocks</c> takes any failure to open a later segment for the relation's end, so a
@@ -72,7 +77,9 @@ internal sealed class DeferredFiles : IDisposable
             if (Read(StatesAt + entry, 1)[0] != 0)
             {
                 long length = (long)_forks.Value.All[entry].Blocks * PageRedo.PageSize;
-                NativeFile.CreateSparse(Path.Combine(_root, RelPath.RelationFile(_version, rel, fork)), length, _owner);
+                string name = RelPath.RelationFile(_version, rel, fork);
+                NativeFile.CreateSparse(Path.Combine(_root, name), length, _owner);
+                _map.SetLength(name, length);
                 RandomAccess.Write(_list, [0], StatesAt + entry);
             }
         }
@@ -105,6 +112,6 @@ internal sealed class DeferredFiles : IDisposable
     private byte[] Read(int offset, int length)
     {
         var bytes = new byte[length];
-        return RandomAccess.Read(_list, bytes, offset) == length ? bytes : throw new IOException($"{ListPath} is cut off");
+        return RandomAccess.Read(_list, bytes, offset) == length ? bytes : throw new IOException("the list of deferred files is cut off");
     }
 }

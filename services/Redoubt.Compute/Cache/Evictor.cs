@@ -240,7 +240,7 @@ internal sealed class Evictor : IDisposable
         _files.Look();
         if (_files.IsComplete)
         {
-            _facts.ForgetMissing(rel => _files.Seen.Contains(rel) || wasDeferred(rel), readPoint);
+            _facts.ForgetMissing(rel => _files.Seen.Contains(rel) || wasDeferred(rel) || IsMapped(rel), readPoint);
         }
 
         Spilled.ForgetMissing(_files.Root);
@@ -256,6 +256,10 @@ internal sealed class Evictor : IDisposable
         _budgetedAt = _lookedAt = Environment.TickCount64;
         _lookMs = (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
     }
+
+    /// <summary>A file that was deleted from outside is still in the map, and comes back at its next use.</summary>
+    private bool IsMapped(RelFileLocator rel) =>
+        _cache.Map.Look(FileId.Of(RelPath.RelationFile(_cache.Version, rel, Fork.Main)), MapEntry.OfFile).Serial != 0;
 
     /// <summary>Evicts what was not used for longest until so many bytes are free, or nothing more can go.</summary>
     /// <returns>Bytes freed.</returns>

@@ -33,7 +33,7 @@ internal sealed class LocalCache : IDisposable
         KeepsPages = options.KeepsPages;
         Page = new CachePage(files.CachePage) { MostEntries = (uint)Math.Min(files.MapBytes / MapEntry.Size, int.MaxValue) };
         Locks = new FileLocks(files.Locks);
-        Deferred = new DeferredFiles(options.PgData, options.PgVersion, files.Owner, Locks);
+        Deferred = new DeferredFiles(options.PgData, options.PgVersion, files.Owner, Locks, files.Map);
         _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, files.Map) { Deferred = Deferred };
         _prefetchBytes = (long)options.CacheSizeMb << 20;
         IsStorageRemote = !options.Segments.All(segment => segment.Address.IsLoopback);

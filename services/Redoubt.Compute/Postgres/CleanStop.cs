@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Hashing;
 using Redoubt.Compute.Cache;
 using Redoubt.Processes;
 using Redoubt.Processes.PageMaps;
@@ -28,6 +27,7 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
     private readonly string _path = root + ".clean";
     private readonly string _relations = root + ".relations";
     private readonly string _map = root + ".map";
+    private readonly string _deferred = Path.Combine(root, DeferredFiles.SavedPath);
 
     /// <summary>PostgreSQL ended cleanly.</summary>
     /// <param name="first">Where the log in its files begins.</param>
@@ -37,7 +37,8 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
     {
         SealedFile.Write(_relations, facts.Relations().Bytes);
         SealedFile.Write(_map, SavedMap.Of(map, withFiles: true).Bytes);
-        File.WriteAllText(_path, $"{Identity()}\n{first}\n{Format}\n{HashOfList()}\n");
+        SealedFile.Write(_deferred, File.ReadAllBytes(DeferredFiles.PathBeside(map.Location)));
+        File.WriteAllText(_path, $"{Identity()}\n{first}\n{Format}\n");
     }
 
     /// <summary>Where the log of the directory begins, if PostgreSQL ended cleanly in it; null: it cannot be gone on with. It is asked once: from then on nobody knows.</summary>
@@ -50,14 +51,16 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
             var state = lines switch
             {
                 [var identity, ..] when identity != Identity() => null,
-                [_, var first] => new State(Lsn.Parse(first), null, null),
-                [_, var first, FormatWithoutMap] => new State(Lsn.Parse(first), new ForkSizes(File.ReadAllBytes(_relations)), null),
-                [_, var first, Format, var list] when list == HashOfList() =>
-                    new State(Lsn.Parse(first), new ForkSizes(SealedFile.Read(_relations)), new SavedMap(SealedFile.Read(_map))),
+                [_, var first] => new State(Lsn.Parse(first), null, null, null),
+                [_, var first, FormatWithoutMap] =>
+                    new State(Lsn.Parse(first), new ForkSizes(File.ReadAllBytes(_relations)), File.ReadAllBytes(_deferred), null),
+                [_, var first, Format] => new State(
+                    Lsn.Parse(first), new(SealedFile.Read(_relations)), SealedFile.Read(_deferred), new(SealedFile.Read(_map))),
                 _ => null,
             };
             File.Delete(_relations);
             File.Delete(_map);
+            File.Delete(_deferred);
             return state;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or InvalidDataException)
@@ -65,9 +68,6 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
             return null;
         }
     }
-
-    /// <summary>The list has the lengths of the files that nobody has opened.</summary>
-    private string HashOfList() => Convert.ToHexString(XxHash128.Hash(File.ReadAllBytes(Path.Combine(root, DeferredFiles.ListPath))));
 
     private string Identity()
     {
@@ -77,6 +77,7 @@ internal sealed class CleanStop(string root, string volume, PgVersion version)
 
     /// <param name="LogBegan">Where the WAL in the files begins.</param>
     /// <param name="Relations"><see cref="KnownRelations.ToList"/>; null from releases up to 0.3.0, which deferred no files.</param>
+    /// <param name="Deferred">The list of <see cref="DeferredFiles"/>; null with <paramref name="Relations"/>.</param>
     /// <param name="Pages">Null from releases up to 0.4.0.</param>
-    public sealed record State(Lsn LogBegan, ForkSizes? Relations, SavedMap? Pages);
+    public sealed record State(Lsn LogBegan, ForkSizes? Relations, byte[]? Deferred, SavedMap? Pages);
 }

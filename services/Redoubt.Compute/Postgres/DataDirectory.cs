@@ -36,9 +36,6 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
 
     public string Root => root;
 
-    /// <summary>False for a server that runs without pgshim.</summary>
-    public bool DefersFiles { get; init; } = true;
-
     /// <summary>Gets the files and pages that are written; null for a server that runs without pgshim.</summary>
     public PageMap? Map { get; set; }
 
@@ -385,6 +382,14 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         NativeFile.ChangeOwner(full, owner);
     }
 
+    /// <summary>Writes the list of <see cref="DeferredFiles"/>.</summary>
+    public void WriteDeferred(byte[] list)
+    {
+        string path = DeferredFiles.PathBeside(Map!.Location);
+        NativeFile.CreateZeroed(path, list.Length, owner);
+        File.WriteAllBytes(path, list);
+    }
+
     /// <summary>Writes a file of an unlogged relation.</summary>
     private void WritePages(string path, ReadOnlySpan<byte> pages)
     {
@@ -443,9 +448,9 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
             }
         }
 
-        if (DefersFiles)
+        if (Map is not null)
         {
-            WriteFile(DeferredFiles.ListPath, DeferredFiles.Encode(forks.Where(DeferredFiles.CanDefer), version));
+            WriteDeferred(DeferredFiles.Encode(forks.Where(DeferredFiles.CanDefer), version));
             forks = forks.Where(f => !DeferredFiles.CanDefer(f));
         }
 

@@ -174,7 +174,7 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_PORT"] = _options.Port.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
-        ["REDOUBT_SHIM_DEFERRED"] = DeferredFiles.ListPath,
+        ["REDOUBT_SHIM_DEFERRED"] = DeferredFiles.PathBeside(MapFile),
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),
     };
 

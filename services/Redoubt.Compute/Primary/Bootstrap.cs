@@ -112,11 +112,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
                 UnmappedDirectory.Migrate(_directory, run.Files.Map, data.Forks);
             }
 
-            if (cleanStop.Relations is null)
-            {
-                _directory.WriteMissing(DeferredFiles.ListPath, DeferredFiles.Encode(ForkSizes.Empty, _options.PgVersion));
-            }
-
+            _directory.WriteDeferred(cleanStop.Deferred ?? DeferredFiles.Encode(ForkSizes.Empty, _options.PgVersion));
             control.UnloggedLsn = ControlState.FromControlFile(_options.PgVersion, controlFile).UnloggedLsn;
             run.StoredUnlogged = _unlogged.Take(control.LastRecordStart);
             log = await ReuseDirectoryAsync(stored, cleanStop.LogBegan, stop).ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
     private const int BatchesAtOnce = 8;
     private readonly ConcurrentDictionary<PageKey, UInt128> _slruPages = [];
 
-    public DataDirectory Files { get; } = new(scratch.Old, control.Version, scratch.Account) { DefersFiles = false };
+    public DataDirectory Files { get; } = new(scratch.Old, control.Version, scratch.Account);
 
     /// <summary>The files that were not fetched.</summary>
     public List<(PageFile File, (ulong Inode, long Born) Identity)> Holes { get; } = [];

@@ -30,9 +30,12 @@ public sealed unsafe class PageMap : IDisposable
     {
         _file = new MappedFile(path, LengthFor(buckets, Capacity));
         _memory = _file.Start;
-        _buckets = buckets;
+        (Location, _buckets) = (path, buckets);
         Entries = new MapArena(path, _memory, LengthFor(buckets, 0));
     }
+
+    /// <summary>The path of its shared memory.</summary>
+    public string Location { get; }
 
     /// <summary>Bytes of pages that were written, and that the disk may not have yet.</summary>
     public long Dirty => Counter(DirtyAt);

@@ -15,7 +15,7 @@
 
 static const char *const FORKS[] = { "", "_fsm", "_vm", "_init" };
 
-static char list_path[MAX_PATH_LEN];
+static char list_path[PATH_MAX];
 static struct stat list_stat;
 static const struct deferred_header *header;
 static const struct deferred_entry *entries;
@@ -155,7 +155,7 @@ long entry_in_folder(struct deferred_range folder, const char *name)
     return parse_name(name, &key) ? find_entry(&key) : NOT_LISTED;
 }
 
-/* The list has the owner, the mode and the device of a relation file. */
+/* The list has the owner and the mode of a relation file. */
 void deferred_stat(long entry, struct stat *st)
 {
     *st = list_stat;
@@ -176,11 +176,19 @@ static int close_after(int fd, int succeeded)
 
 static int create_file(int root, const char *path, long entry)
 {
+    off_t length = (off_t) entries[entry].blocks * PAGE;
     int fd = sys_openat(root, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    return fd >= 0 && close_after(fd, syscall(SYS_ftruncate, fd, (off_t) entries[entry].blocks * PAGE) == 0);
+    return fd >= 0 && close_after(fd, syscall(SYS_ftruncate, fd, length) == 0) && enter_file(path, length) == 0;
 }
 
-/* Not through the mapping, where a full disk would raise SIGBUS. */
+/* A process that died while it created the file may have entered it. */
+static int drop_file(int root, const char *path)
+{
+    remove_file(file_id(path));
+    return syscall(SYS_unlinkat, root, path, 0) == 0 || errno == ENOENT;
+}
+
+/* The mapping is read-only, so that no stray write changes a length. */
 static int mark_settled(int root, long entry)
 {
     int fd = sys_openat(root, list_path, O_WRONLY | O_CLOEXEC, 0);
@@ -199,7 +207,7 @@ static enum outcome settle(int root, long entry, int keeps_file)
     lock_word(lock);
     if (is_deferred(entry))
     {
-        int is_done = keeps_file ? create_file(root, path, entry) : syscall(SYS_unlinkat, root, path, 0) == 0 || errno == ENOENT;
+        int is_done = keeps_file ? create_file(root, path, entry) : drop_file(root, path);
         outcome = is_done && mark_settled(root, entry) ? SETTLED : FAILED;
     }
     unlock_word(lock);

@@ -2,7 +2,7 @@
  * Relation files that a bootstrap has only listed (docs/internals/deferred-files.md). The agent shares the list (DeferredFiles.cs).
  *
  * While its entry is deferred, a file exists and is all holes, whatever the file system has under its name. Every call that could change
- * the file first settles the entry, once and for good. From then on only the file system counts.
+ * the file first settles the entry, once and for good. From then on the page map describes it.
  *
  * The list is a struct deferred_header, the entries in ascending order, and a byte for each that is 1 while it is deferred.
  */
@@ -26,7 +26,7 @@ struct deferred_entry { uint32_t tablespace, database, relation, fork, blocks; }
 /* The entries of one database's folder. */
 struct deferred_range { long first, end; };
 
-/* The list's path is relative to the data directory. In a program that the server has started, this creates all files. */
+/* The list is in shared memory. In a program that the server has started, this creates all files. */
 void deferred_start(const char *list);
 
 /* These preserve errno. A relative path starts at dir, as for openat. */

@@ -45,6 +45,8 @@ static uint64_t add_file(struct file_id id, const char *path, off_t length)
     return serial;
 }
 
+int enter_file(const char *path, off_t length) { return look_up(file_id(path)).serial || add_file(file_id(path), path, length) ? 0 : -1; }
+
 /* Reads go by the map, so only other programs would notice a failure. */
 static void restore_length(int fd, const char *path, off_t found, off_t length)
 {
@@ -98,8 +100,8 @@ int resize_file(int fd, struct file_id id, off_t length)
     return 0;
 }
 
-/* The caller holds the file's lock. The length goes first, so that no reader finds pages absent that were only here. */
-static void remove_file(struct file_id id)
+/* The length goes first, so that no reader finds pages absent that were only here. */
+void remove_file(struct file_id id)
 {
     struct map_hold hold = map_enter(id, NUMBER_FILE);
     off_t length = hold.entry ? (off_t) hold.entry->length : 0;
@@ -137,4 +139,41 @@ int recreate_if_mapped(const char *path)
     unlock_word(lock_of_key(id.low));
     errno = saved;
     return fd >= 0;
+}
+
+int mend_file(const char *path, off_t found)
+{
+    struct file_state state = look_up(file_id(path));
+    int saved = errno, fd;
+    if (!state.serial || state.length == found) return 0;
+    if (found < 0) recreate_if_mapped(path);
+    if ((fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0)) >= 0)
+    {
+        open_in_map(fd, path);
+        sys_close(fd);
+    }
+    errno = saved;
+    return 1;
+}
+
+/* The entry is read without its lock, so only the hold proves what it is. */
+static int copy_name(const struct map_entry *entry, char *name)
+{
+    struct map_hold hold = map_enter(entry->id, NUMBER_FILE);
+    int is_named = hold.entry && hold.entry->extra;
+    if (is_named) memcpy(name, map_entries[hold.entry->extra].path, MAX_PATH_LEN);
+    map_exit(&hold);
+    return is_named;
+}
+
+void mend_folder(const char *folder)
+{
+    char name[MAX_PATH_LEN];
+    size_t n = strlen(folder);
+    int saved = errno;
+    for (uint32_t index = 1; index < __atomic_load_n(&page_map->top, __ATOMIC_ACQUIRE); index++)
+        if (map_entries[index].number == NUMBER_FILE && copy_name(map_entries + index, name) && !strncmp(name, folder, n) && name[n] == '/'
+            && syscall(SYS_faccessat, AT_FDCWD, name, F_OK) != 0 && errno == ENOENT)
+            mend_file(name, -1);
+    errno = saved;
 }

@@ -1,5 +1,5 @@
 /*
- * The page map's entries of files. The map has a file's length from its first open, and the file follows the map. So a file that was cut
+ * The page map's entries of files. The map has a file's length from its creation, and the file follows the map. So a file that was cut
  * or deleted from outside hides no rows: its pages fail their checksums, and are fetched again. Paths are relative to the data directory.
  */
 #ifndef PGSHIM_LENGTHS_H
@@ -10,6 +10,10 @@
 
 /* Call it after each open. Returns the serial number of the file's entry, or 0 with errno. */
 uint64_t open_in_map(int fd, const char *path);
+
+/* For a file that is created with absent pages, and not opened. Both need only the lock of its entry in the deferred list. */
+int enter_file(const char *path, off_t length);
+void remove_file(struct file_id id);
 
 /* Negative if the file with that serial number was unlinked. */
 off_t length_in_map(struct file_id id, uint64_t serial);
@@ -26,6 +30,15 @@ int unlink_in_map(const char *path);
 
 /* Makes an empty file if the map has one that the file system lacks. Returns whether it is there then. Preserves errno. */
 int recreate_if_mapped(const char *path);
+
+/*
+ * Gives a file of the map its name and length back. `found` is its length on the disk, or negative if it is missing. Returns whether the
+ * map disagreed. Preserves errno.
+ */
+int mend_file(const char *path, off_t found);
+
+/* Brings back the files of the map that a folder lacks. It reads the whole map. */
+void mend_folder(const char *folder);
 
 /* A descriptor that can write the file, which the caller closes if it is not fd. PostgreSQL opens SLRU files read-only. */
 int writable(int fd);

@@ -73,6 +73,8 @@ const char *tracked_path(const char *p)
     if (!strncmp(p, "pg_xact/", 8)) return is_slru_name(p + 8) ? p : NULL;
     if (!strncmp(p, "pg_multixact/offsets/", 21)) return is_slru_name(p + 21) ? p : NULL;
     if (!strncmp(p, "pg_multixact/members/", 21)) return is_slru_name(p + 21) ? p : NULL;
+    if (!strncmp(p, "pg_subtrans/", 12)) return is_slru_name(p + 12) ? p : NULL;
+    if (!strncmp(p, "pg_serial/", 10) || !strncmp(p, "pg_notify/", 10)) return is_slru_name(p + 10) ? p : NULL;
     if (!strncmp(p, "pg_commit_ts/", 13)) return is_slru_name(p + 13) ? p : NULL;
     return NULL;
 }

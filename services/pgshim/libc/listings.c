@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "../base/dlsym.h"
+#include "../base/process.h"
 #include "../files/deferred.h"
 #include "../files/descriptors.h"
 #include "../wal/kept_files.h"
@@ -85,10 +86,25 @@ static struct dirent *next_entry(DIR *stream)
     return NULL;
 }
 
+/*
+ * A base backup or a copy of a database would leave out a file that was deleted from outside. The postmaster only cleans up, and pg_notify
+ * is listed too often.
+ */
+static void mend_listed(const char *path)
+{
+    char file[MAX_PATH_LEN];
+    const char *rel;
+    if (!postmaster_pid || *postmaster_pid == getpid() || snprintf(file, sizeof file, "%s/1000", path) >= (int) sizeof file) return;
+    if (!(rel = mapped_name(AT_FDCWD, file)) || !tracked_path(rel) || !strncmp(rel, "pg_notify/", 10)) return;
+    *strrchr(file, '/') = 0;
+    mend_folder(rel);
+}
+
 EXPORT DIR *opendir(const char *path)
 {
     struct deferred_range folder = deferred_folder(AT_FDCWD, path);
     REAL(opendir);
+    mend_listed(path);
     invalidate_lost_slots(path);
     return begin(real(path), folder);
 }

@@ -5,6 +5,7 @@
 #include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
+#include "../pages/init_files.h"
 #include "../sessions/session.h"
 #include "../wal/kept_files.h"
 
@@ -44,6 +45,7 @@ EXPORT int rename(const char *from, const char *to)
     int result;
     if (is_active && to[0] == 'p') stay_standby(to);
     if (settle_file(AT_FDCWD, from) != 0 || settle_file(AT_FDCWD, to) != 0) return -1;
+    if (is_active && is_init_file(to) && seal_init_file(from) != 0) return -1;
     forget_pages(from);
     forget_pages(to);
     word = lock_log_file(from);

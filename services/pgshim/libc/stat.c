@@ -1,11 +1,20 @@
-/* libc's calls that ask about a file by its name. They answer for a deferred file without creating it. */
+/* libc's calls that ask about a file by its name. They answer as the page map does, and for a deferred file without creating it. */
 #include "../files/deferred.h"
+#include "../files/descriptors.h"
+
+static int stat_mended(int dir, const char *path, struct stat *st, int flags)
+{
+    const char *rel = path ? mapped_name(dir, path) : NULL;
+    int result = (int) syscall(SYS_newfstatat, dir, path, st, flags);
+    if (!rel || (result != 0 && errno != ENOENT) || !mend_file(rel, result == 0 ? st->st_size : -1)) return result;
+    return (int) syscall(SYS_newfstatat, dir, path, st, flags);
+}
 
 /* On both architectures, struct stat and struct stat64 are the kernel's. */
 static int stat_at(int dir, const char *path, void *st, int flags)
 {
     long entry = deferred_file(dir, path);
-    if (entry == NOT_LISTED) return (int) syscall(SYS_newfstatat, dir, path, st, flags);
+    if (entry == NOT_LISTED) return stat_mended(dir, path, st, flags);
     deferred_stat(entry, st);
     return 0;
 }
@@ -34,6 +43,8 @@ REPLACE(__fxstatat64, (UNUSED int version, int dir, const char *path, void *st, 
 /* GetNewRelFileNumber takes any failure to mean that the number is free. */
 EXPORT int access(const char *path, int mode)
 {
+    const char *rel = mapped_name(AT_FDCWD, path);
+    if (rel) recreate_if_mapped(rel);
     if (deferred_file(AT_FDCWD, path) == NOT_LISTED) return (int) syscall(SYS_faccessat, AT_FDCWD, path, mode);
     if (mode & X_OK) { errno = EACCES; return -1; }
     return 0;

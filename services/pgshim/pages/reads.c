@@ -60,13 +60,13 @@ static int await_storage(int fd, uint64_t lsn)
     return 1;
 }
 
-/* Returns 0 if the page is to be read again, or -1 with EIO. */
+/* Returns 0 if the page is to be read again, or -1 with EIO. A free space map only gives hints, so zeros can replace its page. */
 static int replace_damaged(int fd, uint32_t block, const struct page_state *state)
 {
     uint64_t lsn = lsn_of(fd, state);
     struct map_hold hold;
-    int is_same;
-    if (state->only || !await_storage(fd, lsn))
+    int is_lost = state->only || !await_storage(fd, lsn), is_same;
+    if (is_lost && !strstr(fd_paths[fd], "_fsm"))
     {
         add_to(&page_map->lost, 1);
         dprintf(2, "pgshim: block %u of %s is damaged on the cache's disk, and storage does not have it\n", block, fd_paths[fd]);
@@ -77,15 +77,16 @@ static int replace_damaged(int fd, uint32_t block, const struct page_state *stat
     is_same = hold.entry && hold.entry->sums[block % CHUNK_PAGES] == state->sum && hold.entry->written_at == state->written_at;
     if (is_same)
     {
-        hold.entry->sums[block % CHUNK_PAGES] = SUM_ABSENT;
+        hold.entry->sums[block % CHUNK_PAGES] = is_lost ? SUM_ZEROS : SUM_ABSENT;
         set_bits(&hold.entry->pinned, bit_of(block), 0);
-        if (lsn > hold.entry->dropped) hold.entry->dropped = lsn;
+        if (!is_lost && lsn > hold.entry->dropped) hold.entry->dropped = lsn;
         hold.bucket->changes++;
     }
     map_exit(&hold);
     if (!is_same) return 0;
     add_to(&page_map->damaged, 1);
-    dprintf(2, "pgshim: block %u of %s is damaged on the cache's disk, and is fetched again\n", block, fd_paths[fd]);
+    dprintf(2, "pgshim: block %u of %s is damaged on the cache's disk, and is %s\n", block, fd_paths[fd],
+            is_lost ? "emptied" : "fetched again");
     return 0;
 }
 

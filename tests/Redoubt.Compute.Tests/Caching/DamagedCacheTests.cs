@@ -69,7 +69,7 @@ public sealed class DamagedCacheTests
         await agent.RunAsync("UPDATE t SET amount = 0", "UPDATE t SET amount = 1000", "VACUUM t");
         Action[] accidents =
         [
-            () => File.WriteAllBytes(file, File.ReadAllBytes(file)[..(5 * PageRedo.PageSize)]),
+            () => Cut(file),
             () => File.AppendAllBytes(file, older),
             () => File.WriteAllBytes(file, older),
             () => File.Delete(file),
@@ -84,6 +84,93 @@ public sealed class DamagedCacheTests
             agent = await volume.StartSmallAsync("one");
             Assert.Equal(Right, await agent.QueryAsync(Total));
         }
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_database_has_the_files_that_were_cut_or_deleted_and_not_read_since()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync(Schema, "CREATE TABLE u AS TABLE t", "CREATE TABLE v AS TABLE t");
+        string[] files = [await agent.FileOfAsync("t"), await agent.FileOfAsync("u"), await agent.FileOfAsync("v")];
+        string size = await agent.QueryAsync("SELECT pg_relation_size('t')");
+        Assert.Equal(0, await agent.StopAsync());
+        Cut(files[0]);
+        File.Delete(files[1]);
+        Array.ForEach(Directory.GetFiles(Path.GetDirectoryName(files[2])!, Path.GetFileName(files[2]) + "*"), File.Delete);
+
+        agent = await volume.StartSmallAsync("one");
+        await Wait.UntilAsync("the first look at the files", async () => !(await agent.MetricsAsync()).Contains("disk_used_bytes 0\n"));
+        Assert.Equal(size, await agent.QueryAsync("SELECT pg_relation_size('t')"));
+        Assert.Equal("10000", await agent.QueryAsync("SELECT count(*) FROM v"));
+        await agent.AskAsync("CREATE DATABASE copy TEMPLATE postgres STRATEGY file_copy", "postgres");
+        Assert.Equal("10000", await agent.AskAsync("SELECT count(*) FROM u", "postgres", database: "copy"));
+    }
+
+    [Fact]
+    public async Task A_file_that_was_created_and_never_opened_keeps_its_length()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync(Schema);
+        agent.KillAndWipe();
+        agent = await volume.StartSmallAsync("two");
+        await agent.ExecuteAsync("COPY (SELECT 1) TO PROGRAM 'cat >/dev/null'"); // creates all files
+        Cut(await agent.FileOfAsync("t"));
+        Assert.Equal(Right, await agent.QueryAsync(Total));
+        Assert.False(File.Exists(Path.Combine(agent.Folder, "pgdata", Cache.DeferredFiles.SavedPath)));
+    }
+
+    [Fact]
+    public async Task A_damaged_relation_cache_file_is_made_again()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        const string Query = "SELECT relnatts FROM pg_class WHERE relname = 'pg_proc'";
+        string right = await agent.QueryAsync(Query), path = Path.Combine(agent.Folder, "pgdata/base/5/pg_internal.init");
+        var written = File.GetLastWriteTimeUtc(path);
+        Assert.Equal(right, await agent.QueryAsync(Query));
+        Assert.Equal(written, File.GetLastWriteTimeUtc(path));
+
+        Flip(path, File.ReadAllBytes(path).AsSpan().IndexOf("relnatts\0"u8));
+        Assert.Equal(right, await agent.QueryAsync(Query));
+    }
+
+    [Fact]
+    public async Task A_snapshot_never_takes_a_damaged_page_of_subtransactions_for_true()
+    {
+        static string Inserts(int count, string table) =>
+            $"DO $$ BEGIN FOR i IN 1..{count} LOOP BEGIN INSERT INTO {table} VALUES (i); EXCEPTION WHEN others THEN END; END LOOP; END $$";
+
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync("CREATE TABLE t (i int)", "CREATE TABLE filler (i int)");
+        await using var source = NpgsqlDataSource.Create(agent.ConnectionString);
+        await using var writer = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        await using var reader = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        await RunAsync(writer, $"BEGIN; {Inserts(200, "t")}");
+        await agent.ExecuteAsync("INSERT INTO filler VALUES (0)");
+        await RunAsync(reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        await RunAsync(writer, "COMMIT");
+
+        // More pages than its 16 buffers hold.
+        await agent.RunAsync(Inserts(40_000, "filler"), "CHECKPOINT");
+        string path = Path.Combine(agent.Folder, "pgdata/pg_subtrans/0000");
+        File.WriteAllBytes(path, new byte[new FileInfo(path).Length]);
+        var error = await Assert.ThrowsAsync<PostgresException>(() => RunAsync(reader, "SELECT count(*) FROM t"));
+        Assert.Equal(PostgresErrorCodes.IoError, error.SqlState);
+    }
+
+    [Fact]
+    public async Task A_damaged_free_space_map_that_storage_lacks_is_emptied()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync(Schema, "ALTER TABLE t SET UNLOGGED", "VACUUM t");
+        await agent.FlushAsync();
+        Flip(await agent.FileOfAsync("t") + "_fsm", 100);
+        await agent.RunAsync("INSERT INTO t (amount) VALUES (0)", "DELETE FROM t WHERE amount = 0");
+        Assert.Equal((1, Right), (await agent.CountAsync("damaged"), await agent.QueryAsync(Total)));
     }
 
     [Theory]
@@ -131,6 +218,8 @@ public sealed class DamagedCacheTests
         Assert.Equal(0, await agent.StopAsync());
         File.WriteAllLines(data + ".clean", [.. File.ReadAllLines(data + ".clean")[..2], "2"]);
         File.WriteAllBytes(data + ".relations", Cache.SealedFile.Read(data + ".relations"));
+        string list = Path.Combine(data, Cache.DeferredFiles.SavedPath);
+        File.WriteAllBytes(list, Cache.SealedFile.Read(list));
         File.Delete(data + ".map");
         File.WriteAllBytes(file, new byte[new FileInfo(file).Length]);
 
@@ -152,6 +241,14 @@ public sealed class DamagedCacheTests
             }
         }
     }
+
+    private static async Task RunAsync(NpgsqlConnection session, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, session);
+        await command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+    }
+
+    private static void Cut(string path) => File.WriteAllBytes(path, File.ReadAllBytes(path)[..(5 * PageRedo.PageSize)]);
 
     private static void Flip(string path, long at)
     {

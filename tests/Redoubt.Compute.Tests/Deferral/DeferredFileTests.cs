@@ -67,10 +67,10 @@ public sealed class DeferredFileTests
         Assert.Equal(0, await agent.StopAsync());
         string data = Path.Combine(agent.Folder, "pgdata");
         string[] mark = File.ReadAllLines(data + ".clean");
-        Assert.Equal("2", mark[2]);
+        Assert.Equal("3", mark[2]);
         File.WriteAllLines(data + ".clean", mark[..2]);
         File.Delete(data + ".relations");
-        File.Delete(Path.Combine(data, DeferredFiles.ListPath));
+        File.Delete(Path.Combine(data, DeferredFiles.SavedPath));
 
         agent = await StartAsync(volume, "one");
         Assert.Equal("7", await agent.QueryAsync("TABLE u"));
@@ -134,7 +134,6 @@ public sealed class DeferredFileTests
             Path.Combine(await PostgresBinaries.EnsureAsync(17), "pg_basebackup"),
             ["-h", "127.0.0.1", "-p", port, "-U", "postgres", "-D", backup, "-c", "fast", "--no-sync"]);
         Assert.True(taken.ExitCode == 0, taken.Error);
-        Assert.False(File.Exists(Path.Combine(backup, DeferredFiles.ListPath)));
         foreach (string table in new[] { "t17", "f" })
         {
             string file = await agent.QueryAsync($"SELECT pg_relation_filepath('{table}')");

@@ -1,6 +1,7 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
+using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -17,7 +18,8 @@ public sealed class RelationListTests : IDisposable
     [Fact]
     public void A_bootstrap_creates_only_forks_of_several_segments_and_the_agent_creates_another_once()
     {
-        var directory = new DataDirectory(Path.Combine(_folder, "pgdata"), PgVersion.Pg17, Me);
+        using var map = PageMap.Create(Path.Combine(_folder, "pgshim.map"), cacheBytes: 0, Me);
+        var directory = new DataDirectory(Path.Combine(_folder, "pgdata"), PgVersion.Pg17, Me) { Map = map };
         var forks = ForkSizes.Of([MainFork(1, 3), MainFork(2, RelPath.SegmentBlocks), MainFork(3, RelPath.SegmentBlocks + 1)]);
         directory.Recreate();
         directory.Write(new BootstrapData { Forks = forks }, new Dictionary<RelFileLocator, byte[]>());
@@ -26,9 +28,10 @@ public sealed class RelationListTests : IDisposable
 
         File.WriteAllBytes(Path.Combine(_folder, "locks"), new byte[64]);
         using var locks = new FileLocks(Path.Combine(_folder, "locks"));
-        using var deferred = new DeferredFiles(directory.Root, PgVersion.Pg17, Me, locks);
+        using var deferred = new DeferredFiles(directory.Root, PgVersion.Pg17, Me, locks, map);
         deferred.Settle(Rel(1), Fork.Main);
         Assert.Equal(3 * PageRedo.PageSize, new FileInfo(file).Length);
+        Assert.Equal(3 * PageRedo.PageSize, map.Look(FileId.Of("base/5/1"), MapEntry.OfFile).Length);
         File.Delete(file);
         deferred.Settle(Rel(1), Fork.Main);
         Assert.False(File.Exists(file));

@@ -1,0 +1,78 @@
+/* See init_files.h. */
+#include "init_files.h"
+
+#include <stdlib.h>
+
+#include "../base/process.h"
+#include "checksum.h"
+
+#define MOST_BYTES (64 << 20)
+
+int is_init_file(const char *path) { return postmaster_pid && ends_with(path, "/pg_internal.init"); }
+
+/* The caller frees it. Zeros follow it to the end of a page. */
+static char *read_whole(int fd, size_t *length)
+{
+    struct stat st;
+    char *bytes;
+    if (sys_fstat(fd, &st) != 0 || st.st_size > MOST_BYTES || !(bytes = calloc(1, (size_t) st.st_size + PAGE))) return NULL;
+    *length = (size_t) st.st_size;
+    if (sys_pread(fd, bytes, *length, 0) == st.st_size) return bytes;
+    free(bytes);
+    return NULL;
+}
+
+static uint64_t seal_of(const char *bytes, size_t length)
+{
+    uint64_t seal = length;
+    for (size_t at = 0; at < length; at += PAGE) seal = mix(seal + sum_of(bytes + at));
+    return seal;
+}
+
+int seal_init_file(const char *path)
+{
+    int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0), is_sealed = 0;
+    size_t length;
+    char *bytes;
+    if (fd < 0) return -1;
+    if ((bytes = read_whole(fd, &length)))
+    {
+        uint64_t seal = seal_of(bytes, length);
+        is_sealed = sys_pwrite(fd, &seal, sizeof seal, (off_t) length) == sizeof seal;
+    }
+    free(bytes);
+    sys_close(fd);
+    if (!is_sealed) errno = EIO;
+    return is_sealed ? 0 : -1;
+}
+
+/* Returns whether the seal is right, and takes it off. */
+static int unseal(char *bytes, size_t *length)
+{
+    uint64_t seal;
+    if (*length <= sizeof seal) return 0;
+    *length -= sizeof seal;
+    memcpy(&seal, bytes + *length, sizeof seal);
+    memset(bytes + *length, 0, sizeof seal);
+    return seal == seal_of(bytes, *length);
+}
+
+FILE *open_init_file(const char *path)
+{
+    int fd = sys_openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC, 0);
+    FILE *stream = NULL;
+    size_t length;
+    char *bytes;
+    if (fd < 0) return NULL;
+    bytes = read_whole(fd, &length);
+    sys_close(fd);
+    /* One more byte, because such a stream ends what was written with a zero. */
+    if (bytes && unseal(bytes, &length) && (stream = fmemopen(NULL, length + 1, "w+")))
+    {
+        fwrite(bytes, 1, length, stream);
+        rewind(stream);
+    }
+    free(bytes);
+    if (!stream) errno = ENOENT;
+    return stream;
+}
