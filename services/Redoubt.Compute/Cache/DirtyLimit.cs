@@ -1,6 +1,6 @@
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Decides how many bytes of the cache may be dirty, from the free memory and the disk's rate. For one thread.</summary>
+/// <summary>Decides how many bytes of the cache may be dirty, from free memory, free space and the disk's rate. For one thread.</summary>
 /// <remarks>
 /// Memory absorbs a burst. Once the limit is reached, the disk is the bound: a long backlog then keeps no more pages than a short one,
 /// and the kernel may write it all at once, ahead of a commit's work in the file system's journal.
@@ -9,6 +9,9 @@ internal sealed class DirtyLimit
 {
     /// <summary>The kernel begins to write by itself at a tenth of the file cache, and slows writers at 15%.</summary>
     private const int MemoryShare = 12;
+
+    /// <summary>ext4 makes every writer wait for all dirty pages once they exceed its free space.</summary>
+    private const int SpaceShare = 4;
 
     private const long Least = 1 << 20;
     private const double BacklogSeconds = 0.25;
@@ -27,18 +30,21 @@ internal sealed class DirtyLimit
     /// <summary>Bytes of memory that the kernel can use for files.</summary>
     public long FileCache { get; set; }
 
+    /// <summary>Bytes that the file system has free.</summary>
+    public long FreeSpace { get; set; } = long.MaxValue;
+
     public bool IsSaturated { get; private set; }
 
     /// <summary>Beyond so many dirty bytes, pages are dropped.</summary>
-    public long Most => IsSaturated ? Math.Clamp((long)(Rate * BacklogSeconds), Least, OfMemory) : OfMemory;
+    public long Most => IsSaturated ? Math.Clamp((long)(Rate * BacklogSeconds), Least, Burst) : Burst;
 
     /// <summary>Beyond so many, a page that cannot be dropped waits.</summary>
-    public long MostForced => OfMemory * 3 / 2;
+    public long MostForced => Burst * 3 / 2;
 
     /// <summary>Bytes to write at once, so that the disk's queue stays short.</summary>
     public long Batch => Math.Clamp((long)(Rate * BatchSeconds), LeastBatch, MostBatch);
 
-    private long OfMemory => Math.Max(2 * Least, FileCache / MemoryShare);
+    private long Burst => Math.Max(2 * Least, Math.Min(FileCache / MemoryShare, FreeSpace / SpaceShare));
 
     private double Rate => _seconds > 0 ? _bytes / _seconds : 0;
 
@@ -49,7 +55,7 @@ internal sealed class DirtyLimit
         double kept = Math.Exp(-took.TotalSeconds);
         _bytes = (_bytes * kept) + bytes;
         _seconds = (_seconds * kept) + took.TotalSeconds;
-        if (!IsSaturated && dirty >= OfMemory)
+        if (!IsSaturated && dirty >= Burst)
         {
             IsSaturated = true;
             _period = _idle = 0;

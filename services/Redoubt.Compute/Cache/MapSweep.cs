@@ -44,6 +44,11 @@ internal sealed class MapSweep(PageMap map)
             }
 
             using var hold = map.Enter(seen.File, seen.Number);
+            if (hold.HasCycleId)
+            {
+                continue; // The WAL does not say when a VACUUM ends.
+            }
+
             if (hold.Entry.HasExtra && (hold.Entry.Commands == 0 || hold.Entry.WrittenAt <= finishedAt))
             {
                 hold.RemoveExtras();

@@ -100,17 +100,19 @@ internal sealed class Writeback : IDisposable
 
     private void Publish()
     {
-        if (_limit.FileCache == 0 || Environment.TickCount64 - _measuredAt >= IdleMs)
+        try
         {
-            _measuredAt = Environment.TickCount64;
-            try
+            if (_limit.FileCache == 0 || Environment.TickCount64 - _measuredAt >= IdleMs)
             {
+                _measuredAt = Environment.TickCount64;
                 _limit.FileCache = _fileCache();
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // No descriptor is left, or the cgroup has just changed. The last figure stands.
-            }
+
+            _limit.FreeSpace = NativeFile.Room(_cache.Root).Free;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // No descriptor is left, or the cgroup has just changed. The last figures stand.
         }
 
         _isSaturated = _limit.IsSaturated;

@@ -6,6 +6,9 @@ namespace Redoubt.Processes.PageMaps;
 /// <summary>A locked bucket of the <see cref="PageMap"/>, and one key's entry in it. Do no I/O while it is held.</summary>
 public unsafe ref struct MapHold : IDisposable
 {
+    // The bit fields of struct command_run.
+    private const ulong FirstAndCount = 0xFFFFFF << 4, CycleRun = (4095 << 4) | (1 << 16);
+
     private readonly PageMap _map;
     private readonly Bucket* _bucket;
     private readonly FileId _file;
@@ -33,6 +36,26 @@ public unsafe ref struct MapHold : IDisposable
 
     /// <summary>While this stays the same, no page of the chunk has become absent.</summary>
     public readonly uint Changes => _bucket->_changes;
+
+    /// <summary>Whether the chunk's extra entries have a B-tree page's cycle ID: <c>CYCLE_RUN</c> of map.h.</summary>
+    public readonly bool HasCycleId
+    {
+        get
+        {
+            for (uint extra = Entry._extra; extra != 0; extra = _map.Entries[extra]._next)
+            {
+                foreach (ulong run in MemoryMarshal.Cast<byte, ulong>(_map.ContentsOf(extra)))
+                {
+                    if ((run & FirstAndCount) == CycleRun)
+                    {
+                        return true;
+                    }
+                }
+            }
+
+            return false;
+        }
+    }
 
     /// <summary>Makes the entry if there is none.</summary>
     /// <exception cref="IOException">Shared memory is full.</exception>

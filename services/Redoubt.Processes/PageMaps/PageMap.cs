@@ -144,10 +144,10 @@ public sealed unsafe class PageMap : IDisposable
 
     public void Dispose() => _file.Dispose();
 
+    internal Span<byte> ContentsOf(uint extra) => MemoryMarshal.AsBytes(new Span<MapEntry>(ref Entries[extra]))[MapEntry.ContentsAt..];
+
     private static long LengthFor(uint buckets, uint entries) =>
         HeaderLength + ((long)buckets * sizeof(MapHold.Bucket)) + ((long)entries * MapEntry.Size);
-
-    private Span<byte> ContentsOf(uint extra) => MemoryMarshal.AsBytes(new Span<MapEntry>(ref Entries[extra]))[MapEntry.ContentsAt..];
 
     private long Counter(int offset) => Volatile.Read(ref *(long*)(_memory + offset));
 }

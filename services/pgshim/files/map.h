@@ -30,6 +30,9 @@ struct __attribute__((packed)) file_id { uint64_t low; uint32_t high; };
 /* Consecutive tuples of a page whose command IDs grow by one step, which is mostly 0. The slot is free while count is 0. */
 struct command_run { uint32_t page : 4, first : 12, count : 12, is_combo : 1, step : 3, command; };
 
+/* In a run with this first tuple, the command is a B-tree page's cycle ID. */
+#define CYCLE_RUN 4095
+
 struct map_entry
 {
     uint32_t next, number;

@@ -100,7 +100,8 @@ void find_details(int fd, const char *page, struct page_details *d)
         d->visible = (header.pd_flags & ABI_PD_ALL_VISIBLE) && !skip_is_on();
         d->only = log_page && cache && !find_commands(page, d);
     }
-    else d->only = header.pd_special == BTREE_SPECIAL && cycle != 0 && cycle <= ABI_MAX_BT_CYCLE_ID;
+    else if (header.pd_special == BTREE_SPECIAL && cycle != 0 && cycle <= ABI_MAX_BT_CYCLE_ID)
+        d->runs[d->run_count++] = (struct command_run) { 0, CYCLE_RUN, 1, 0, 0, cycle };
     d->pinned = d->only || (header.pd_special == SEQUENCE_SPECIAL && magic == ABI_SEQ_MAGIC);
 }
 
@@ -137,6 +138,8 @@ int save_details(struct map_entry *entry, uint32_t block, const struct page_deta
 static void restore_run(char *page, const struct command_run *run)
 {
     uint32_t items = item_count(page);
+    uint16_t cycle = (uint16_t) run->command;
+    if (run->first == CYCLE_RUN) memcpy(page + PAGE - sizeof cycle, &cycle, sizeof cycle);
     for (uint32_t i = run->first; i < (uint32_t) run->first + run->count && i < items; i++)
     {
         struct abi_tuple tuple;

@@ -5,7 +5,7 @@
  *   the all-visible flag     Its record is younger than the page's LSN. The page map keeps it.
  *   a sequence's values      Up to 32 are handed out without WAL. The page is pinned; after damage they are skipped, as after a crash.
  *   a speculative insertion  Another session may wait for its token. Only the cache has the page.
- *   a B-tree's cycle ID      A running VACUUM finds split pages by it. Only the cache has the page.
+ *   a B-tree's cycle ID      A running VACUUM finds split pages by it. The page map keeps it, as a run of its own kind.
  *   no LSN                   GIN, GiST and SP-GiST indexes are logged at the end of their build. Only the cache has the page.
  */
 #ifndef PGSHIM_DETAILS_H

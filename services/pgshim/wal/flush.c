@@ -17,6 +17,8 @@
 /* The WAL writer writes each page of asynchronous commits when it is full. A round to the quorum for each would slow their sessions. */
 #define UNFLUSHED_BATCH (256 << 10)
 
+#define ALLOCATION (1 << 20)
+
 /* Retries on a full disk, because an error would end the server. */
 static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t off, size_t length)
 {
@@ -54,6 +56,21 @@ static ssize_t log_written(int fd, off_t off, ssize_t done)
     return done;
 }
 
+/*
+ * Once the dirty blocks that ext4 has not placed yet exceed its free ones, each write waits until all are written. A full cache has few
+ * free blocks, so WAL gets its place first. A failure only loses that.
+ */
+static void allocate_ahead(int fd, uint64_t start, off_t off, size_t length)
+{
+    static uint64_t allocated_end;
+    off_t from = (off + ALLOCATION - 1) / ALLOCATION * ALLOCATION, to = (off + (off_t) length + ALLOCATION - 1) / ALLOCATION * ALLOCATION;
+    int saved = errno;
+    if (!cache || from == to || allocated_end == start + (uint64_t) to) return;
+    allocated_end = start + (uint64_t) to;
+    syscall(SYS_fallocate, fd, FALLOC_FL_KEEP_SIZE, from, to - from);
+    errno = saved;
+}
+
 ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off)
 {
     uint64_t start;
@@ -65,6 +82,7 @@ ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off)
     if (skipped == length) return (ssize_t) length;
     rest.iov_base = (char *) rest.iov_base + skipped, rest.iov_len -= skipped, off += (off_t) skipped, length -= skipped;
     take_room(length);
+    allocate_ahead(fd, start, off, length);
     if ((done = log_written(fd, off, write_with_retries(fd, skipped ? &rest : iov, n, off, length))) <= 0) return done;
     if ((size_t) done == length) overlap_written();
     return done + (ssize_t) skipped;

@@ -16,6 +16,13 @@ public sealed class DirtyLimitTests
         Assert.Equal((100 * MiB, 150 * MiB), (_limit.Most, _limit.MostForced));
     }
 
+    [Fact]
+    public void Dirty_pages_stay_below_the_free_space_that_they_leave()
+    {
+        _limit.FreeSpace = 40 * MiB;
+        Assert.Equal((10 * MiB, 15 * MiB), (_limit.Most, _limit.MostForced));
+    }
+
     [Theory]
     [InlineData(0.1, 1)]
     [InlineData(10, 25)]

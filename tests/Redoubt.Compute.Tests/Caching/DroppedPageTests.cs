@@ -1,3 +1,4 @@
+using Npgsql;
 using Redoubt.Compute.Cache;
 using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
@@ -91,6 +92,43 @@ public sealed class DroppedPageTests
         primary = await volume.StartSmallAsync("primary");
         Assert.Equal(expected, await primary.QueryAsync(Answers));
         Assert.Equal(0, await primary.CountAsync("damaged"));
+    }
+
+    [Fact]
+    public async Task A_page_that_was_split_during_a_vacuum_is_dropped_and_keeps_its_cycle_id()
+    {
+        const string Marked = """
+            SELECT count(*) FROM generate_series(1, (pg_relation_size('t_pkey') / 8192 - 1)::int) block
+            WHERE substr(get_raw_page('t_pkey', block), 8191) <> '\x0000'
+            """;
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one", drops: true);
+        await agent.RunAsync(
+            "CREATE EXTENSION pageinspect; CREATE TABLE t (i int PRIMARY KEY); INSERT INTO t SELECT generate_series(10, 1000000, 10)",
+            "DELETE FROM t WHERE i = 10");
+        await agent.FlushAsync();
+
+        // The index's last leaf is pinned by a cursor, so the VACUUM waits there.
+        await using var source = NpgsqlDataSource.Create(agent.ConnectionString);
+        await using var holder = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        await using var hold = new NpgsqlCommand(
+            "BEGIN; SET enable_seqscan = off; DECLARE c CURSOR FOR SELECT i FROM t ORDER BY i DESC; FETCH c", holder);
+        await hold.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        var vacuum = agent.ExecuteAsync("VACUUM (INDEX_CLEANUP on) t");
+        await Wait.UntilAsync(
+            "the VACUUM to wait", async () => await agent.QueryAsync("SELECT bool_or(wait_event = 'BufferPin') FROM pg_stat_activity") == "True");
+        await agent.ExecuteAsync("INSERT INTO t SELECT generate_series(15, 50000, 10)");
+        string marked = await agent.QueryAsync(Marked);
+        Assert.NotEqual("0", marked);
+
+        await agent.FlushAsync();
+        using var map = PageMap.Open(PageMap.PathOf(agent.Folder));
+        new MapSweep(map).Run(readPoint: 0, finishedAt: ulong.MaxValue);
+        var index = FileId.Of(await agent.QueryAsync("SELECT pg_relation_filepath('t_pkey')"));
+        Assert.DoesNotContain(map.Scan(), entry => entry.File == index && entry.Number != MapEntry.OfFile && entry.Pinned != 0);
+        Assert.Equal(marked, await agent.QueryAsync(Marked));
+        await holder.CloseAsync();
+        await vacuum;
     }
 
     [Fact]
