@@ -3,13 +3,13 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests;
 
-/// <summary>The compute's disk is small, full and throttled by cgroup v1, where the kernel's writeback ignores whose pages it writes.</summary>
+/// <summary>The compute's disk is a small, full ext4 that cgroup v1 throttles.</summary>
 public sealed class SlowCacheDiskTests : IDisposable
 {
     private const string WriteLimit = "/sys/fs/cgroup/blkio/blkio.throttle.write_bps_device";
 
-    /// <summary>Waiting for what this load leaves dirty takes this disk minutes.</summary>
-    private static readonly TimeSpan Stall = TimeSpan.FromSeconds(20);
+    /// <summary>The WAL that this load leaves dirty takes this disk longer.</summary>
+    private static readonly TimeSpan Stall = TimeSpan.FromSeconds(15);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-slow-").FullName;
     private string? _device;
@@ -17,12 +17,14 @@ public sealed class SlowCacheDiskTests : IDisposable
     private string Disk => Path.Combine(_folder, "disk");
 
     [Fact]
-    public async Task No_commit_waits_for_the_disk_while_a_load_fills_it()
+    public async Task No_commit_waits_for_the_disk_during_a_load()
     {
         SmallDisks.RequireMounts();
         Assert.SkipUnless(File.Exists(WriteLimit), "This machine has no cgroup v1.");
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: Mount);
         await cluster.ExecuteAsync("CREATE TABLE beat (i int)");
+        await cluster.ExecuteAsync("CREATE TABLE filler AS SELECT i, repeat('x', 800) FROM generate_series(1, 450000) i");
+        await cluster.ExecuteAsync("SELECT count(*) FROM filler; CHECKPOINT");
         string started = await cluster.QueryAsync<string>("SELECT pg_postmaster_start_time()::text");
         SmallDisks.Run("sync", "--file-system", Disk);
         Limit(bytesPerSecond: 1 << 20);
@@ -49,7 +51,7 @@ public sealed class SlowCacheDiskTests : IDisposable
 
         async Task LoadAsync()
         {
-            for (int table = 0; table < 8; table++)
+            for (int table = 0; table < 4; table++)
             {
                 await cluster.ExecuteAsync($"CREATE TABLE t{table} AS SELECT i, repeat('x', 800) FROM generate_series(1, 50000) i");
                 await cluster.ExecuteAsync("CHECKPOINT");

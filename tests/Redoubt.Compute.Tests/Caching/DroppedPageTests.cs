@@ -115,8 +115,8 @@ public sealed class DroppedPageTests
             "BEGIN; SET enable_seqscan = off; DECLARE c CURSOR FOR SELECT i FROM t ORDER BY i DESC; FETCH c", holder);
         await hold.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         var vacuum = agent.ExecuteAsync("VACUUM (INDEX_CLEANUP on) t");
-        await Wait.UntilAsync(
-            "the VACUUM to wait", async () => await agent.QueryAsync("SELECT bool_or(wait_event = 'BufferPin') FROM pg_stat_activity") == "True");
+        const string Waits = "SELECT bool_or(wait_event = 'BufferPin') FROM pg_stat_activity";
+        await Wait.UntilAsync("the VACUUM to wait", async () => await agent.QueryAsync(Waits) == "True");
         await agent.ExecuteAsync("INSERT INTO t SELECT generate_series(15, 50000, 10)");
         string marked = await agent.QueryAsync(Marked);
         Assert.NotEqual("0", marked);
