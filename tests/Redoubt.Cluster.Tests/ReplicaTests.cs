@@ -52,7 +52,9 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Replicas_show_moments_of_the_primary_while_it_updates_vacuums_splits_truncates_and_drops()
     {
-        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2, replicas: 2, cacheSizeMb: DiskMb);
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: 1, groups: 2, replicas: 2, cacheSizeMb: DiskMb,
+            parameters: new Dictionary<string, string> { ["shared_buffers"] = "16MB" }); // pages in buffers take no disk
         await cluster.ExecuteAsync(Schema);
         string[] replicas = ["replica-0", "replica-1"];
         await CompareAsync(cluster, replicas); // both have the tables
