@@ -17,7 +17,7 @@ caches() {
 is_unlogged() {
   local name=${1##*/} database=${1%/*}
   name=${name%%[_.]*}
-  [ -e "$database/${name}_init" ] || od -An -v -tu4 -w20 -j32 "$2" 2>/dev/null | grep -qE "^ +[0-9]+ +${database##*/} +$name +3 "
+  [ -e "$database/${name}_init" ] || od -An -v -tu4 -w20 -j32 "$2" 2>/dev/null | grep -E "^ +[0-9]+ +${database##*/} +$name +3 " >/dev/null
 }
 
 is_sequence() { [ "$(od -An -tx4 -j8184 -N4 "$1" 2>/dev/null)" = ' 00001717' ]; }
