@@ -57,6 +57,10 @@ public static class KeptFile
             ? Lsn.Invalid
             : new Lsn(BinaryPrimitives.ReadUInt64LittleEndian(state[RestartAt..]));
 
+    /// <summary>Whether a slot's state or a catalog snapshot has its checksum. Both formats begin alike (slot.c, snapbuild.c).</summary>
+    public static bool IsIntact(ReadOnlySpan<byte> file) => file.Length > ChecksumAt + sizeof(uint)
+        && BinaryPrimitives.ReadUInt32LittleEndian(file[ChecksumAt..]) == Crc32C.Compute(file[(ChecksumAt + sizeof(uint))..]);
+
     /// <summary>A slot's file as PostgreSQL saves it when the slot's WAL is removed (<c>InvalidatePossiblyObsoleteSlot</c>).</summary>
     public static byte[] Invalidated(ReadOnlySpan<byte> state)
     {

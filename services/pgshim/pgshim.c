@@ -53,6 +53,7 @@
 #include "wal/kept_files.h"
 #include "wal/new_files.h"
 #include "wal/overlap.h"
+#include "wal/proofs.h"
 #include "wal/senders.h"
 #include "wal/stream_output.h"
 
@@ -84,6 +85,7 @@ static void start_with_agent(void)
     {
         map_log_page(log);
         overlap_start();
+        proofs_start();
         senders_start();
         new_files_start();
     }

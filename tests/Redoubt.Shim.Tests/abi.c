@@ -189,6 +189,11 @@ IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, Read
 IS(PageInit, void (Page, size_t, size_t));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
 
+/* proofs.c */
+VALUE(XLP_FIRST_IS_CONTRECORD); VALUE(XLP_LONG_HEADER); CHECK(ABI_LONG_PAGE_HEADER == SizeOfXLogLongPHD);
+CHECK(sizeof (struct abi_wal_page) == SizeOfXLogShortPHD && offsetof(XLogRecord, xl_tot_len) == 0);
+FIELD(abi_wal_page, XLogPageHeaderData, xlp_info); FIELD(abi_wal_page, XLogPageHeaderData, xlp_rem_len);
+
 /* overlap.c */
 VALUE(LW_EXCLUSIVE); VALUE(DEFAULT_XLOG_SEG_SIZE); CHECK(XLOG_BLCKSZ == ABI_BLCKSZ); IS(XLOGbuffers, int);
 IS(LWLockHeldByMeInMode, bool (LWLock *, LWLockMode)); IS(ShmemInitStruct, void *(const char *, size_t, bool *));

@@ -38,7 +38,7 @@ internal sealed class LocalCache : IDisposable
         _prefetchBytes = (long)options.CacheSizeMb << 20;
         IsStorageRemote = !options.Segments.All(segment => segment.Address.IsLoopback);
         _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = files.IsDecoded };
-        var local = new LocalFiles(options.PgData) { MovesDecodedChanges = files.IsDecoded };
+        var local = new LocalFiles(options.PgData);
         _evictor = new Evictor(_shared, local, _budget, facts, _readPoint, logger)
         {
             Deferred = Deferred,

@@ -31,9 +31,6 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>The data directory.</summary>
     public string Root => root;
 
-    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (decoder.c).</summary>
-    public bool MovesDecodedChanges { get; init; }
-
     /// <summary>Bytes on the disk, at the last look.</summary>
     public long Allocated { get; private set; }
 
@@ -99,8 +96,7 @@ internal sealed partial class LocalFiles(string root)
                         Relations.Add(new RelationFile(path, first, FileId.Of(path[(root.Length + 1)..]), inode, length, allocated));
                     }
                 }
-                else if (allocated > 0 && path[(root.Length + 1)..] is var name
-                    && (IsTemporary(name) || (MovesDecodedChanges && IsDecodedChanges(name))))
+                else if (allocated > 0 && path[(root.Length + 1)..] is var name && (IsTemporary(name) || IsDecodedChanges(name)))
                 {
                     Relations.Add(new RelationFile(path, default, FileId.Of(name), inode, length, allocated, name));
                 }

@@ -15,10 +15,13 @@ internal static class SealedFile
     }
 
     /// <exception cref="IOException">It is missing or damaged.</exception>
-    public static byte[] Read(string path)
+    public static byte[] Read(string path) => TryRead(path) ?? throw new IOException($"{path} is missing or damaged");
+
+    /// <summary>Null if it is missing or damaged.</summary>
+    public static byte[]? TryRead(string path)
     {
-        byte[] file = File.ReadAllBytes(path);
+        byte[] file = File.Exists(path) ? File.ReadAllBytes(path) : [];
         bool isIntact = file.Length >= HashLength && XxHash128.Hash(file.AsSpan(..^HashLength)).SequenceEqual(file.AsSpan(^HashLength));
-        return isIntact ? file[..^HashLength] : throw new IOException($"{path} is damaged");
+        return isIntact ? file[..^HashLength] : null;
     }
 }

@@ -35,7 +35,7 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
 
     /// <summary>Puts the slots' files.</summary>
     /// <param name="files">All small files of the volume.</param>
-    /// <param name="directory">PostgreSQL's, which does not run yet. What is there already is newer, and stays.</param>
+    /// <param name="directory">PostgreSQL's, which does not run yet.</param>
     /// <param name="first">Where the log in the directory begins.</param>
     /// <returns>Log that they need: from where on in the file in which the log begins, and then in their oldest file. Storage serves those between.</returns>
     public static IReadOnlyList<Lsn> Put(IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files, DataDirectory directory, Lsn first)

@@ -23,6 +23,9 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         "pg_stat_tmp", "pg_xact", "pg_logical", "pg_logical/snapshots", "pg_logical/mappings",
     ];
 
+    /// <summary>PostgreSQL believes every file that it finds in these.</summary>
+    private static readonly string[] RenewedFolders = ["pg_twophase", "pg_logical"];
+
     private const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const int FilesAtOnce = 8;
     private const int MostLeft = 4;
@@ -183,6 +186,37 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
         }
 
         MakeRoom(data.Forks.Count + data.Files.Count + data.Prepared.Count);
+        WriteSmallFiles(data);
+        MakeSparseFiles(data);
+        foreach (var (rel, pages) in initPages)
+        {
+            WritePages(RelPath.RelationFile(version, rel, Fork.Main), pages);
+        }
+    }
+
+    /// <summary>
+    /// For a directory that is reused: replaces what the page map does not prove by what storage has. The files of replication slots are
+    /// only deleted.
+    /// </summary>
+    public void RenewSmallFiles(BootstrapData data)
+    {
+        _folders.Clear();
+        foreach (string folder in Folders)
+        {
+            MakeFolder(Path.Combine(root, folder));
+        }
+
+        foreach (string folder in RenewedFolders)
+        {
+            Array.ForEach(Directory.GetFiles(Path.Combine(root, folder), "*", NotThroughLinks), File.Delete);
+        }
+
+        Array.ForEach(Directory.GetDirectories(Path.Combine(root, KeptFile.Slots)), slot => Directory.Delete(slot, recursive: true));
+        WriteSmallFiles(data);
+    }
+
+    private void WriteSmallFiles(BootstrapData data)
+    {
         foreach (uint oid in data.Tablespaces)
         {
             MakeFolder(Path.Combine(root, "pg_tblspc", oid.ToString(CultureInfo.InvariantCulture), RelPath.TablespaceVersionFolder(version))); // pgshim's tablespaces.c says why here
@@ -207,13 +241,6 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
             {
                 WriteFile(path, contents.Span);
             }
-        }
-
-        MakeSparseFiles(data);
-
-        foreach (var (rel, pages) in initPages)
-        {
-            WritePages(RelPath.RelationFile(version, rel, Fork.Main), pages);
         }
 
         foreach (var (fullXid, state) in data.Prepared)
@@ -373,6 +400,13 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     {
         string full = Path.Combine(root, path);
         MakeFolder(Path.GetDirectoryName(full)!);
+
+        // ext4 sends a file that was emptied and written again to the disk at once, which a wake should not wait for.
+        if (File.Exists(full) && contents.SequenceEqual(File.ReadAllBytes(full)))
+        {
+            return;
+        }
+
         using (var file = File.OpenHandle(full, FileMode.Create, FileAccess.Write))
         {
             RandomAccess.Write(file, contents, 0);

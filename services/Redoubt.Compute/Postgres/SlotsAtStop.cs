@@ -8,19 +8,24 @@ namespace Redoubt.Compute.Postgres;
 /// </summary>
 internal static class SlotsAtStop
 {
+    /// <summary>A damaged file must not replace the one in storage, or PostgreSQL would start on no disk.</summary>
+    public static List<(string Name, byte[] State)> Intact(string root) =>
+        VolumeMinimums.Slots(root).FindAll(slot => KeptFile.IsIntact(slot.State));
+
     /// <summary>Records that continue the log one after the other.</summary>
     /// <param name="control">State at the end of the log; the taker of each record applies it.</param>
     /// <param name="root">The data directory.</param>
     public static IEnumerable<MadeRecord> Records(ControlState control, string root)
     {
-        foreach (var (name, state) in VolumeMinimums.Slots(root))
+        foreach (var (name, state) in Intact(root))
         {
             // Decoding resumes with this snapshot, which a WAL sender may have saved during the shutdown. The log may end between the two.
             ulong restart = KeptFile.RestartOf(state).Value;
             string snapshot = $"{KeptFile.Snapshots}{restart >> 32:X}-{(uint)restart:X}.snap";
-            if (File.Exists(Path.Combine(root, snapshot)))
+            string path = Path.Combine(root, snapshot);
+            if (File.Exists(path) && File.ReadAllBytes(path) is var contents && KeptFile.IsIntact(contents))
             {
-                yield return KeptFile.Here(control, snapshot, File.ReadAllBytes(Path.Combine(root, snapshot)));
+                yield return KeptFile.Here(control, snapshot, contents);
             }
 
             yield return KeptFile.Here(control, KeptFile.PathOfSlot(name), state);

@@ -169,6 +169,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
     private async Task<StartingLog> ReuseDirectoryAsync(StoredState stored, Lsn logBegan, CancellationToken stop)
     {
         var (reader, data, control, records) = stored;
+        _directory.RenewSmallFiles(data);
         await Task.Run(() => _directory.CompleteUnlogged(data, () => reader.ReadInitForks(data)), stop).ConfigureAwait(false);
         foreach (var record in RecordsAtStart(data, control))
         {

@@ -1,4 +1,5 @@
 using Redoubt.Compute.Replica;
+using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Wal;
 
@@ -17,6 +18,7 @@ internal sealed class DiscardedWal
     private readonly BootstrapResult _start;
     private readonly WalKeeper _keeper;
     private readonly EarlierLog _stored;
+    private readonly VolumeWriter _writer;
 
     /// <summary>A fetch takes several times a file's size in memory.</summary>
     private readonly Lock _fetching = new();
@@ -27,6 +29,7 @@ internal sealed class DiscardedWal
         _run = run;
         _start = server.Start;
         _keeper = new WalKeeper(run, server);
+        _writer = server.Writer;
         _stored = server.Volume.StoredLog();
     }
 
@@ -47,13 +50,14 @@ internal sealed class DiscardedWal
             ? _keeper.KeepBytes
             : null;
 
-    /// <returns>What is gone of a page's file; no bytes if storage does not have that page.</returns>
+    /// <returns>The durable pages of a page's file; no bytes if storage does not have that page.</returns>
     private (Lsn From, ReadOnlyMemory<byte> Bytes) Fetch(Lsn page, CancellationToken stop)
     {
         Lsn fileStart = WalAddress.SegmentStart(page), first = WalAddress.PageStart(_start.Log.First);
         Lsn from = page >= first && first > fileStart ? first : fileStart;
         Lsn fileEnd = fileStart + WalAddress.SegmentSize;
-        Lsn end = fileEnd <= first ? fileEnd : new Lsn(Math.Min(fileEnd.Value, _start.Pages.Cache.Log.Gone.Value));
+        ulong stored = Math.Max(_start.Pages.Cache.Log.Gone.Value, WalAddress.PageStart(new Lsn(_writer.Vdl)).Value);
+        Lsn end = fileEnd <= first ? fileEnd : new Lsn(Math.Min(fileEnd.Value, stored));
         lock (_fetching)
         {
             if (page < end && _stored.ReadAsync(_start.Control, from, end, Lsn.Invalid, stop).GetAwaiter().GetResult() is { } bytes)

@@ -56,7 +56,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
 
             // The standby lacks the slots that are older than it. It would vacuum rows that they need when this cluster returns.
             var records = AgentRecords.At(control, options, server.Writer, run.Logger);
-            VolumeMinimums.Slots(options.PgData)
+            SlotsAtStop.Intact(options.PgData)
                 .ForEach(slot => records.ShipNext(KeptFile.Here(control, KeptFile.PathOfSlot(slot.Name), slot.State)));
             using var limit = new CancellationTokenSource(QuorumTimeout);
             await records.BeginTermAsync(options.Terms.Handover(successor, control.Lsn, options.CopyId), limit.Token)

@@ -98,7 +98,15 @@ public sealed class LogFollower : IDisposable
                     continue; // interrupted before anything was written
                 }
 
+                Lsn complete = _page.RecordsEnd;
                 Follow(_page.WrittenEnd, Stopwatch.GetTimestamp());
+
+                // In the last page, a damaged record looks like one that is still being copied. Its flush must not return.
+                if (_reader.Position < complete)
+                {
+                    throw new WalFormatException(_reader.Position, $"The WAL stops here, but records were written up to {complete}.");
+                }
+
                 _gate.Follow(writes, _reader.Position, _commits);
                 _page.SetOverlaps(_writer.Overlaps);
                 handled = writes;

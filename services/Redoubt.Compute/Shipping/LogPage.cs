@@ -19,6 +19,7 @@ public sealed unsafe class LogPage : IDisposable
     private const int Writes = 64;
     private const int AgentSleeps = 68;
     private const int WrittenEndAt = 72;
+    private const int RecordsEndAt = 80;
     private const int Durable = 128;
     private const int Sleepers = 132;
     private const int Overlaps = 136;
@@ -52,6 +53,9 @@ public sealed unsafe class LogPage : IDisposable
 
     /// <summary>End of the furthest write: the end of a page.</summary>
     public Lsn WrittenEnd => new(Volatile.Read(ref *(ulong*)(_memory + WrittenEndAt)));
+
+    /// <summary>All records before it were complete when they were written. Read it before <see cref="WrittenEnd"/>.</summary>
+    internal Lsn RecordsEnd => new(Volatile.Read(ref *(ulong*)(_memory + RecordsEndAt)));
 
     /// <summary>Pages that PostgreSQL fetched and could not put into their file (modulo 2³²); 0 after <see cref="Dispose"/>.</summary>
     public uint NotKept

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Compute.Cache;
 using Redoubt.Processes.PageMaps;
 using Redoubt.Wal;
 
@@ -10,15 +11,8 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
     /// <summary>From pgshim's session_unlogged.c, relative to the data directory.</summary>
     public const string GenerationPath = "pg_stat_tmp/redoubt.generation";
 
-    /// <summary>The time of a file that storage has. Any write replaces it, however coarse the clock is.</summary>
-    private static readonly DateTime StoredMark = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
-
     private readonly string _list = root + ".unlogged";
     private readonly string _unsaved = Path.Combine(Path.GetDirectoryName(root)!, Control.Environments.ComputeEnvironment.UnsavedMark);
-
-    public static bool IsMarkedStored(string path) => File.GetLastWriteTimeUtc(path) == StoredMark;
-
-    public static void MarkStored(string path) => File.SetLastWriteTimeUtc(path, StoredMark);
 
     public string NameOf(in PageKey fork, uint segment) => RelPath.RelationFile(version, fork.Rel, fork.Fork, segment);
 
@@ -51,18 +45,17 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
     {
         byte[] position = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(position, checkpoint.Value);
-        File.WriteAllBytes(_list + ".new", [.. position, .. list.Encode()]);
-        File.Move(_list + ".new", _list, overwrite: true);
+        SealedFile.Write(_list, [.. position, .. list.Encode()]);
         if (!list.IsComplete)
         {
             File.WriteAllBytes(_unsaved, []);
         }
     }
 
-    /// <summary>The list of a reused directory; null if it was left at another record than <paramref name="last"/>.</summary>
+    /// <summary>The list of a reused directory; null if it is damaged, or was left at another record than <paramref name="last"/>.</summary>
     public UnloggedList? Take(Lsn last)
     {
-        byte[] file = File.Exists(_list) ? File.ReadAllBytes(_list) : [];
+        byte[] file = SealedFile.TryRead(_list) ?? [];
         Forget();
         return file.Length > sizeof(ulong) && BinaryPrimitives.ReadUInt64LittleEndian(file) == last.Value
             ? UnloggedList.Decode(file[sizeof(ulong)..])

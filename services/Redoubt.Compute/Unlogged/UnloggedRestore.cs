@@ -41,7 +41,6 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
             return ValueTask.CompletedTask;
         }).ConfigureAwait(false);
 
-        var paths = segments.ConvertAll(segment => files.PathOf(segment.Fork, segment.Number));
         foreach (string name in segments.Select(segment => files.NameOf(segment.Fork, segment.Number)))
         {
             directory.Map!.SetLength(name, new FileInfo(Path.Combine(directory.Root, name)).Length);
@@ -53,11 +52,10 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
 
         if (!isIntact)
         {
-            paths.ForEach(File.Delete);
+            segments.ForEach(segment => File.Delete(files.PathOf(segment.Fork, segment.Number)));
             return false;
         }
 
-        paths.ForEach(UnloggedFiles.MarkStored);
         if (list.Generation.Length > 0)
         {
             directory.WriteFile(UnloggedFiles.GenerationPath, list.Generation);

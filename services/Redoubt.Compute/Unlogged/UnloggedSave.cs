@@ -14,6 +14,7 @@ internal sealed class UnloggedSave
     private readonly PageMap _map;
     private readonly List<(PageKey Key, uint Blocks)> _local = [];
     private readonly Dictionary<PageKey, StoredFork> _stored = [];
+    private readonly HashSet<(PageKey Fork, int Chunk)> _saved = [];
     private bool _isCut;
 
     /// <summary>Finds the files. <paramref name="before"/> is what storage had when the run began.</summary>
@@ -60,25 +61,22 @@ internal sealed class UnloggedSave
                 yield return KeptPages.Truncate(control, key.Rel, key.Fork, blocks);
             }
 
-            foreach (var segment in Enumerable.Range(0, fork.Hashes.Length).GroupBy(StoredFork.SegmentOf))
+            var changed = Enumerable.Range(0, fork.Hashes.Length).Where(chunk => fork.Hashes[chunk] == 0 || MayHaveChanged(key, chunk));
+            foreach (var segment in changed.GroupBy(StoredFork.SegmentOf))
             {
-                string path = _files.PathOf(key, segment.Key);
-                if (UnloggedFiles.IsMarkedStored(path) && segment.All(chunk => fork.Hashes[chunk] != UInt128.Zero))
-                {
-                    continue;
-                }
-
-                using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+                using var file = File.OpenHandle(_files.PathOf(key, segment.Key), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
                 foreach (int chunk in segment)
                 {
                     var pages = buffer.AsMemory(0, fork.PagesOf(chunk) * PageRedo.PageSize);
                     _isCut = mustEnd() || !TryRead(file, _files.NameOf(key, segment.Key), chunk, pages.Span);
                     if (_isCut)
                     {
+                        ForgetUnsaved();
                         yield break;
                     }
 
                     var hash = StoredFork.Hash(pages.Span);
+                    _saved.Add((key, chunk));
                     if (hash != fork.Hashes[chunk])
                     {
                         fork.Hashes[chunk] = hash;
@@ -86,8 +84,6 @@ internal sealed class UnloggedSave
                         yield return KeptPages.Store(control, key with { Block = (uint)chunk * StoredFork.ChunkPages }, pages.Span);
                     }
                 }
-
-                UnloggedFiles.MarkStored(path);
             }
         }
     }
@@ -95,6 +91,38 @@ internal sealed class UnloggedSave
     /// <summary>What storage has after all of <see cref="Records"/>; null if there is no unlogged relation.</summary>
     public UnloggedList? ToList(string volume, ControlState control) =>
         _local.Count == 0 ? null : new UnloggedList(volume, !_isCut, control.UnloggedLsn, _files.ReadGeneration(), _stored);
+
+    /// <summary>The map says whether this run has written a page, or has extended the file again after a truncation.</summary>
+    private bool MayHaveChanged(in PageKey fork, int chunk)
+    {
+        var file = FileId.Of(_files.NameOf(fork, StoredFork.SegmentOf(chunk)));
+        uint first = (uint)(StoredFork.OffsetOf(chunk) / PageMap.ChunkLength);
+        for (uint number = first; number < first + (StoredFork.ChunkPages / PageMap.ChunkPages); number++)
+        {
+            var entry = _map.Look(file, number);
+            if (entry.WrittenAt != 0 || ((ReadOnlySpan<uint>)entry.Sums).Contains(PageSum.Zeros))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The next run's map does not know what this run has changed, so the list must.</summary>
+    private void ForgetUnsaved()
+    {
+        foreach (var (key, fork) in _stored)
+        {
+            for (int chunk = 0; chunk < fork.Hashes.Length; chunk++)
+            {
+                if (!_saved.Contains((key, chunk)) && MayHaveChanged(key, chunk))
+                {
+                    fork.Hashes[chunk] = 0;
+                }
+            }
+        }
+    }
 
     /// <summary>Storage must not get a damaged page, which would pass for a right one on the next disk.</summary>
     private bool TryRead(SafeFileHandle handle, string name, int chunk, Span<byte> pages)

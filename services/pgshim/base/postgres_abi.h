@@ -40,6 +40,12 @@ struct abi_slot_file { uint32_t magic, checksum, version, length; char name[64];
 #define ABI_XLOG_NOOP 0x20
 #define ABI_XLOG_MARK_UNIMPORTANT 2
 
+/* access/xlog_internal.h: XLogPageHeaderData. */
+struct abi_wal_page { uint16_t xlp_magic, xlp_info; uint32_t xlp_tli; uint64_t xlp_pageaddr; uint32_t xlp_rem_len; };
+#define ABI_XLP_FIRST_IS_CONTRECORD 1
+#define ABI_XLP_LONG_HEADER 2
+#define ABI_LONG_PAGE_HEADER 40
+
 /* access/xlogreader.h: DecodedBkpBlock, DecodedXLogRecord, and the beginning of XLogReaderState. */
 struct abi_block
 {

@@ -12,6 +12,7 @@ struct log_page
     uint32_t writes __attribute__((aligned(64)));     /* PostgreSQL: counts WAL writes; the agent sleeps on it */
     uint32_t agent_sleeps;
     uint64_t written_end;                             /* LSN */
+    uint64_t records_end;                             /* LSN before which all records are complete in the files; 0: unknown */
     uint32_t durable __attribute__((aligned(64)));    /* agent: the newest durable count of writes; syncs sleep on it */
     uint32_t sleepers;                                /* syncs that may be asleep */
     uint32_t overlaps;                                /* agent: a flush releases WALWriteLock while it waits (overlap.c) */

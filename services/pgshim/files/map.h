@@ -49,7 +49,7 @@ struct map_entry
                 {
                     uint64_t newest;     /* the highest LSN of a page that was written */
                     uint64_t dropped;    /* storage has the absent pages from this LSN on */
-                    uint64_t written_at; /* the end of the WAL at the last write */
+                    uint64_t written_at; /* the end of the WAL at the last write; 0 until the first one of this run */
                     uint32_t sums[CHUNK_PAGES];
                     uint32_t used;       /* tick of the last use << 8 | number of ticks with a use */
 

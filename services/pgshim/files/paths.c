@@ -5,8 +5,6 @@
 
 #include "../base/environment.h"
 
-static int tracks_spill_files;
-
 static int is_relation_name(const char *p)
 {
     if (!(p = skip_digits(p))) return 0;
@@ -88,9 +86,7 @@ int is_scratch_path(const char *p)
     return strstr(p, "/pgsql_tmp") != NULL || (name[1] == 't' && skip_digits(name + 2));
 }
 
-int is_spill_path(const char *p) { return tracks_spill_files && !strncmp(p, "pg_replslot/", 12) && ends_with(p, ".spill"); }
-
-void track_spill_files(void) { tracks_spill_files = 1; }
+int is_spill_path(const char *p) { return !strncmp(p, "pg_replslot/", 12) && ends_with(p, ".spill"); }
 
 int parse_hex(const char *p, int n, uint64_t *value)
 {

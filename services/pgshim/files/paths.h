@@ -24,9 +24,8 @@ int is_main_fork_path(const char *path);
 /* A temporary file or relation: base/pgsql_tmp/…, base/5/t3_16400, or the same in a tablespace. */
 int is_scratch_path(const char *path);
 
-/* A spill file of logical decoding, which may move to storage as a temporary file does. Always false before track_spill_files. */
+/* A spill file of logical decoding, which may move to storage as a temporary file does. */
 int is_spill_path(const char *path);
-void track_spill_files(void);
 
 /* The LSN of the first byte of a WAL file, or 0 for any other file. No WAL file begins at 0. */
 uint64_t log_file_start(const char *path);

@@ -1,11 +1,15 @@
 /* rename and unlink, with which PostgreSQL drops files of pages, saves and drops replication slots, and begins a timeline. */
+#include "../base/system.h"
+
+#include <dirent.h>
+
 #include "../base/environment.h"
 #include "../files/cache.h"
 #include "../files/deferred.h"
 #include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "../pages/init_files.h"
+#include "../pages/sealed_files.h"
 #include "../sessions/session.h"
 #include "../wal/kept_files.h"
 
@@ -39,13 +43,25 @@ static void forget_pages(const char *path)
     if (rel) forget_file(rel);
 }
 
+/* A dropped slot's folder is renamed and then deleted, with the spill files that a failed decoding has left. */
+static void forget_spill_files(const char *folder)
+{
+    char path[MAX_PATH_LEN];
+    DIR *files = is_active && !strncmp(folder, "pg_replslot/", 12) && !strchr(folder + 12, '/') ? opendir(folder) : NULL;
+    if (!files) return;
+    for (struct dirent *file; (file = readdir(files));)
+        if (snprintf(path, sizeof path, "%s/%s", folder, file->d_name) < (int) sizeof path) forget_pages(path);
+    closedir(files);
+}
+
 EXPORT int rename(const char *from, const char *to)
 {
     uint32_t *word;
     int result;
     if (is_active && to[0] == 'p') stay_standby(to);
     if (settle_file(AT_FDCWD, from) != 0 || settle_file(AT_FDCWD, to) != 0) return -1;
-    if (is_active && is_init_file(to) && seal_init_file(from) != 0) return -1;
+    if (is_active && is_sealed_file(to) && seal_file(from) != 0) return -1;
+    forget_spill_files(from);
     forget_pages(from);
     forget_pages(to);
     word = lock_log_file(from);

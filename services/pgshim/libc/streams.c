@@ -8,7 +8,7 @@
 #include "../base/process.h"
 #include "../files/deferred.h"
 #include "../files/descriptors.h"
-#include "../pages/init_files.h"
+#include "../pages/sealed_files.h"
 #include "io.h"
 #include "outbound.h"
 
@@ -43,7 +43,7 @@ static FILE *shim_fopen(const char *name, const char *path, const char *mode)
     if (mode[0] == 'w' && outbound_refuses_overwrite(path)) return NULL;
     if (settle_file(AT_FDCWD, path) != 0) return NULL;
     if (is_active && ends_with(path, "/pg_stat_tmp/redoubt.conf")) path = "/dev/null"; /* keeps away servers that have no pgshim */
-    if (reads && is_init_file(path)) return open_init_file(path);
+    if (reads && is_sealed_file(path)) return open_sealed_file(path);
     if (reads && ((rel && (tracked_path(rel) || is_scratch_path(rel) || log_file_start(rel))) || (!postmaster_pid && *data_folder)))
     {
         int fd = track_file(sys_openat(AT_FDCWD, path, O_RDONLY | (strchr(mode, 'e') ? O_CLOEXEC : 0), 0), path);

@@ -7,10 +7,10 @@
 #include "store.h"
 
 #include "../files/cache.h"
+#include "../files/checksum.h"
 #include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "checksum.h"
 #include "details.h"
 #include "disk.h"
 #include "fetch.h"

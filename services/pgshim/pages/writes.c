@@ -12,10 +12,10 @@
 
 #include "../base/process.h"
 #include "../files/cache.h"
+#include "../files/checksum.h"
 #include "../files/descriptors.h"
 #include "../files/locks.h"
 #include "../files/log_page.h"
-#include "checksum.h"
 #include "details.h"
 #include "disk.h"
 #include "logged.h"
@@ -160,7 +160,7 @@ static int grow(int fd, off_t length)
 
 static int enter_page(int fd, const struct change *c, int is_stored)
 {
-    uint64_t written_at = wal_end();
+    uint64_t end = wal_end(), written_at = end ? end : 1;
     uint32_t sum = is_stored || c->sum == SUM_ZEROS ? c->sum : SUM_ABSENT;
     struct map_hold hold = map_enter(fd_files[fd].id, c->block / CHUNK_PAGES);
     int result = map_create(&hold) ? save_details(hold.entry, c->block, &c->details) : -1;

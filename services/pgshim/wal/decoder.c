@@ -34,7 +34,6 @@ void wal_start(const char *socket, const char *from)
 
     /* Not strtoull: glibc 2.38 gave it a new version, which older images lack. */
     for (; *from >= '0' && *from <= '9'; from++) wal_local_from = wal_local_from * 10 + (uint64_t) (*from - '0');
-    if (wal_local_from) track_spill_files();
 }
 
 static int receive(void *buf, size_t count, int timeout_ms)

@@ -13,6 +13,7 @@
 #include "../files/descriptors.h"
 #include "../files/log_page.h"
 #include "overlap.h"
+#include "proofs.h"
 
 /* The WAL writer writes each page of asynchronous commits when it is full. A round to the quorum for each would slow their sessions. */
 #define UNFLUSHED_BATCH (256 << 10)
@@ -42,18 +43,16 @@ static void wake_agent(void)
     errno = saved;
 }
 
-/* Publishes a write of [off, off + done). */
-static ssize_t log_written(int fd, off_t off, ssize_t done)
+/* Publishes a write from an LSN on. The agent relies on the order: the end, then records_end, then the count. */
+static void log_written(const char *bytes, uint64_t at, size_t length, uint64_t final)
 {
-    uint64_t start, end, seen;
-    if (done <= 0 || !log_page) return done;
-    memcpy(&start, fd_paths[fd], sizeof start);
-    end = start + (uint64_t) off + (uint64_t) done;
+    uint64_t end = at + length, seen;
+    if (!log_page) return;
     seen = __atomic_load_n(&log_page->written_end, __ATOMIC_RELAXED);
     while (seen < end && !__atomic_compare_exchange_n(&log_page->written_end, &seen, end, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) { }
+    if (final) note_written(bytes, at, final);
     __atomic_add_fetch(&log_page->writes, 1, __ATOMIC_SEQ_CST);
     if (end / UNFLUSHED_BATCH > seen / UNFLUSHED_BATCH) wake_agent();
-    return done;
 }
 
 /*
@@ -83,8 +82,8 @@ ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off)
     rest.iov_base = (char *) rest.iov_base + skipped, rest.iov_len -= skipped, off += (off_t) skipped, length -= skipped;
     take_room(length);
     allocate_ahead(fd, start, off, length);
-    if ((done = log_written(fd, off, write_with_retries(fd, skipped ? &rest : iov, n, off, length))) <= 0) return done;
-    if ((size_t) done == length) overlap_written();
+    if ((done = write_with_retries(fd, skipped ? &rest : iov, n, off, length)) <= 0) return done;
+    log_written(rest.iov_base, start + (uint64_t) off, (size_t) done, (size_t) done == length ? overlap_written() : 0);
     return done + (ssize_t) skipped;
 }
 

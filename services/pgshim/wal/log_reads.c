@@ -15,6 +15,7 @@
 #include "../files/locks.h"
 #include "../files/log_page.h"
 #include "decoder.h"
+#include "proofs.h"
 
 #define EARLIER_WAIT_MS 60000
 
@@ -55,11 +56,12 @@ static ssize_t read_kept(int fd, void *buf, size_t count, off_t off, uint64_t at
     return -1;
 }
 
-/* What a primary has evicted or discarded comes from storage. */
+/* What a primary has evicted or discarded comes from storage, and so does what its disk has damaged. */
 static ssize_t read_kept_or_stored(int fd, void *buf, size_t count, off_t off, uint64_t at)
 {
     ssize_t got = read_kept(fd, buf, count, off, at);
-    return got < 0 && errno == ENODATA && log_page ? wal_read(buf, count, at, timeout_ms) : got;
+    int is_gone = got < 0 ? errno == ENODATA : is_damaged_log(fd, buf, (size_t) got, at);
+    return is_gone && log_page ? wal_read(buf, count, at, timeout_ms) : got;
 }
 
 /* Reads a file from before the bootstrap. An eviction leaves a file's first page. */

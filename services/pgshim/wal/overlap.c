@@ -78,9 +78,10 @@ size_t overlap_skip(uint64_t at, size_t length, int vectors)
     return final_pages > at ? (size_t) (final_pages - at) : 0;
 }
 
-void overlap_written(void)
+uint64_t overlap_written(void)
 {
     if (will_be_final && will_be_final > flushes->final) flushes->final = will_be_final;
+    return will_be_final;
 }
 
 uint64_t overlap_release(uint64_t written_end)

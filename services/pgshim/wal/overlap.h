@@ -9,9 +9,11 @@
 /* Before main(), in a primary. */
 void overlap_start(void);
 
-/* Before a write of WAL at an LSN: how many of its first bytes the file has already. After all the rest is written: overlap_written. */
+/* Before a write of WAL at an LSN: how many of its first bytes the file has already. */
 size_t overlap_skip(uint64_t at, size_t length, int vectors);
-void overlap_written(void);
+
+/* After all the rest is written. Returns the LSN before which that write is final, or 0 if that is unknown. */
+uint64_t overlap_written(void);
 
 /*
  * Before a sync waits; written_end is the end of the furthest write. Gives WALWriteLock up and returns an LSN for overlap_resume, or

@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Protocol;
 using Redoubt.Wal;
+using static Redoubt.Compute.Tests.Caching.CacheProbe;
 
 namespace Redoubt.Compute.Tests.Caching;
 
@@ -148,16 +149,16 @@ public sealed class DamagedCacheTests
         await using var source = NpgsqlDataSource.Create(agent.ConnectionString);
         await using var writer = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
         await using var reader = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
-        await RunAsync(writer, $"BEGIN; {Inserts(200, "t")}");
+        await writer.RunAsync($"BEGIN; {Inserts(200, "t")}");
         await agent.ExecuteAsync("INSERT INTO filler VALUES (0)");
-        await RunAsync(reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-        await RunAsync(writer, "COMMIT");
+        await reader.RunAsync("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        await writer.RunAsync("COMMIT");
 
         // More pages than its 16 buffers hold.
         await agent.RunAsync(Inserts(40_000, "filler"), "CHECKPOINT");
         string path = Path.Combine(agent.Folder, "pgdata/pg_subtrans/0000");
         File.WriteAllBytes(path, new byte[new FileInfo(path).Length]);
-        var error = await Assert.ThrowsAsync<PostgresException>(() => RunAsync(reader, "SELECT count(*) FROM t"));
+        var error = await Assert.ThrowsAsync<PostgresException>(() => reader.RunAsync("SELECT count(*) FROM t"));
         Assert.Equal(PostgresErrorCodes.IoError, error.SqlState);
     }
 
@@ -207,6 +208,27 @@ public sealed class DamagedCacheTests
         Assert.Equal("0", await other.QueryAsync("SELECT count(*) FROM t"));
     }
 
+    [Fact]
+    public async Task An_older_file_of_an_unlogged_table_never_passes_for_the_saved_one()
+    {
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, 1), 17);
+        var agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync("CREATE UNLOGGED TABLE u AS SELECT 'old' AS v");
+        string file = await agent.FileOfAsync("u");
+        Assert.Equal(0, await agent.StopAsync());
+        byte[] older = File.ReadAllBytes(file);
+        var time = File.GetLastWriteTimeUtc(file);
+
+        agent = await volume.StartSmallAsync("one");
+        await agent.RunAsync("UPDATE u SET v = 'new'");
+        await agent.FlushAsync();
+        File.WriteAllBytes(file, older);
+        File.SetLastWriteTimeUtc(file, time);
+        Assert.Equal(0, await agent.StopAsync());
+        var other = await volume.StartSmallAsync("other");
+        Assert.Equal("0", await other.QueryAsync("SELECT count(*) FROM u"));
+    }
+
     /// <summary>The directory is what release 0.4.0 leaves: no map, and pages that nothing proves.</summary>
     [Fact]
     public async Task A_directory_without_a_map_keeps_its_unlogged_tables_and_takes_the_rest_from_storage()
@@ -242,20 +264,5 @@ public sealed class DamagedCacheTests
         }
     }
 
-    private static async Task RunAsync(NpgsqlConnection session, string sql)
-    {
-        await using var command = new NpgsqlCommand(sql, session);
-        await command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
-    }
-
     private static void Cut(string path) => File.WriteAllBytes(path, File.ReadAllBytes(path)[..(5 * PageRedo.PageSize)]);
-
-    private static void Flip(string path, long at)
-    {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        byte[] one = new byte[1];
-        RandomAccess.Read(file, one, at);
-        one[0] ^= 0x10;
-        RandomAccess.Write(file, one, at);
-    }
 }

@@ -1,14 +1,17 @@
-/* See init_files.h. */
-#include "init_files.h"
+/* See sealed_files.h. */
+#include "sealed_files.h"
 
 #include <stdlib.h>
 
 #include "../base/process.h"
-#include "checksum.h"
+#include "../files/checksum.h"
 
 #define MOST_BYTES (64 << 20)
 
-int is_init_file(const char *path) { return postmaster_pid && ends_with(path, "/pg_internal.init"); }
+int is_sealed_file(const char *path)
+{
+    return postmaster_pid && (ends_with(path, "/pg_internal.init") || (!strncmp(path, "pg_snapshots/", 13) && !ends_with(path, ".tmp")));
+}
 
 /* The caller frees it. Zeros follow it to the end of a page. */
 static char *read_whole(int fd, size_t *length)
@@ -29,7 +32,7 @@ static uint64_t seal_of(const char *bytes, size_t length)
     return seal;
 }
 
-int seal_init_file(const char *path)
+int seal_file(const char *path)
 {
     int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0), is_sealed = 0;
     size_t length;
@@ -57,7 +60,16 @@ static int unseal(char *bytes, size_t *length)
     return seal == seal_of(bytes, *length);
 }
 
-FILE *open_init_file(const char *path)
+/* PostgreSQL asks for a snapshot's length by the stream's descriptor, so the copy is a file in memory. */
+static FILE *stream_of(const char *bytes, size_t length)
+{
+    int fd = (int) syscall(SYS_memfd_create, "sealed", MFD_CLOEXEC);
+    FILE *stream = fd >= 0 && sys_pwrite(fd, bytes, length, 0) == (ssize_t) length ? fdopen(fd, "r") : NULL;
+    if (fd >= 0 && !stream) sys_close(fd);
+    return stream;
+}
+
+FILE *open_sealed_file(const char *path)
 {
     int fd = sys_openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC, 0);
     FILE *stream = NULL;
@@ -66,12 +78,7 @@ FILE *open_init_file(const char *path)
     if (fd < 0) return NULL;
     bytes = read_whole(fd, &length);
     sys_close(fd);
-    /* One more byte, because such a stream ends what was written with a zero. */
-    if (bytes && unseal(bytes, &length) && (stream = fmemopen(NULL, length + 1, "w+")))
-    {
-        fwrite(bytes, 1, length, stream);
-        rewind(stream);
-    }
+    if (bytes && unseal(bytes, &length)) stream = stream_of(bytes, length);
     free(bytes);
     if (!stream) errno = ENOENT;
     return stream;

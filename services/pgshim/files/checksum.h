@@ -1,7 +1,7 @@
 /* The sum of a page in the page map (PageSum.cs). */
 #ifndef PGSHIM_CHECKSUM_H
 #define PGSHIM_CHECKSUM_H
-#include "../files/map.h"
+#include "map.h"
 
 #ifdef __aarch64__
 #define WITH_CRC __attribute__((target("+crc")))
