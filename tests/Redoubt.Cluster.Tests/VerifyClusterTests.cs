@@ -168,6 +168,21 @@ public sealed class VerifyClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Each_corrupt_B_tree_is_reported()
+    {
+        static string Function(string result) => $"CREATE OR REPLACE FUNCTION f(i int) RETURNS int IMMUTABLE RETURN {result}";
+
+        _uri = await ClusterTemplate.UpAsync(Dir);
+        await RunSqlAsync(
+            "CREATE TABLE t AS SELECT generate_series(1, 10) i", Function("i"), "CREATE INDEX one ON t (f(i))",
+            "CREATE INDEX two ON t (f(i))", Function("-i"));
+
+        var run = await RunAsync("verify", "cluster", "--dir", Dir);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches(@"(?s)public\.one: heap tuple.*public\.two: heap tuple.* 2 amcheck errors", run.Output + run.Error);
+    }
+
+    [Fact]
     public async Task What_cannot_be_checked_is_reported_and_fails_nothing()
     {
         string manifest = Path.Combine(_folder, "main.yaml");

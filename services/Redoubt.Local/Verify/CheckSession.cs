@@ -1,3 +1,4 @@
+using System.Data;
 using Npgsql;
 using Redoubt.Postgres;
 
@@ -8,6 +9,9 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
 {
     /// <summary>A prepared transaction can hold a lock for good.</summary>
     private const string LockTimeout = "3s";
+
+    /// <summary>What brings a new connection to the state of this one.</summary>
+    private string _setup = "BEGIN";
 
     public string Database => connection.Database;
 
@@ -59,7 +63,9 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
             await ExecuteAsync("SAVEPOINT extension", cancellation);
             try
             {
-                await ExecuteAsync($"CREATE EXTENSION IF NOT EXISTS {name} SCHEMA pg_catalog; ALTER EXTENSION {name} UPDATE", cancellation);
+                string create = $"CREATE EXTENSION IF NOT EXISTS {name} SCHEMA pg_catalog; ALTER EXTENSION {name} UPDATE";
+                await ExecuteAsync(create, cancellation);
+                _setup += $"; {create}";
                 return (await ListAsync(find, row => row.GetString(0), cancellation)).Single();
             }
             catch (PostgresException error) when (!IsCorruption(error))
@@ -102,7 +108,15 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
             failure = error;
         }
 
-        await ExecuteAsync("ROLLBACK TO one; RELEASE one", cancellation);
+        if (connection.State == ConnectionState.Open)
+        {
+            await ExecuteAsync("ROLLBACK TO one; RELEASE one", cancellation);
+            return failure;
+        }
+
+        // Npgsql closes the connection after an error that reports corruption.
+        await connection.OpenAsync(cancellation);
+        await ExecuteAsync(_setup, cancellation);
         return failure;
     }
 
