@@ -11,13 +11,6 @@ public static class Membership
     public static bool IsNewer(this Member member, Member? than) =>
         than is null || member.Epoch > than.Epoch || (member.Epoch == than.Epoch && string.CompareOrdinal(member.Id, than.Id) > 0);
 
-    /// <summary>True when calls should go to its address from now on.</summary>
-    /// <param name="member">It.</param>
-    /// <param name="than">To whom they go now.</param>
-    [Obsolete("Use Configurations.MemberAddress.")]
-    public static bool IsElsewhere(this Member member, Member than) =>
-        member.Address.Length > 0 && member.Address != than.Address && !than.IsNewer(member);
-
     /// <summary>What a process is known by: scheme, host and port.</summary>
     public static string AddressOf(Uri endpoint) => endpoint.GetLeftPart(UriPartial.Authority);
 }

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using Redoubt.Control.Imports;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Compute.Configuration;
 
 /// <summary>The two files through which a platform orders an import or export. Either may be missing, appear or change.</summary>
 /// <param name="OrderFile">Holds the <see cref="ImportOrder"/>; null: this process takes none.</param>
-/// <param name="UriFile">Holds the <see cref="ServerUri"/>.</param>
+/// <param name="UriFile">Holds the <see cref="Conninfo"/>.</param>
 public sealed record ImportFiles(string? OrderFile, string? UriFile)
 {
     /// <summary>The present order; null when there is none.</summary>
@@ -24,7 +25,7 @@ public sealed record ImportFiles(string? OrderFile, string? UriFile)
 
     /// <summary>The other server; null while the file is missing or empty.</summary>
     /// <exception cref="FormatException">The file holds no URI.</exception>
-    public ServerUri? ReadUri() => Read(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : ServerUri.Parse(text);
+    public Conninfo? ReadUri() => Read(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : Conninfo.Parse(text);
 
     private static string Read(string? path)
     {

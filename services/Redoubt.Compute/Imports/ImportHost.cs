@@ -6,6 +6,7 @@ using Redoubt.Compute.Upgrades;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Logical;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Imports;
@@ -42,7 +43,7 @@ internal sealed partial class ImportHost(
 
     public ImportOrder? ReadOrder() => options.Import.ReadOrder();
 
-    public ServerUri? ReadUri() => options.Import.ReadUri();
+    public Conninfo? ReadUri() => options.Import.ReadUri();
 
     public async Task<(int Status, string Error, string Output)> DumpAsync(
         IEnumerable<string> arguments, string? password, CancellationToken cancellation) =>

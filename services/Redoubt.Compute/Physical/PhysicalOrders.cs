@@ -9,6 +9,7 @@ using Redoubt.Control.Status;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Physical;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.PhysicalImport;
 

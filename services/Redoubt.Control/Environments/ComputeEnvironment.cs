@@ -113,7 +113,7 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Imports.ImportOrder"/>.</summary>
     public string? ImportFile { get; init; }
 
-    /// <summary>File with the <see cref="Imports.ServerUri"/> of that order.</summary>
+    /// <summary>File with the connection string of that order.</summary>
     public string? ImportUriFile { get; init; }
 
     /// <summary>How long the load history is kept; see <see cref="Load.LoadRetention"/>.</summary>

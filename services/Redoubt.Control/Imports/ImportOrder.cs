@@ -4,7 +4,7 @@ namespace Redoubt.Control.Imports;
 
 /// <summary>
 /// What a platform wants of an import or export now (docs/internals/import.md). It is the JSON file that <c>REDOUBT_IMPORT_FILE</c> names,
-/// replaced atomically; a missing or empty file is no order. The other server's <see cref="ServerUri"/> is in a file of its own,
+/// replaced atomically; a missing or empty file is no order. The other server's connection string is in a file of its own,
 /// <c>REDOUBT_IMPORT_URI_FILE</c>, which may come late and may change. The primary's agent reads both several times a second while
 /// PostgreSQL runs, and answers with <see cref="Status.ComputeReport.Import"/>.
 /// </summary>

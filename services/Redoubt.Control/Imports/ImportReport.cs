@@ -21,7 +21,7 @@ public sealed record ImportReport
     /// <summary>The last durable <see cref="ImportMilestone"/>; null: the phase tells it.</summary>
     public string? Reached { get; init; }
 
-    /// <summary>The other server, as <see cref="ServerUri.ToString"/> shows it.</summary>
+    /// <summary>The other server, as <c>Conninfo.ToString</c> shows it.</summary>
     public string? Server { get; init; }
 
     /// <summary>What it does or waits for, as a sentence.</summary>

@@ -1,5 +1,3 @@
-using Redoubt.Postgres;
-
 namespace Redoubt.Control.Postgres;
 
 /// <summary>How PostgreSQL compresses the page images that it logs, as of an index build (docs/decisions/0177).</summary>
@@ -13,10 +11,4 @@ public static class WalCompression
 
     /// <summary>What a cluster runs with unless its manifest says otherwise, or its PostgreSQL lacks the method.</summary>
     public const string Default = Lz4;
-
-    /// <summary>The method where this build of PostgreSQL has it, else <see cref="Off"/>.</summary>
-    /// <param name="method">One of the values above.</param>
-    /// <param name="binFolder">Where <c>postgres</c> is.</param>
-    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses WalCompressors.OrOff.")]
-    public static string OrOff(string method, string binFolder) => WalCompressors.OrOff(method, binFolder);
 }

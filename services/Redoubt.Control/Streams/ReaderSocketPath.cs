@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Redoubt.Processes;
 
 namespace Redoubt.Control.Streams;
 
@@ -16,10 +15,6 @@ public static class ReaderSocketPath
     public static bool IsValid(string path) =>
         Path.IsPathRooted(path) && Path.GetFileName(path).Length > 0 && Encoding.UTF8.GetByteCount(path) <= 100
         && Path.GetDirectoryName(path) is { } folder && Encoding.UTF8.GetByteCount(folder) <= 76 && folder.AsSpan().IndexOfAny(",:\"") < 0;
-
-    /// <summary>A valid path for the reader with this data folder: in that folder if possible, otherwise in shared memory.</summary>
-    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses the overload that takes the other folder.")]
-    public static string For(string dataDir) => For(dataDir, SharedMemory.FolderOrTemp());
 
     /// <summary>A valid path in the data folder if possible, otherwise below <paramref name="shortFolder"/>.</summary>
     public static string For(string dataDir, string shortFolder)

@@ -3,10 +3,6 @@ namespace Redoubt.Control.Values;
 /// <summary>Writes a name as SQL does.</summary>
 public static class SqlIdentifier
 {
-    /// <summary>In double quotes, for statements.</summary>
-    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses Quote.Name.")]
-    public static string Quote(string name) => Redoubt.Postgres.Quote.Name(name);
-
     /// <summary>For people and for options that take a name. It is not for statements, because a keyword gets no quotes.</summary>
     public static string QuoteIfNeeded(string name) =>
         name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')

@@ -8,6 +8,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.Tools;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Kubectl.Operations;
 
@@ -119,7 +120,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         more is null ? before : [.. (before ?? []).Union(more)];
 
     /// <summary>The certificates and the key are on this machine, so the Secret takes them along.</summary>
-    private static Dictionary<string, byte[]> EntriesOf(ServerUri uri)
+    private static Dictionary<string, byte[]> EntriesOf(Conninfo uri)
     {
         try
         {
@@ -164,7 +165,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         {
             Id = _request,
             Request = _request,
-            SecretName = uri is null ? await CheckedAsync(spec.SecretName) : SecretFor(ServerUri.Parse(uri).ToString()),
+            SecretName = uri is null ? await CheckedAsync(spec.SecretName) : SecretFor(Conninfo.Parse(uri).ToString()),
         };
         if (cluster.IsStandby())
         {
@@ -184,7 +185,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             throw new PluginException($"{_name} is not empty; import into a new cluster.");
         }
 
-        var entries = uri is null ? null : EntriesOf(ServerUri.Parse(uri));
+        var entries = uri is null ? null : EntriesOf(Conninfo.Parse(uri));
         var owner = await WriteAsync(spec);
         if (entries is not null)
         {

@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Local.Imports;
 
@@ -73,7 +74,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         return answer;
     }
 
-    private static bool IsLocal(ServerUri uri) =>
+    private static bool IsLocal(Conninfo uri) =>
         uri.Host is "localhost" or ['/', ..] || (IPAddress.TryParse(uri.Host, out var address) && IPAddress.IsLoopback(address));
 
     private static bool IsSame(ImportOrder order, ImportOrder wanted) =>
@@ -146,13 +147,13 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
             throw new CliException($"{copy.Name} is a restored copy, which connects to no other server; import into a new cluster.");
         }
 
-        var server = ServerUri.Parse(uri);
+        var server = Conninfo.Parse(uri);
         lock (_files)
         {
             var (order, status) = (_folder.Order, _folder.Status);
             if (order is { Goal: not ImportGoal.Check } && status is { IsSettled: false })
             {
-                var present = _folder.Uri is { } text ? ServerUri.Parse(text) : server;
+                var present = _folder.Uri is { } text ? Conninfo.Parse(text) : server;
                 if (!IsSame(order, wanted) || (present.Host, present.Port) != (server.Host, server.Port))
                 {
                     throw new CliException($"{host.Spec().Name} has an unfinished {status.Title()}; "
@@ -199,7 +200,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
             Skip = Skipped(order, wanted),
             Reverse = wanted.Goal == ImportGoal.Cutover && _folder.Status?.IsCutOver != true ? wanted.Reverse : order.Reverse,
             ClusterAddress = !wanted.Reverse ? order.ClusterAddress
-                : Address(wanted with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, ServerUri.Parse(_folder.Uri!)),
+                : Address(wanted with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, Conninfo.Parse(_folder.Uri!)),
         });
 
     private void Change(Func<ImportOrder, ImportOrder> change)
@@ -225,7 +226,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     }
 
     /// <summary>The cluster listens on the loopback interface only, so another machine needs a tunnel.</summary>
-    private string Address(ImportOrder wanted, ServerUri server)
+    private string Address(ImportOrder wanted, Conninfo server)
     {
         string own = $"127.0.0.1:{host.Primary().Is.Environment[Variables.Port]}";
         return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw new CliException(

@@ -1,5 +1,6 @@
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Local.Imports;
 
@@ -10,7 +11,7 @@ internal static class OtherServer
     /// <exception cref="CliException">It cannot be reached, or refuses the login.</exception>
     public static async Task<int> MajorAsync(string uri, ImportDirection direction, CancellationToken cancellation)
     {
-        var other = ServerUri.Parse(uri);
+        var other = Conninfo.Parse(uri);
         try
         {
             var server = new Server(direction == ImportDirection.Import ? "source" : "target", other.ToConnectionString());

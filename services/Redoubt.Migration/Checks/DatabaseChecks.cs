@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 

@@ -1,5 +1,6 @@
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 
 namespace Redoubt.Migration.Checks;

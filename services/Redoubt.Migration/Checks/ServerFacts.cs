@@ -2,6 +2,7 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 

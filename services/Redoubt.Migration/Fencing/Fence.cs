@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Fencing;
 

@@ -5,6 +5,7 @@ using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

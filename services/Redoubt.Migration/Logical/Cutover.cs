@@ -5,6 +5,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

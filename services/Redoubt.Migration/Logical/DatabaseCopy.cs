@@ -7,6 +7,7 @@ using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 

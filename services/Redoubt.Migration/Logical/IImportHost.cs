@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Migration.Logical;
 
@@ -19,7 +20,7 @@ public interface IImportHost
     ImportOrder? ReadOrder();
 
     /// <exception cref="FormatException">It is no URI.</exception>
-    ServerUri? ReadUri();
+    Conninfo? ReadUri();
 
     /// <summary>Runs the cluster's <c>pg_dump</c> in the data directory, with the password. Its status is not 0 if it is missing.</summary>
     Task<(int Status, string Error, string Output)> DumpAsync(

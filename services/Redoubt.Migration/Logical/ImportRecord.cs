@@ -4,6 +4,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

@@ -7,6 +7,7 @@ using Redoubt.Migration.Checks;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Libpq;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -36,7 +37,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     public ImportOrder Order { get; set; } = order;
 
     /// <summary>Null while there is none.</summary>
-    public ServerUri? Uri { get; set; }
+    public Conninfo? Uri { get; set; }
 
     /// <summary>Why the given URI is none.</summary>
     public string? UriProblem { get; set; }

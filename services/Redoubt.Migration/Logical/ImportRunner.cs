@@ -1,5 +1,6 @@
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
@@ -131,7 +132,7 @@ public sealed class ImportRunner(IImportHost host)
     /// In the subscription the password would be in the WAL, and so in every backup and branch. libpq takes only its own user's key.
     /// </summary>
     /// <returns>Whether one has changed, as a renewed certificate does.</returns>
-    private bool WriteFiles(ServerUri? uri)
+    private bool WriteFiles(Conninfo? uri)
     {
         var wanted = (uri?.Files ?? []).ToDictionary(file => file.Parameter, file => Read(() => File.ReadAllText(file.Path)).Value ?? "");
         wanted[Publisher.PasswordFile] = uri?.Password is { } secret ? $"*:*:*:*:{secret.Replace("\\", @"\\").Replace(":", @"\:")}\n" : "";

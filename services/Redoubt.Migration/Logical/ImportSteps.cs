@@ -4,6 +4,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 

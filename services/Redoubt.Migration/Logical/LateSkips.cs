@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Control.Values;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

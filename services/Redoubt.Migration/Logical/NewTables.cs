@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 

@@ -5,6 +5,8 @@ using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration.Imports;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Libpq;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 
 namespace Redoubt.Migration.Logical;
@@ -112,7 +114,7 @@ internal static class Publisher
         string options = Endpoint.SenderOptions(publisher.PostgreSqlVersion.Major) + ExactText;
         if (side.Uri is not null)
         {
-            return $"{side.Conninfo(publisher.Database, name, options)} passfile={Endpoint.PrivateFile(PasswordFile)}";
+            return $"{side.ToConninfo(publisher.Database, name, options)} passfile={Endpoint.PrivateFile(PasswordFile)}";
         }
 
         var address = HostAndPort.Parse(run.Order.ClusterAddress ?? "") ?? throw NoAddress();
@@ -121,7 +123,7 @@ internal static class Publisher
         bool exists = await publisher.ScalarAsync<bool>("SELECT to_regrole($1) IS NOT NULL", cancellation, name);
         await publisher.RunAsync($"{(exists ? "ALTER" : "CREATE")} ROLE {name} LOGIN REPLICATION PASSWORD '{password}'", cancellation);
         await publisher.RunAsync($"GRANT CONNECT ON DATABASE {Quote.Name(publisher.Database)} TO {name}", cancellation);
-        return ServerUri.Conninfo(
+        return Conninfo.Join(
         [
             ("host", address.Host), ("port", FormattableString.Invariant($"{address.Port}")), ("dbname", publisher.Database),
             ("user", name), ("password", password), ("connect_timeout", "10"), ("options", options),

@@ -4,6 +4,7 @@ using Redoubt.Migration.Checks;
 using Redoubt.Migration.Rights;
 using Redoubt.Migration.Schemas;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 

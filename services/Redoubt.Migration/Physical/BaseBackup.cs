@@ -2,6 +2,7 @@ using System.Data;
 using System.Globalization;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Migration.Physical;

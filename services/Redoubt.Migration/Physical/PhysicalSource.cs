@@ -2,6 +2,8 @@ using Npgsql;
 using Npgsql.Replication;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Libpq;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Migration.Physical;
@@ -13,7 +15,7 @@ public sealed class PhysicalSource
 
     /// <param name="uri">Of a superuser. Its database is not used.</param>
     /// <param name="volume">The id of the volume that is filled.</param>
-    public PhysicalSource(ServerUri uri, string volume)
+    public PhysicalSource(Conninfo uri, string volume)
     {
         Name = NameOf(volume);
         _connectionString =

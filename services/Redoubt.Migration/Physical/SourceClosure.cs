@@ -3,6 +3,7 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Migration.Physical;

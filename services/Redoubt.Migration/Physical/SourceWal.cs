@@ -4,6 +4,7 @@ using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Migration.Physical;

@@ -3,6 +3,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Physical;
 

@@ -2,6 +2,7 @@ using Npgsql;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Rights;
 

@@ -5,6 +5,7 @@ using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using static System.StringComparison;
 
 namespace Redoubt.Migration.Rights;

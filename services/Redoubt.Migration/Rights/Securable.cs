@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Rights;
 

@@ -4,6 +4,7 @@ using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Fencing;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Schemas;
 
@@ -68,7 +69,7 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
             snapshot is null ? "--lock-wait-timeout=30s" : $"--snapshot={snapshot}", .. excluded.Select(table => table.Option),
             $"--exclude-schema={Scope.OwnSchema}", "--schema-only", "--no-acl", "--no-blobs", "--no-subscriptions", "--no-tablespaces",
             "--quote-all-identifiers", "--verbose", "--encoding=UTF8", "--no-password",
-            server.Conninfo(database, Endpoint.ApplicationName, Options),
+            server.ToConninfo(database, Endpoint.ApplicationName, Options),
         ];
         var sections = await Task.WhenAll(SectionAsync("--section=pre-data", "--create"), SectionAsync("--section=post-data"));
         await NameAsync(session, [.. sections[0], .. sections[1]], cancellation);

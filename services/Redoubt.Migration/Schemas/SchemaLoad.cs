@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Schemas;
 

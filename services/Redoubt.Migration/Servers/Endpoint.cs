@@ -1,6 +1,7 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Imports;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Migration.Servers;
 
@@ -21,7 +22,7 @@ internal sealed class Endpoint
     /// <param name="connectionString">Npgsql's.</param>
     /// <param name="uri">Null for the cluster.</param>
     /// <param name="skips">What its sessions do not count as the user's.</param>
-    public Endpoint(string role, string connectionString, ServerUri? uri, Skips skips)
+    public Endpoint(string role, string connectionString, Conninfo? uri, Skips skips)
     {
         _settings = new(connectionString) { ApplicationName = uri?.ApplicationName(ApplicationName) ?? ApplicationName };
         _settings.Options = $"{_settings.Options} {Options}".Trim();
@@ -32,7 +33,7 @@ internal sealed class Endpoint
     public Server Server { get; }
 
     /// <summary>Null for the cluster.</summary>
-    public ServerUri? Uri { get; }
+    public Conninfo? Uri { get; }
 
     /// <summary>Where PostgreSQL's user has the password or a TLS file, relative to the data directory. No base backup has it.</summary>
     public static string PrivateFile(string name) => $"pg_stat_tmp/import.{name}";
@@ -99,9 +100,9 @@ internal sealed class Endpoint
     }.ConnectionString;
 
     /// <summary>libpq's connection string for a process in the cluster's data directory, without the password.</summary>
-    public string Conninfo(string database, string application, string options)
+    public string ToConninfo(string database, string application, string options)
     {
-        var uri = Uri ?? ServerUri.Parse(ServerUri.Conninfo(
+        var uri = Uri ?? Conninfo.Parse(Conninfo.Join(
             [("host", _settings.Host!), ("port", _settings.Port.ToString(CultureInfo.InvariantCulture)), ("user", _settings.Username!)]));
         return uri.Files.Aggregate(uri, (moved, file) => moved.With(file.Parameter, PrivateFile(file.Parameter)))
             .With("application_name", uri.ApplicationName(application)).With("connect_timeout", uri["connect_timeout"] ?? "10")

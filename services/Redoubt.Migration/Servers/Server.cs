@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Npgsql;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Servers;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Npgsql;
 using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Servers;
 

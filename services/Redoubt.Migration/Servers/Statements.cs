@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Servers;
 

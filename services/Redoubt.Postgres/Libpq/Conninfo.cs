@@ -8,14 +8,14 @@ namespace Redoubt.Postgres.Libpq;
 /// The other server of an import or export, as a libpq connection string in either form names it. Neither <see cref="ToString"/> nor an
 /// error shows the password.
 /// </summary>
-internal sealed class Conninfo
+public sealed class Conninfo
 {
     /// <summary>Npgsql's limit, in seconds.</summary>
     private const int LongestTimeout = 1024;
 
     private readonly Dictionary<string, string> _values;
 
-    public Conninfo(Dictionary<string, string> values)
+    internal Conninfo(Dictionary<string, string> values)
     {
         // The URI in CloudNativePG's Secret of the superuser has * for "any database".
         _values = values.Where(value => value is { Value.Length: > 0 } and not { Key: "dbname", Value: "*" }).ToDictionary();

@@ -45,6 +45,8 @@ internal static class ConnectionQueries
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) => connection.RowsAsync(
         sql, row => Enumerable.Range(0, row.FieldCount).Select(i => row.GetValue(i) as string ?? "").ToArray(), cancellation, arguments);
 
+    public static bool IsSuperuser(this NpgsqlConnection connection) => connection.PostgresParameters["is_superuser"] == "on";
+
     public static NpgsqlCommand Command(this NpgsqlConnection connection, string sql, params object[] arguments)
     {
         var command = new NpgsqlCommand(sql, connection);

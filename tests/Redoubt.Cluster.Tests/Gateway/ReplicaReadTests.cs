@@ -3,6 +3,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Local.Toolchain;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Cluster.Tests.Gateway.ReadsCluster;
 using static Redoubt.Cluster.Tests.Gateway.WireClient;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.History;
 

@@ -1,4 +1,5 @@
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.History;
 

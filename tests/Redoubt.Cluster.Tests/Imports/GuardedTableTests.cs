@@ -1,5 +1,6 @@
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Cluster.Tests.Imports.SourceServer;
 
 namespace Redoubt.Cluster.Tests.Imports;

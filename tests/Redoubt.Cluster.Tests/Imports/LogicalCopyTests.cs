@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Queries;
 using static Redoubt.Cluster.Tests.Imports.SourceServer;
 
 namespace Redoubt.Cluster.Tests.Imports;

@@ -5,6 +5,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Migration.Physical;
+using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Imports;
@@ -108,7 +109,7 @@ public sealed partial class PhysicalImportTests
         // An agent that dies right after the commit that closes the source leaves this.
         await rig.DrillAsync("stop", "compute");
         await source.ExecuteAsync("DELETE FROM t WHERE id > 19000");
-        var dead = new PhysicalSource(ServerUri.Parse(source.Uri()), $"{ClusterSpec.Load(rig.Paths.Spec)!.Volume}");
+        var dead = new PhysicalSource(Conninfo.Parse(source.Uri()), $"{ClusterSpec.Load(rig.Paths.Spec)!.Volume}");
         Assert.Null(await SourceClosure.CloseAsync(dead, () => { }, (_, _) => Task.FromResult<string?>(null), default));
         await rig.DrillAsync("start", "compute");
         await rig.AssertSameAsync("postgres");

@@ -2,6 +2,8 @@ using Redoubt.Control.Imports;
 using Redoubt.Local.Clusters;
 using Redoubt.Migration.Physical;
 using Redoubt.Migration.Servers;
+using Redoubt.Postgres.Libpq;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.Imports;
 
@@ -51,7 +53,7 @@ public sealed class PhysicalRefusalTests
     {
         await using var server = await SourceServer.StartAsync();
         await server.ExecuteAsync("CREATE COLLATION german (provider = icu, locale = 'de')");
-        var source = new PhysicalSource(ServerUri.Parse(server.Uri()), "volume");
+        var source = new PhysicalSource(Conninfo.Parse(server.Uri()), "volume");
 
         // The target is the source, but for what it says about these.
         async Task<IReadOnlyList<string?>> AskAsync(IReadOnlyList<string> queries, CancellationToken cancellation)
@@ -112,7 +114,7 @@ public sealed class PhysicalRefusalTests
         Assert.Equal("0", await rig.SqlAsync("SELECT count(*) FROM mine"));
 
         // An agent that falls silent in the pause holds a login back only for a while.
-        var silent = new PhysicalSource(ServerUri.Parse(source.Uri()), "silent");
+        var silent = new PhysicalSource(Conninfo.Parse(source.Uri()), "silent");
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => SourceClosure.CloseAsync(silent, () => { }, LogInAsync, default));
         Assert.Equal(2, await source.QueryAsync<long>("SELECT count(*) FROM t"));
 

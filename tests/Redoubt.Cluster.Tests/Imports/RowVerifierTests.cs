@@ -1,5 +1,6 @@
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.Imports;
 

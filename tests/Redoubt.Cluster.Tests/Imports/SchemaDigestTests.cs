@@ -1,5 +1,6 @@
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Catalogs;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.Imports;
 

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Local.Toolchain;
 using Redoubt.Migration.Logical;
+using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Imports;
@@ -70,7 +71,7 @@ internal sealed class StockImport : OrderedImport, IImportHost, IAsyncDisposable
 
     public ImportOrder? ReadOrder() => _order;
 
-    public ServerUri? ReadUri() => ServerUri.Parse(Uri);
+    public Conninfo? ReadUri() => Conninfo.Parse(Uri);
 
     public async Task<(int Status, string Error, string Output)> DumpAsync(
         IEnumerable<string> arguments, string? password, CancellationToken cancellation)

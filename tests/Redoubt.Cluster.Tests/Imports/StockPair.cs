@@ -1,6 +1,7 @@
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Cluster.Tests.Imports;
 

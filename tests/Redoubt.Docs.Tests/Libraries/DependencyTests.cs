@@ -6,17 +6,14 @@ namespace Redoubt.Docs.Tests.Libraries;
 /// <summary>Libraries use only what the architecture page allows them.</summary>
 public sealed partial class DependencyTests : IDisposable
 {
-    /// <summary>The one front that is not obsolete. It checks whether a connection string's TLS files exist.</summary>
-    private const string ServerUri = "Redoubt.Control.Imports.ServerUri";
-
     private readonly CompiledLibraries _libraries = new();
 
     [Fact]
-    public void Control_does_no_IO_outside_its_released_fronts()
+    public void Control_does_no_IO()
     {
         // Lambdas and state machines are reached from the methods that they were written in.
         var methods = _libraries.Read("Redoubt.Control").GetTypes().Where(type => !type.FullName.Contains('<'))
-            .SelectMany(type => type.Methods).Where(method => !method.Name.Contains('<') && !IsObsolete(method));
+            .SelectMany(type => type.Methods).Where(method => !method.Name.Contains('<'));
 
         var found = IoReachedFrom(methods);
 
@@ -24,11 +21,11 @@ public sealed partial class DependencyTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Load.Drawing.LoadPage", "PrintAsync", "System.Console::get_Out")]
-    [InlineData("Imports.UriArgument", "Read", "System.IO.File::ReadLines")]
-    public void IO_is_found_behind_an_await_and_in_another_library(string type, string front, string call)
+    [InlineData("Redoubt.CommandLine", "LoadOutput", "PrintAsync", "System.Console::get_Out")]
+    [InlineData("Redoubt.Postgres", "Libpq.ConninfoArgument", "Read", "System.IO.File::ReadLines")]
+    public void IO_is_found_behind_an_await_and_behind_other_calls(string library, string type, string name, string call)
     {
-        var methods = _libraries.Read("Redoubt.Control").GetType($"Redoubt.Control.{type}").Methods.Where(method => method.Name == front);
+        var methods = _libraries.Read(library).GetType($"{library}.{type}").Methods.Where(method => method.Name == name);
 
         Assert.Contains(IoReachedFrom(methods), found => found.EndsWith(call, StringComparison.Ordinal));
     }
@@ -41,9 +38,6 @@ public sealed partial class DependencyTests : IDisposable
 
     public void Dispose() => _libraries.Dispose();
 
-    private static bool IsObsolete(MethodDefinition method) =>
-        method.CustomAttributes.Any(attribute => attribute.AttributeType.Name == nameof(ObsoleteAttribute));
-
     /// <summary>Follows calls through the product's libraries, but not from an interface to its implementations.</summary>
     private static List<string> IoReachedFrom(IEnumerable<MethodDefinition> roots)
     {
@@ -52,7 +46,7 @@ public sealed partial class DependencyTests : IDisposable
         var pending = new Stack<MethodDefinition>(roots);
         while (pending.TryPop(out var method))
         {
-            if (method.DeclaringType.FullName == ServerUri || !seen.Add(method))
+            if (!seen.Add(method))
             {
                 continue;
             }

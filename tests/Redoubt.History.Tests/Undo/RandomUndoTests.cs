@@ -1,3 +1,5 @@
+using Redoubt.Postgres.Queries;
+
 namespace Redoubt.History.Tests.Undo;
 
 public sealed class RandomUndoTests(StockServers servers)
@@ -26,7 +28,7 @@ public sealed class RandomUndoTests(StockServers servers)
         async Task<List<string>> ChecksumsAsync(string first)
         {
             await using var session = await mistake.Live.ConnectAsync();
-            await Migration.Servers.Sql.ExecuteAsync(session, first, default);
+            await session.ExecuteAsync(first, default);
             return await RandomTransactions.ChecksumsAsync(session);
         }
 

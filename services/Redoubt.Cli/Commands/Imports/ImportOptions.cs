@@ -51,7 +51,7 @@ internal sealed class ImportOptions
     {
         try
         {
-            string uri = ServerUri.WithFullPaths(ConninfoArgument.Read(parsed.GetValue(option)!));
+            string uri = Conninfo.WithFullPaths(ConninfoArgument.Read(parsed.GetValue(option)!));
             ConninfoArgument.ClearVariables();
             return uri;
         }

@@ -9,6 +9,7 @@ using Redoubt.Local.Imports;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Up;
+using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Cli.Commands.Imports;
 
@@ -119,7 +120,7 @@ internal static class ImportStart
         ClusterFolder.RequireUnused(paths);
         await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         spec.Save(paths.Spec);
-        new ImportFolder(paths).Save(order, uri, ImportStatus.Of(order) with { Server = ServerUri.Parse(uri).ToString() });
+        new ImportFolder(paths).Save(order, uri, ImportStatus.Of(order) with { Server = Conninfo.Parse(uri).ToString() });
         _ = await ClusterStart.StartAsync(spec, paths, detach: true, cancellation);
         var status = await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(null, uri, cancellation));
         if (status.Phase == ImportPhases.Refused)

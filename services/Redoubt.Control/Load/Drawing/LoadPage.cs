@@ -19,15 +19,6 @@ public sealed class LoadPage
 
     private LoadPage(LoadReport report, Screen screen) => (_report, _screen) = (report, screen);
 
-    /// <summary>Asks for the report, and prints it on standard output.</summary>
-    /// <param name="arguments">The command's.</param>
-    /// <param name="query">What they ask for.</param>
-    /// <param name="cluster">The cluster's name.</param>
-    /// <param name="read">The platform's reader.</param>
-    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses LoadOutput.PrintAsync.")]
-    public static async Task PrintAsync(LoadArguments arguments, LoadQuery query, string cluster, Func<LoadQuery, Task<LoadReport>> read) =>
-        await Console.Out.WriteAsync(await RenderAsync(arguments, query, cluster, Screen.OfConsole(), read));
-
     /// <summary>Asks for as many points as fit the screen, and returns the command's output.</summary>
     internal static async Task<string> RenderAsync(
         LoadArguments arguments, LoadQuery query, string cluster, Screen screen, Func<LoadQuery, Task<LoadReport>> read)

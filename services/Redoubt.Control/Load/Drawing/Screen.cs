@@ -14,10 +14,6 @@ public sealed record Screen(int? Width, bool HasColor)
     /// <summary>The points that fit into the chart, for <see cref="LoadQuery.Points"/>.</summary>
     public int Points => Math.Clamp(Width ?? ChartInPipe, Narrowest, WidestChart) - LoadChart.Margin - 1;
 
-    /// <summary>Standard output. <c>NO_COLOR</c> and <c>TERM=dumb</c> turn colors off.</summary>
-    [Obsolete("Kept for callers of release 0.3.0. Redoubt uses LoadOutput.")]
-    public static Screen OfConsole() => Of(Console.IsOutputRedirected ? null : Console.WindowWidth, Environment.GetEnvironmentVariable);
-
     /// <param name="columns">What the terminal reports, which is 0 if it does not know; null without a terminal.</param>
     /// <param name="variable">Reads the environment.</param>
     internal static Screen Of(int? columns, Func<string, string?> variable)

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Cli.Tests;
 
-public sealed class ServerUriTests
+public sealed class ConninfoTests
 {
     [Theory]
     [InlineData("postgres://ann:s3cret@db/shop\n", "db", 5432, "ann", "s3cret", "shop")]
@@ -16,14 +16,14 @@ public sealed class ServerUriTests
     public void Npgsql_gets_every_part_and_nothing_else_shows_the_password(
         string text, string host, int port, string user, string password, string database)
     {
-        var uri = ServerUri.Parse(text);
+        var uri = Conninfo.Parse(text);
         var settings = new NpgsqlConnectionStringBuilder(uri.ToConnectionString());
 
         Assert.Equal(
             (host, port, user, password, database),
             (settings.Host, settings.Port, settings.Username, settings.Password, settings.Database));
         Assert.DoesNotContain("s3cret", $"{uri} {uri.ToConninfo()}", StringComparison.Ordinal);
-        Assert.Equal(uri.ToString(), ServerUri.Parse(uri.ToString()).ToString());
+        Assert.Equal(uri.ToString(), Conninfo.Parse(uri.ToString()).ToString());
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ServerUriTests
             File.WriteAllText(Path.Combine(home.CreateSubdirectory(".postgresql").FullName, "root.crt"), "");
             Dictionary<string, string> variables =
                 new() { ["HOME"] = home.FullName, ["PGHOST"] = "no", ["PGUSER"] = "ann", ["PGSSLMODE"] = "require" };
-            var uri = ServerUri.Parse(ConninfoArgument.Read("service=old port=2", variables.GetValueOrDefault));
+            var uri = Conninfo.Parse(ConninfoArgument.Read("service=old port=2", variables.GetValueOrDefault));
 
             Assert.Equal(("postgresql://ann@db:2/postgres", "s3cret"), (uri.ToString(), uri.Password));
             Assert.Equal(SslMode.VerifyCA, new NpgsqlConnectionStringBuilder(uri.ToConnectionString()).SslMode);
@@ -55,7 +55,7 @@ public sealed class ServerUriTests
     [Fact]
     public void A_relative_CA_file_is_found_from_another_folder()
     {
-        var uri = ServerUri.Parse(ServerUri.WithFullPaths("postgresql://ann@db/shop?sslrootcert=./ca.pem&sslmode=verify-full"));
+        var uri = Conninfo.Parse(Conninfo.WithFullPaths("postgresql://ann@db/shop?sslrootcert=./ca.pem&sslmode=verify-full"));
 
         Assert.Equal(Path.GetFullPath("ca.pem"), new NpgsqlConnectionStringBuilder(uri.ToConnectionString()).RootCertificate);
     }
@@ -77,7 +77,7 @@ public sealed class ServerUriTests
     [InlineData("postgresql://ann@db?sslmode=s3cret", "sslmode")]
     public void An_error_says_what_is_wrong_and_quotes_nothing(string text, string words)
     {
-        string message = Assert.Throws<FormatException>(() => ServerUri.Parse(text)).Message;
+        string message = Assert.Throws<FormatException>(() => Conninfo.Parse(text)).Message;
 
         Assert.Contains(words, message, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cret", message, StringComparison.Ordinal);
