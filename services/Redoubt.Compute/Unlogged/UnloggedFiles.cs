@@ -52,7 +52,7 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
         }
     }
 
-    /// <summary>The list of a reused directory; null if it is damaged, or was left at another record than <paramref name="last"/>.</summary>
+    /// <summary>A reused directory's list; null if it is damaged, or was left at another record than <paramref name="last"/>.</summary>
     public UnloggedList? Take(Lsn last)
     {
         byte[] file = SealedFile.TryRead(_list) ?? [];
