@@ -59,7 +59,7 @@ public static class KeptFile
 
     /// <summary>Whether a slot's state or a catalog snapshot has its checksum. Both formats begin alike (slot.c, snapbuild.c).</summary>
     public static bool IsIntact(ReadOnlySpan<byte> file) => file.Length > ChecksumAt + sizeof(uint)
-        && BinaryPrimitives.ReadUInt32LittleEndian(file[ChecksumAt..]) == Crc32C.Compute(file[(ChecksumAt + sizeof(uint))..]);
+        && BinaryPrimitives.ReadUInt32LittleEndian(file[ChecksumAt..]) == ChecksumOf(file);
 
     /// <summary>A slot's file as PostgreSQL saves it when the slot's WAL is removed (<c>InvalidatePossiblyObsoleteSlot</c>).</summary>
     public static byte[] Invalidated(ReadOnlySpan<byte> state)
@@ -67,7 +67,7 @@ public static class KeptFile
         byte[] lost = state.ToArray();
         BinaryPrimitives.WriteUInt64LittleEndian(lost.AsSpan(RestartAt), 0);
         BinaryPrimitives.WriteUInt32LittleEndian(lost.AsSpan(InvalidatedAt), WalRemoved);
-        BinaryPrimitives.WriteUInt32LittleEndian(lost.AsSpan(ChecksumAt), Crc32C.Compute(lost.AsSpan(ChecksumAt + sizeof(uint))));
+        BinaryPrimitives.WriteUInt32LittleEndian(lost.AsSpan(ChecksumAt), ChecksumOf(lost));
         return lost;
     }
 
@@ -93,6 +93,8 @@ public static class KeptFile
         return TryRead(record.Bytes[^parts.MainData.Length..], out var name, out contents, out bool exists)
             && exists && Ascii.Equals(name, path);
     }
+
+    private static uint ChecksumOf(ReadOnlySpan<byte> file) => Crc32C.Compute(file[(ChecksumAt + sizeof(uint))..]);
 
     private static MadeRecord Make(ControlState control, string path, ReadOnlySpan<byte> contents, bool exists) =>
         control.MakeRecord(RmgrId.Xlog, Noop, xid: 0, Encode(path, contents, exists));

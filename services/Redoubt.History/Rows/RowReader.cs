@@ -61,7 +61,7 @@ internal sealed class RowReader : IAsyncDisposable
         var oids = await After.RowsAsync(
             "SELECT r::oid FROM unnest($1::text::oid[], $2::text::oid[]) f (s, n), pg_filenode_relation(s, n) r WHERE r::oid >= 16384",
             row => row.GetFieldValue<uint>(0), cancellation,
-            $"{{{string.Join(',', files.Select(file => file.Tablespace))}}}", $"{{{string.Join(',', files.Select(file => file.Number))}}}");
+            TableCatalog.Oids(files.Select(file => file.Tablespace)), TableCatalog.Oids(files.Select(file => file.Number)));
         var both = await Task.WhenAll(
             TableCatalog.ReadAsync(Before, oids, cancellation), TableCatalog.ReadAsync(After, oids, cancellation));
         return TablePair.Of(both[0], both[1]);

@@ -4,6 +4,7 @@
  */
 #include "logged.h"
 
+#include "../base/postgres_abi.h"
 #include "../base/process.h"
 #include "../files/cache.h"
 #include "../files/descriptors.h"
@@ -11,8 +12,6 @@
 #include "fetch.h"
 
 #define ASK_AGAIN_MS 100
-#define PAGE_HEADER 24 /* of the WAL */
-#define FILE_HEADER 40
 
 uint64_t logged_since(int fd)
 {
@@ -33,7 +32,7 @@ uint64_t wal_end(void)
 
     /* After a record that fills its page, the next one begins behind a header that nobody can flush yet. */
     next = log_position();
-    return next % PAGE == PAGE_HEADER || next % LOG_FILE_SIZE == FILE_HEADER ? next - next % PAGE : next;
+    return next % PAGE == sizeof (struct abi_wal_page) || next % LOG_FILE_SIZE == ABI_LONG_PAGE_HEADER ? next - next % PAGE : next;
 }
 
 /*
