@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Shell;
 using Redoubt.Local;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cli.Tests;
 
@@ -19,10 +20,11 @@ public sealed partial class CommandTreeTests : IDisposable
     [Fact]
     public void Help_names_the_program_has_an_example_and_gives_a_default_once()
     {
-        foreach (var (words, _) in CommandTree.Walk(CommandTree.Create()))
+        foreach (var (words, _) in CommandTree.Walk(CommandTree.Create(ToolCommands.Create)))
         {
             using var output = new StringWriter();
-            Assert.Equal(0, CommandTree.Parse([.. words, "--help"]).Invoke(new InvocationConfiguration { Output = output }));
+            var parsed = CommandTree.Parse([.. words, "--help"], ToolCommands.Create);
+            Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = output }));
             string help = output.ToString();
             Assert.Contains(string.Join(' ', ["Usage: ./redoubt", .. words]), help, StringComparison.Ordinal);
             Assert.Contains(string.Join(' ', ["Example: ./redoubt", .. words]), help, StringComparison.Ordinal);
@@ -42,7 +44,8 @@ public sealed partial class CommandTreeTests : IDisposable
         ];
         var unguarded = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         var unforeseen = new List<string>();
-        foreach (var (words, command) in CommandTree.Walk(CommandTree.Create()).Where(node => node.Command.Subcommands.Count == 0))
+        var commands = CommandTree.Walk(CommandTree.Create(ToolCommands.Create)).Where(node => node.Command.Subcommands.Count == 0);
+        foreach (var (words, command) in commands)
         {
             bool runs = !LongRunning.Any(name => $"{string.Join(' ', words)} ".StartsWith(name + ' ', StringComparison.Ordinal));
             Symbol[] symbols = [.. command.Arguments, .. command.Options.Where(option => option.Arity.MinimumNumberOfValues > 0)];
@@ -52,7 +55,7 @@ public sealed partial class CommandTreeTests : IDisposable
                 using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
                 var thrown = await Record.ExceptionAsync(async () =>
                 {
-                    var parsed = CommandTree.Parse(arguments);
+                    var parsed = CommandTree.Parse(arguments, ToolCommands.Create);
                     _ = runs ? await parsed.InvokeAsync(unguarded, deadline.Token) : 0;
                 });
                 Assert.False(deadline.IsCancellationRequested, $"{string.Join(' ', words)} did not end; is it {nameof(LongRunning)}?");

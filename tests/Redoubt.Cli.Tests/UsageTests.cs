@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Redoubt.Cli.Shell;
 using Redoubt.Local.Clusters;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cli.Tests;
 
@@ -46,7 +47,7 @@ public sealed class UsageTests : IDisposable
     public void Every_command_has_help_with_an_example(string command)
     {
         using StringWriter output = new(), error = new();
-        int status = CommandTree.Parse([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"])
+        int status = CommandTree.Parse([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"], ToolCommands.Create)
             .Invoke(new InvocationConfiguration { Output = output, Error = error });
         Assert.Equal((0, ""), (status, error.ToString()));
         Assert.Contains("Example: ./redoubt " + command, output.ToString(), StringComparison.Ordinal);

@@ -27,10 +27,12 @@ internal static class CommandTree
     /// <summary>Tells <see cref="CommandName"/> of the commands.</summary>
     public static void Announce() => CommandName.Commands = new(() => [.. Create().Subcommands.Select(c => c.Name), "--help"]);
 
-    public static RootCommand Create() => Create(Installation.IsPresent);
+    public static RootCommand Create(ToolsProgram.CreateCommand? createTool = null) => Create(Installation.IsPresent, createTool);
 
-    public static RootCommand Create(bool isInstalled)
+    /// <summary>Without <paramref name="createTool"/>, the tools' commands are only names, for the list of commands.</summary>
+    public static RootCommand Create(bool isInstalled, ToolsProgram.CreateCommand? createTool = null)
     {
+        createTool ??= name => new Command(name);
         var help = new CommandHelp(isInstalled);
         var root = new RootCommand("Stock PostgreSQL over a log-only, quorum-replicated storage service.")
         {
@@ -68,15 +70,15 @@ internal static class CommandTree
             StorageCommand.Create(),
             StoragePoolCommand.Create(),
             KindCommand.Create(),
-            TestCommand.Create(),
-            SimulateCommand.Create(),
+            createTool("test"),
+            createTool("simulate"),
             new Command("verify", "Verify stored data and the redo engine.\n\nExample: ./redoubt verify cluster")
             {
                 VerifyClusterCommand.Create(),
-                VerifyRedoCommand.Create(),
+                createTool("redo"),
             },
-            BenchCommand.Create(),
-            PackCommand.Create(),
+            createTool("bench"),
+            createTool("pack"),
             CompletionCommand.Create(),
             HelpCommands.Help(help),
             HelpCommands.Version(),
@@ -96,8 +98,8 @@ internal static class CommandTree
         command.Subcommands.Where(below => !below.Hidden).SelectMany(Walk).Prepend((WordsOf(command), command));
 
     /// <exception cref="CliException">The arguments fit no command.</exception>
-    public static ParseResult Parse(IReadOnlyList<string> arguments) =>
-        Parse(Create(), arguments, name => File.Exists(ClusterPaths.Of(name, null).Spec));
+    public static ParseResult Parse(IReadOnlyList<string> arguments, ToolsProgram.CreateCommand? createTool = null) =>
+        Parse(Create(createTool), arguments, name => File.Exists(ClusterPaths.Of(name, null).Spec));
 
     public static ParseResult Parse(RootCommand root, IReadOnlyList<string> arguments, Func<string, bool> clusterExists)
     {

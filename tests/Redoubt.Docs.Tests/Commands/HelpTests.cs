@@ -1,6 +1,7 @@
 using Redoubt.Cli.Shell;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Local;
+using Redoubt.Tools.Commands;
 using static Redoubt.Docs.Tests.Commands.Programs;
 
 namespace Redoubt.Docs.Tests.Commands;
@@ -43,7 +44,7 @@ public sealed class HelpTests
     public void An_installation_offers_nothing_that_needs_a_clone()
     {
         CommandTree.Announce();
-        var root = CommandTree.Create(isInstalled: true);
+        var root = CommandTree.Create(isInstalled: true, ToolCommands.Create);
         string pages = string.Concat(CommandTree.Walk(root).Select(node => LocalOutput($"help {string.Join(' ', node.Words)}", root)));
         Assert.DoesNotMatch(@"\./redoubt|(\n  |redoubt )(test|pack|simulate|kind) ", pages);
         Assert.DoesNotContain("\n  failover ", LocalOutput("help bench", root), StringComparison.Ordinal);

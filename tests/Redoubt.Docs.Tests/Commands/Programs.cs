@@ -3,13 +3,14 @@ using System.Text.RegularExpressions;
 using Redoubt.Cli.Shell;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Verbs;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Docs.Tests.Commands;
 
 /// <summary>Both command lines, in this process. Lines are parsed, and only help is run.</summary>
 internal static partial class Programs
 {
-    public static RootCommand Local { get; } = CommandTree.Create(isInstalled: false);
+    public static RootCommand Local { get; } = CommandTree.Create(isInstalled: false, ToolCommands.Create);
 
     public static Grammar Plugin { get; } = new(AllVerbs.Create());
 

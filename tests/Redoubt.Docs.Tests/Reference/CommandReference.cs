@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Globalization;
 using Redoubt.Cli.Shell;
+using Redoubt.Tools.Commands;
 using static Redoubt.Docs.Tests.Reference.MarkdownWriter;
 
 namespace Redoubt.Docs.Tests.Reference;
@@ -16,7 +17,7 @@ internal static class CommandReference
 
     public static void Write(MarkdownWriter page)
     {
-        var commands = CommandTree.Walk(CommandTree.Create()).Skip(1)
+        var commands = CommandTree.Walk(CommandTree.Create(ToolCommands.Create)).Skip(1)
             .Select(node => (Name: string.Join(' ', node.Words), node.Command, Rows: Rows(page, node.Command).ToList()))
             .ToList();
         var common = commands.SelectMany(command => command.Rows).GroupBy(Key).Where(same => same.Count() >= SharedBy)

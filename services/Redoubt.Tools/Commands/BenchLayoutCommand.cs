@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench.Layouts;
 using static Redoubt.Tools.Bench.Layouts.LayoutBenchOptions;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench layout</c>: three copies of each page against six.</summary>
 internal static class BenchLayoutCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Redoubt.Tools;
+using Redoubt.Cli.Commands;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt simulate</c>: the storage protocol on simulated time, disks and network (services/Redoubt.Simulation), which is built for it: it
 /// stands on the services, and the command line does not.</summary>

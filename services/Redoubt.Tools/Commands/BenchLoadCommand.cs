@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Control.Postgres;
 using Redoubt.Tools.Bench;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench load</c>.</summary>
 internal static class BenchLoadCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Upgrades;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench upgrade</c>.</summary>
 internal static class BenchUpgradeCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Everyday;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench everyday</c>.</summary>
 internal static class BenchEverydayCommand

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Redoubt.Local;
 using Redoubt.Tools.Bench.Disks;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>--buffers-percent</c>.</summary>
 internal sealed class MemoryOption

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Costs;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary>A benchmark that runs one workload against three stock servers, with equal memory and disks.</summary>
 internal static class SustainedCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Redoubt.Tools;
+using Redoubt.Cli.Commands;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt pack</c>.</summary>
 internal static class PackCommand

@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench redo</c>: redo beside PostgreSQL's own recovery of the same log.</summary>
 internal static class BenchRedoCommand

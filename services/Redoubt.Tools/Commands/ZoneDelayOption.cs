@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Control.Values;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>--zone-delay</c> of the benchmarks.</summary>
 internal static class ZoneDelayOption

@@ -4,7 +4,7 @@ using Redoubt.Control.Values;
 using Redoubt.Local;
 using Redoubt.Tools.Testing;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt test</c>: builds everything, runs a tier of the tests, and closes with what failed and why.</summary>
 internal static class TestCommand

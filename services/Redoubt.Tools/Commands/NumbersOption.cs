@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary>An option that takes numbers with commas between them.</summary>
 internal static class NumbersOption

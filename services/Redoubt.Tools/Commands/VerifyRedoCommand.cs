@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Local.Toolchain;
-using Redoubt.Tools;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt verify redo</c>: redo against PostgreSQL's own images of every page.</summary>
 internal static class VerifyRedoCommand

@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench.Disks;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>--disk-iops</c> and <c>--disk-mbps</c>.</summary>
 internal sealed class DiskOptions

@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Failover;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench failover</c>: from a fault to the next commit, on a real Kubernetes.</summary>
 internal static class BenchFailoverCommand

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Npgsql;
-using Redoubt.Cli.Commands.Benchmarks;
+using Redoubt.Cli.Commands;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
@@ -13,7 +13,7 @@ using Redoubt.Tools.Bench.Streams;
 using Redoubt.Tools.Bench.Zones;
 using Redoubt.Verify;
 
-namespace Redoubt.Cli.Commands;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench</c>: each benchmark runs Redoubt and its comparator in one run.</summary>
 internal static class BenchCommand

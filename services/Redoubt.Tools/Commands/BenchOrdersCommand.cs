@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench.Orders;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench orders</c>.</summary>
 internal static class BenchOrdersCommand

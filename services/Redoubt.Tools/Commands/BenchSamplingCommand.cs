@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Redoubt.Tools.Bench.Sampling;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench sampling</c>.</summary>
 internal static class BenchSamplingCommand

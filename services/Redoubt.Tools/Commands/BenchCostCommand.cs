@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Tools.Bench.Costs;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench cost</c>.</summary>
 internal static class BenchCostCommand

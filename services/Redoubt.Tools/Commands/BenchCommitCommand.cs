@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Local;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Costs;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench commit</c>.</summary>
 internal static class BenchCommitCommand

@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Redoubt.Cli.Commands;
 using Redoubt.Local;
 using Redoubt.Tools.Bench.Pools;
 
-namespace Redoubt.Cli.Commands.Benchmarks;
+namespace Redoubt.Tools.Commands;
 
 /// <summary><c>./redoubt bench storage-pool</c>.</summary>
 internal static class BenchStoragePoolCommand
