@@ -7,6 +7,6 @@ namespace Redoubt.Control.Gateway;
 /// <param name="IdleMs">Time since a client that has logged in last sent a message.</param>
 public sealed record ActivityAnswer(long Id, IReadOnlyList<int> Backends, int Busy, long IdleMs) : LinkMessage
 {
-    /// <summary>Those of <see cref="ActivityQuery.Lists"/>; null from release 0.3.0.</summary>
+    /// <summary>Those that <see cref="ActivityQuery.Lists"/> has asked for.</summary>
     public IReadOnlyList<ListedSession>? Sessions { get; init; }
 }

@@ -25,11 +25,11 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
     /// <summary>How many backends PostgreSQL has for roles without reserved connections; 0 while unknown.</summary>
     public int Connections { get; init; }
 
-    /// <summary>What the gateway applies to logins; null while unknown, and from an earlier release.</summary>
+    /// <summary>What the gateway applies to logins; null while unknown.</summary>
     public LoginPolicy? Policy { get; init; }
 
-    /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms; null: it does not tell.</summary>
-    public int? LeaseMs { get; init; }
+    /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms.</summary>
+    public int LeaseMs { get; init; }
 
     /// <summary>How the gateway pools its backends; null: it does not.</summary>
     public PoolPolicy? Pool { get; init; }

@@ -10,6 +10,7 @@ using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
+using Redoubt.Protocol;
 
 namespace Redoubt.Gateway.Login;
 
@@ -57,6 +58,11 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
             var keyData = await ReadAsync(connection, 'K', cancellation);
             await ReadAsync(connection, 'Z', cancellation);
+            if (_report is not (null or [Backend.VersionSection, ..]))
+            {
+                throw new RefusedException(SqlStates.ConnectionRejected, Releases.TooOld(primary.State.Name));
+            }
+
             return new Backend(connection, primary, CancelKey.Parse(keyData.Body) ?? throw Unexpected(keyData), _greeting)
             {
                 Report = _report,

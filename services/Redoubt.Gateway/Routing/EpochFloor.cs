@@ -10,9 +10,6 @@ namespace Redoubt.Gateway.Routing;
 /// </summary>
 internal sealed class EpochFloor
 {
-    /// <summary>The default, for agents of release 0.2.0.</summary>
-    private const int DefaultLeaseMs = 10_000;
-
     private long? _unlinkedAt;
 
     /// <summary>Links above the floor when it was lowered. Their epochs are of the history that has ended.</summary>
@@ -40,7 +37,7 @@ internal sealed class EpochFloor
         _unlinkedAt = elected is null ? _unlinkedAt ?? Stopwatch.GetTimestamp() : null;
         if (elected is null && Highest(links.Where(link => HasVolume(link.State!))) is { } lower)
         {
-            var left = TimeSpan.FromMilliseconds(lower.State!.LeaseMs ?? DefaultLeaseMs) - Stopwatch.GetElapsedTime(_unlinkedAt!.Value);
+            var left = TimeSpan.FromMilliseconds(lower.State!.LeaseMs) - Stopwatch.GetElapsedTime(_unlinkedAt!.Value);
             if (left > TimeSpan.Zero)
             {
                 again = left;
@@ -61,5 +58,6 @@ internal sealed class EpochFloor
 
     /// <summary>An agent leaves these states when it finds itself fenced or isolated.</summary>
     private static bool HasVolume(ComputeState state) =>
-        state.Epoch > 0 && (state.State is ProcessStates.Ready or ProcessStates.Sleeping || state.Refusal is not null);
+        state is { Epoch: > 0, LeaseMs: > 0 }
+        && (state.State is ProcessStates.Ready or ProcessStates.Sleeping || state.Refusal is not null);
 }

@@ -350,7 +350,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
         else if (!_held.IsEmpty)
         {
-            _server.Send(Member is { Backend.Library.IsCurrent: true } ? Reads?.OrderForPrimary : null);
+            _server.Send(Reads?.OrderForPrimary);
             _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
         }
         else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))

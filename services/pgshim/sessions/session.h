@@ -265,7 +265,7 @@ void describe_columns(struct abi_text *out, struct abi_plan_source *);
 void *read_columns(char *text);
 void note_analysis(void *parse_state);
 void begin_statements(void);
-void add_statement(struct abi_text *out, const char *name, const char *parameters, const char *result);
+void add_statement(struct abi_text *out, const char *name, const char *parameters);
 void end_statements(struct abi_text *out, void *any_kept_plan);
 void restore_statement(char *line, _Bool from_sql);
 

@@ -24,5 +24,5 @@ void add_plain_obstacles(struct abi_text *out)
     if (has_run_load) add_line(out, 'x', "library");
     if (*pg.replorigin_session_origin) add_line(out, 'x', "origin");
     if (pg.get_backup_status() != ABI_SESSION_BACKUP_NONE) add_line(out, 'x', "backup");
-    if (session_id) add_memory_obstacles(out);
+    add_memory_obstacles(out);
 }

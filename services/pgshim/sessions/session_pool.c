@@ -287,7 +287,7 @@ static void take_over(void)
         case 'F': meaning = section; break;
         case 'H': reservations = section; break;
         case 'M': modules = section; break;
-        case 'Z': case 'L': case 'B': case 'l': case 'x': case 'm': take_library(tag, section); break;
+        case 'Z': case 'l': case 'x': case 'm': take_library(tag, section); break;
         case 'C':
             take_number(section, &commit, sizeof commit);
             if (commit > last_commit_end) told_commit = last_commit_end = commit;

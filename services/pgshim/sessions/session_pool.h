@@ -121,7 +121,7 @@ void fill_unnamed(struct span definition);
 extern _Bool is_binding; /* the client has had the notices of that parse */
 int begin_library(void);
 void unbind_statements(void);
-/* Applies one of the handover's sections Z, L, B, l, x and m. */
+/* Applies one of the handover's sections Z, l, x and m. */
 void take_library(char tag, struct span section);
 /* Before PostgreSQL lists its table of statements, and after it has emptied it. */
 void bind_all_statements(void);

@@ -4,7 +4,7 @@
  * when PostgreSQL first looks for its name, which it tells by calling the table's hash function.
  *
  * A directory is a header, a hash table of 32-bit offsets with linear probing, and entries. Its writer is
- * Redoubt.Gateway/Sessions/Pooling/StatementDirectory.cs. A gateway of release 0.3.0 binds every statement in the handover instead.
+ * Redoubt.Gateway/Sessions/Pooling/StatementDirectory.cs.
  */
 #include <string.h>
 
@@ -169,31 +169,20 @@ static void select_directory(struct item *item)
     notes.reported_bytes = header->statement_bytes;
 }
 
-/* Little-endian. */
-static int64_t take_integer(struct span *from, int size)
+static int64_t take_id(struct span *from)
 {
-    int64_t number = 0;
-    memcpy(&number, take_bytes(from, size), (size_t) size);
-    return number;
-}
-
-static void bind_at_once(struct span binding)
-{
-    struct item *item = find_item(take_integer(&binding, sizeof(int)));
-    const char *name = take_string(&binding);
-    is_binding = 1;
-    bind_statement(item, name, take_integer(&binding, sizeof(int64_t)));
-    is_binding = 0;
+    int64_t id;
+    memcpy(&id, take_bytes(from, sizeof id), sizeof id);
+    return id;
 }
 
 void take_library(char tag, struct span section)
 {
-    int64_t id = tag == 'l' || tag == 'x' || tag == 'm' ? take_integer(&section, sizeof id) : px.hash_get_num_entries(items);
+    int64_t id = tag == 'Z' ? 0 : take_id(&section);
     switch (tag)
     {
     case 'Z': remove_all_items(); break;
-    case 'L': case 'l': add_item(id, section); break;
-    case 'B': bind_at_once(section); break;
+    case 'l': add_item(id, section); break;
     case 'x': remove_item(find_item(id)); break;
     case 'm': select_directory(find_item(id)); break;
     }

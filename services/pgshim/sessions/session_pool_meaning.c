@@ -38,12 +38,10 @@ void report_meaning(struct abi_text *out)
     if (told != own_digest()) told = own, add_section(out, 'F', &told, sizeof told);
 }
 
-/* A session of release 0.3.0 has none. */
 void take_meaning(struct span digest)
 {
-    told = 0;
-    if (digest.len) memcpy(&told, take_bytes(&digest, sizeof told), sizeof told);
-    agreed_as_of = !told || told == own_digest() ? *px.PgReloadTime : -1;
+    memcpy(&told, take_bytes(&digest, sizeof told), sizeof told);
+    agreed_as_of = told == own_digest() ? *px.PgReloadTime : -1;
 }
 
 int has_sessions_meaning(void) { return agreed_as_of == *px.PgReloadTime; }

@@ -19,7 +19,6 @@
 #define PAUSE_US 200
 #define LOCK_LOOK_MS 20
 #define MAX_SKEW_US 10000000
-#define SHORT_BYTES 10 /* of the orders and verdicts of a gateway of release 0.3.0 */
 #define WAIT_CLASS 0xFF000000U
 
 /* What a floor is good for; the first three are the values of redoubt.read_consistency. */
@@ -281,10 +280,9 @@ static void read_order(void)
     ++*px.InterruptHoldoffCount;
     clear_text(&message);
     px.pq_getbyte();
-    if (px.pq_getmessage(&message, 64) || (message.len != sizeof order && message.len != SHORT_BYTES)
-        || (message.data[sizeof order.number] == READ) != is_reader)
+    if (px.pq_getmessage(&message, 64) || message.len != sizeof order || (message.data[sizeof order.number] == READ) != is_reader)
         raise_error(ABI_FATAL, "08P01", "the gateway's order is malformed, or is meant for another server", NULL);
-    memcpy(memset(&order, 0, sizeof order), message.data, (size_t) message.len);
+    memcpy(&order, message.data, sizeof order);
     if (is_reader && order.second && !takes_clock((int64_t) order.second)) note_outcome(BEHIND);
 
     /* A login trigger has run unguarded, and may have left plans with folded calls. */
@@ -317,7 +315,7 @@ static int put_message(char type, const char *body, size_t length)
         if (*body == 'T' && (!has_replica_transactions || *px.XactIsoLevel > ABI_XACT_READ_COMMITTED)) note_outcome(UNSUITABLE);
         verdict.began = px.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
         verdict.proof = proof_of(verdict.began), verdict.replayed = pr.GetCurrentReplayRecPtr(NULL);
-        plain->putmessage(TYPE, (const char *) &verdict, message.len == SHORT_BYTES ? SHORT_BYTES : sizeof verdict);
+        plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
     }
     has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.stop = NO_STOP, order.level = NO_FLOOR;
     return plain->putmessage(type, body, length);

@@ -166,7 +166,7 @@ static void add_columns(struct abi_text *out, struct abi_plan_source *source)
 
 void begin_statements(void) { named = NULL, named_count = 0; }
 
-void add_statement(struct abi_text *out, const char *name, const char *parameters, const char *result)
+void add_statement(struct abi_text *out, const char *name, const char *parameters)
 {
     const struct abi_prepared *prepared = pg.FetchPreparedStatement(name, 1);
     const struct abi_raw_statement *raw = prepared->plansource->raw_parse_tree;
@@ -184,8 +184,7 @@ void add_statement(struct abi_text *out, const char *name, const char *parameter
     add_line(out, prepared->from_sql ? 'q' : 'p', name);
     add_bytes(out, text, length);
     add_field(out, parameters);
-    if (session_id) add_columns(out, prepared->plansource);
-    else add_field(out, result);
+    add_columns(out, prepared->plansource);
     if (settings) add_parse_settings(out, settings);
     else if (raw) add_line(out, 'x', "statement");
 }
@@ -218,7 +217,7 @@ static struct abi_plan_source *find_unnamed(void *any_kept_plan)
 
 void end_statements(struct abi_text *out, void *any_kept_plan)
 {
-    struct abi_plan_source *unnamed = session_id ? find_unnamed(any_kept_plan) : NULL;
+    struct abi_plan_source *unnamed = find_unnamed(any_kept_plan);
     drop_unused_periods();
     if (unnamed_settings) add_line(out, 'u', NULL), add_parse_settings(out, unnamed_settings);
     if (!unnamed) return;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Gateway.Login;
-using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Wire;
 
@@ -312,7 +311,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
             opened.Dispose();
             if (isOfUse && waits)
             {
-                lender.Session.Refuse(Obstacle.OlderServer.Reason);
+                lender.Session.Refuse("pooling is off on the server; its log says why");
             }
 
             return;

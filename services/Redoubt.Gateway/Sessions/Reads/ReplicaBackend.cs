@@ -52,9 +52,6 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <summary>In its pool's list while it is idle.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
 
-    /// <inheritdoc cref="Sections.Current"/>
-    public bool IsCurrent => _library.IsCurrent;
-
     public long IdleSince { get; set; }
 
     /// <summary>Counts the handovers, so that a session can tell whether the backend still has its state.</summary>

@@ -49,7 +49,7 @@ internal sealed class TransactionLog
     }
 
     /// <summary>The next step for the primary; null after the last.</summary>
-    public (byte[] Order, byte[] Request)? Next(bool isCurrent)
+    public (byte[] Order, byte[] Request)? Next()
     {
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)
         {
@@ -57,7 +57,7 @@ internal sealed class TransactionLog
         }
 
         IsRepeating = _next < _steps.Count;
-        return IsRepeating ? (ReadOrder.Repeat(Verdict, isCurrent), _steps[_next]) : null;
+        return IsRepeating ? (ReadOrder.Repeat(Verdict), _steps[_next]) : null;
     }
 
     /// <summary>Takes a message of the primary's answer to a step.</summary>

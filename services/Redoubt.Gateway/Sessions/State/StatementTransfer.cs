@@ -66,7 +66,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
 
     /// <summary>
     /// A driver keeps the description of a statement, and would misread rows of another shape. So pgshim puts each statement that failed
-    /// or changed back as it was, for PostgreSQL to judge at its next use. Without that help, and if it is the unnamed one, it is dropped.
+    /// or changed back as it was, for PostgreSQL to judge at its next use. The unnamed statement is dropped instead.
     /// </summary>
     /// <param name="current">The backend's state after <see cref="PrepareAsync"/>.</param>
     public async Task<string?> ReplaceOutdatedAsync(SessionState current)
@@ -84,11 +84,8 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
             foreach (var statement in InOrder(outdated))
             {
                 Require(Describe(statement)).Close(statement.Name);
-                if (saved.HasId)
-                {
-                    Adopt(statement.Settings, Describe(statement));
-                    Require(Describe(statement), isStatement: true).Restore(statement.Line);
-                }
+                Adopt(statement.Settings, Describe(statement));
+                Require(Describe(statement), isStatement: true).Restore(statement.Line);
             }
         });
     }
