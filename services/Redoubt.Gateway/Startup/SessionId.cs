@@ -4,7 +4,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 
-/// <summary>The process ID that a session keeps through its moves. pgshim's session_ids.c chooses it, and shows it as the PID.</summary>
+/// <summary>The process ID that a session keeps through its moves. pgshim's identity/ids.c chooses it, and shows it as the PID.</summary>
 internal static class SessionId
 {
     /// <summary>A startup parameter of the gateway, which the backend reports.</summary>

@@ -1,5 +1,6 @@
 /*
- * The parameters through which the gateway moves a session to another backend (docs/internals/session-moves.md).
+ * The parameters through which the gateway moves a session to another backend (docs/internals/session-moves.md). They start the folders
+ * below: pool/ uses identity/, statements/ and state/, and those use only api/.
  *
  * redoubt.session_state lists all that the gateway needs. Its reader is Redoubt.Gateway/Sessions/State/SessionState.cs. The value is ASCII:
  * the format number 2, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX" stands for a byte
@@ -7,7 +8,7 @@
  *
  *   i DATABASE LOGIN SESSION CURRENT   the OIDs of the database, of the role that logged in, of session_user and of current_user
  *   x REASON [NAME]           why the session cannot move
- *   g GENERATION OID...       of the unlogged relations, and those that the session may not use (session_unlogged.c)
+ *   g GENERATION OID...       of the unlogged relations, and those that the session may not use (state/unlogged.c)
  *   s NAME VALUE              set by the session
  *   d NAME VALUE [BUILT-IN]   from the startup packet, or from ALTER ROLE or ALTER DATABASE ... SET
  *   f NAME VALUE              from the server's configuration
@@ -15,7 +16,7 @@
  *   F NAME VALUE [BUILT-IN]   the same, from the server's configuration
  *   e NAME                    a placeholder that was set and reset
  *   p NAME TEXT PARAMETERS RESULT SETTINGS...   a statement prepared by a Parse message, with type OIDs, its columns and its analysis
- *                             (session_statements.c), and the settings of that time
+ *                             (statements/prepared.c), and the settings of that time
  *   q NAME TEXT PARAMETERS RESULT SETTINGS...   the same for PREPARE; TEXT is that command alone
  *   u SETTINGS...             the settings under which the unnamed statement was parsed
  *   U PARAMETER... RESULT     the types of the unnamed statement; always the last line
@@ -25,10 +26,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "pool/pool.h"
 #include "session.h"
 
 static analyze_hook next_analyze_hook;
-static char *state_value, *restore_value, *branch_value;
+static char *state_value, *restore_value, *branch_value, *cluster_value;
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
@@ -223,11 +225,10 @@ static void define_parameters(void)
     refuse_file_backups();
     pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
-    static char *cluster_value;
     pg.DefineCustomStringVariable("redoubt.cluster", "Selects a cluster at a shared gateway.", NULL, &cluster_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_cluster, NULL, NULL);
     if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_analyses()
-          && start_activity(&session_id))) return;
+          && start_activity())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(record_commit_end, NULL);

@@ -5,7 +5,7 @@ using System.Net;
 namespace Redoubt.Gateway.Sessions.Pooling;
 
 /// <summary>
-/// The parts of pgshim's reports and of handovers (session_pool.c): a letter, a little-endian 32-bit length, and bytes. A report has only
+/// The parts of pgshim's reports and of handovers (pool/backend.c): a letter, a little-endian 32-bit length, and bytes. A report has only
 /// those that have changed. What the gateway merely keeps and sends back is opaque to it.
 /// </summary>
 internal static class Sections

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>A session's named statements. A backend gets them as a hash table (session_pool_library.c).</summary>
+/// <summary>A session's named statements. A backend gets them as a hash table (pool/library.c).</summary>
 internal sealed class StatementDirectory(StatementCatalog catalog)
 {
     private const int HeaderBytes = 2 * sizeof(int);

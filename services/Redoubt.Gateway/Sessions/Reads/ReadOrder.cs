@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>What pgshim is told before a request (session_reads.c). It must begin a write, so that it is read with its Flush.</summary>
+/// <summary>What pgshim is told before a request (pool/reads.c). It must begin a write, so that it is read with its Flush.</summary>
 internal static class ReadOrder
 {
     /// <summary>The type of orders and of verdicts.</summary>
