@@ -229,6 +229,8 @@ uint64_t sign(const void *bytes, size_t length);
 /* The same under a secret of pg_control, which the primary shares with its replicas. */
 uint64_t sign_for_cluster(const void *bytes, size_t length);
 
+/* Begins to read the next message if it has arrived and has this type; returns whether it has. */
+int begin_message_of(char type);
 /* A text that outlives messages. It begins as zeros, and is cleared before its first use. */
 void clear_text(struct abi_text *);
 void set_text(struct abi_text *, const void *bytes, int length);

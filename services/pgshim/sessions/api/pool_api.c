@@ -94,9 +94,11 @@ int attempt(void (*work)(void))
     *px.PG_exception_stack = outer;
     if (!succeeded)
     {
-        *px.error_context_stack = callbacks, *px.InterruptHoldoffCount = held + 1;
+        *px.error_context_stack = callbacks;
+        *px.InterruptHoldoffCount = held + 1;
         px.AbortCurrentTransaction();
-        *pg.CurrentMemoryContext = *pg.MessageContext, context_before_transaction = NULL;
+        *pg.CurrentMemoryContext = *pg.MessageContext;
+        context_before_transaction = NULL;
         px.FlushErrorState();
     }
     *px.InterruptHoldoffCount = held;
@@ -140,6 +142,15 @@ uint64_t sign_for_cluster(const void *bytes, size_t length)
 }
 
 /* ---- texts and sections ---- */
+
+int begin_message_of(char type)
+{
+    if (px.pq_is_reading_msg() || px.pq_buffer_remaining_data() <= 0) return 0;
+    px.pq_startmsgread();
+    if (px.pq_peekbyte() == type) return 1;
+    px.pq_endmsgread();
+    return 0;
+}
 
 void clear_text(struct abi_text *text)
 {

@@ -176,11 +176,18 @@ static void set_client(const struct session *session)
 
 static void set_activity(const struct session *session)
 {
-    int activity = session->is.activity;
-    set_string("state", activity == IDLE ? "idle" : activity == IN_TRANSACTION ? "idle in transaction" : "active");
-    set_string("wait_event_type", activity >= QUEUED ? "Extension" : "Client");
-    set_string("wait_event", activity == QUEUED ? "GatewayQueue" : activity == READING ? "ReplicaRead" : "ClientRead");
-    set_string("query", session->strings[QUERY]), set("query_id", 0);
+    static const struct { const char *state, *wait_event_type, *wait_event; } shown[] = {
+        [IDLE] = { "idle", "Client", "ClientRead" },
+        [IN_TRANSACTION] = { "idle in transaction", "Client", "ClientRead" },
+        [QUEUED] = { "active", "Extension", "GatewayQueue" },
+        [READING] = { "active", "Extension", "ReplicaRead" },
+    };
+    int activity = session->is.activity < READING ? session->is.activity : READING;
+    set_string("state", shown[activity].state);
+    set_string("wait_event_type", shown[activity].wait_event_type);
+    set_string("wait_event", shown[activity].wait_event);
+    set_string("query", session->strings[QUERY]);
+    set("query_id", 0);
     set("xact_start", (uintptr_t) session->is.transaction_began), set("query_start", (uintptr_t) session->is.query_began);
     set("state_change", (uintptr_t) session->is.changed);
 }

@@ -1,5 +1,4 @@
 /* PostgreSQL neither drops nor renames a database that has backends. A gateway's session counts too while it has none. */
-#include <string.h>
 #include <unistd.h>
 
 #include "identity.h"
@@ -16,9 +15,13 @@ static access_hook next_access;
 static void require_unused(uint32_t database)
 {
     _Bool is_complete;
-    for (int tries = 0; *sessions_in(database, &is_complete); tries++, usleep(PAUSE_US), pg.ProcessInterrupts())
+    for (int tries = 0; *sessions_in(database, &is_complete); tries++)
+    {
         if (tries == TRIES)
             raise_error(ABI_ERROR, "55006", "database \"%s\" is being accessed by other users", pg.get_database_name(database));
+        usleep(PAUSE_US);
+        pg.ProcessInterrupts();
+    }
     if (!is_complete)
         raise_error(ABI_ERROR, "55006", "database \"%s\" may be in use, because a gateway has not listed its sessions",
                     pg.get_database_name(database));
@@ -31,7 +34,8 @@ static void on_access(int access, uint32_t catalog, uint32_t object, int part, v
     if (catalog != ABI_DatabaseRelationId || object == *pg.MyDatabaseId) return;
     if ((access == ABI_OAT_DROP && command == DROP) || (access == ABI_OAT_POST_ALTER && command == RENAME)) require_unused(object);
     if (access != ABI_OAT_DROP || command != FORCE) return;
-    for (const int *id = doomed = sessions_in(object, NULL); *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
+    doomed = sessions_in(object, NULL);
+    for (const int *id = doomed; *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
 }
 
 /* A node begins with its type. */
@@ -46,8 +50,9 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
     void *node = MEMBER(void *, statement, UTILITY_STMT);
     doomed = NULL;
-    command = !strcmp(tag, "DROP DATABASE") ? (((struct abi_drop_database *) node)->options ? FORCE : DROP)
-        : !strcmp(tag, "ALTER DATABASE") && is_rename(node) ? RENAME : OTHER;
+    if (IS(tag, "DROP DATABASE")) command = ((struct abi_drop_database *) node)->options ? FORCE : DROP;
+    else if (IS(tag, "ALTER DATABASE") && is_rename(node)) command = RENAME;
+    else command = OTHER;
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
     for (; doomed && *doomed; doomed++) confirm_termination(*doomed);
 }

@@ -44,16 +44,25 @@ static void *main_handler;
 
 /* ---- what statements do ---- */
 
+static int leaves_session_alone(const char *tag)
+{
+    return IS(tag, "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SHOW", "FETCH", "EXECUTE");
+}
+
+/* Any other command may change settings, or run functions under its own. */
+static int leaves_settings_alone(const char *tag)
+{
+    return IS(tag, "PREPARE", "DEALLOCATE", "DECLARE CURSOR", "CLOSE CURSOR", "CALL", "DO", "COPY", "LOCK TABLE", "NOTIFY");
+}
+
 static void run_utility(void *statement, const char *text, _Bool read_only, int context, void *values, void *environment,
                         void *destination, void *completion)
 {
     const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
     if (IS(tag, "SET", "RESET")) outdate_code();
-    else if (!IS(tag, "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SHOW", "FETCH", "EXECUTE"))
+    else if (!leaves_session_alone(tag))
     {
-        /* Other commands may change settings, or run functions under their own. */
-        if (!IS(tag, "PREPARE", "DEALLOCATE", "DECLARE CURSOR", "CLOSE CURSOR", "CALL", "DO", "COPY", "LOCK TABLE", "NOTIFY"))
-            outdate_code();
+        if (!leaves_settings_alone(tag)) outdate_code();
         may_have_temporary = 1;
         may_listen |= IS(tag, "LISTEN") || (listens && IS(tag, "UNLISTEN", "DISCARD ALL"));
         if (IS(tag, "NOTIFY"))
@@ -65,7 +74,11 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
     if (IS(tag, "PREPARE")) note_last_statement();
     else if (IS(tag, "DISCARD ALL", "DISCARD SEQUENCES")) forget_sequences();
-    else if (IS(tag, "DISCARD PLANS")) bind_all_statements(), outdate_statements();
+    else if (IS(tag, "DISCARD PLANS"))
+    {
+        bind_all_statements();
+        outdate_statements();
+    }
     if (IS(tag, "DISCARD ALL", "DEALLOCATE ALL")) deallocate_unbound();
 }
 
@@ -154,9 +167,11 @@ static void add_obstacles(struct abi_text *lines, int holds_lock)
 static void report_commit(void)
 {
     if (last_commit_end == told_commit && !has_told_unflushed) return;
-    uint64_t ends[] = { last_commit_end, px.GetFlushRecPtr(NULL), last_commit_end != told_commit };
-    if (has_told_unflushed || ends[1] < ends[0]) add_section(&out, 'C', ends, sizeof ends);
-    told_commit = last_commit_end, has_told_unflushed = ends[1] < ends[0];
+    struct { uint64_t end, flushed, is_new; } commit = { last_commit_end, px.GetFlushRecPtr(NULL), last_commit_end != told_commit };
+    _Bool is_unflushed = commit.flushed < commit.end;
+    if (has_told_unflushed || is_unflushed) add_section(&out, 'C', &commit, sizeof commit);
+    told_commit = last_commit_end;
+    has_told_unflushed = is_unflushed;
 }
 
 static void report_generation(void)
@@ -172,13 +187,22 @@ static void report_numbers(void)
     if (told_digest != digest) add_section(&out, 'P', &digest, sizeof digest);
     __typeof__(told_options) options = { *px.IdleSessionTimeout, has_replica_transactions };
     if (memcmp(&options, &told_options, sizeof options)) add_section(&out, 'T', &options, sizeof options);
-    told_digest = digest, told_options = options;
+    told_digest = digest;
+    told_options = options;
 }
 
 static void make_report(void)
 {
+    /* This comes first, because the queries below take locks too. */
     int holds_lock = px.hash_get_num_entries(locks) > 0;
-    if (!has_greeted) add_section(&out, 'V', NULL, 0), report_login(&out), report_generation(), owner = session_id;
+    if (!has_greeted)
+    {
+        /* The gateway refuses a backend whose first report begins otherwise. */
+        add_section(&out, 'V', NULL, 0);
+        report_login(&out);
+        report_generation();
+        owner = session_id;
+    }
     const char *of_settings = report_settings(&out);
     int is_too_large = report_statements(&out);
     is_too_large |= report_sequences(&out);
@@ -189,11 +213,17 @@ static void make_report(void)
     if (of_settings) add_line(&scratch, 'x', of_settings);
     if (is_too_large) add_line(&scratch, 'x', "size");
     if (!has_text(&obstacles, scratch.data, scratch.len))
-        set_text(&obstacles, scratch.data, scratch.len), add_section(&out, 'X', scratch.data, scratch.len);
+    {
+        set_text(&obstacles, scratch.data, scratch.len);
+        add_section(&out, 'X', scratch.data, scratch.len);
+    }
 
     /* These leave traces that another session could see. */
     if (!has_told_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || is_worn_out()))
-        has_told_private = 1, add_section(&out, 'R', NULL, 0);
+    {
+        has_told_private = 1;
+        add_section(&out, 'R', NULL, 0);
+    }
     report_meaning(&out);
     report_commit();
     report_numbers();
@@ -212,7 +242,8 @@ static void report(void)
     if (!attempt(make_report))
     {
         is_unreadable = 1;
-        clear_text(&out), clear_text(&obstacles);
+        clear_text(&out);
+        clear_text(&obstacles);
         add_line(&obstacles, 'x', "unreadable");
         if (has_greeted) add_section(&out, 'X', obstacles.data, obstacles.len);
         else is_pooled = 0;
@@ -260,14 +291,17 @@ static void take_over(void)
     char tag;
     int id = 0, has_other_settings = 0, is_newer = 0;
     uint64_t commit;
-    unnamed = defaults;
+    unnamed = (struct span) { 0 };
     unbind_statements();
     forget_used_libraries();
     for (struct span rest = span_of(&handover); next_section(&rest, &tag, &section);)
     {
         switch (tag)
         {
-        case 'N': take_value(&section, &id, sizeof id), is_reader ? (void) 0 : exchange_id(id); break;
+        case 'N':
+            take_value(&section, &id, sizeof id);
+            if (!is_reader) exchange_id(id);
+            break;
         case 'D': defaults = section; break;
         case 'S': has_other_settings |= take_settings(defaults, section); break;
         case 'G': take_generation(section); break;
@@ -291,20 +325,23 @@ static void take_over(void)
     end_transaction();
     take_modules(modules);
     take_meaning(meaning);
-    take_code(id != owner, has_other_settings, is_newer), owner = id;
+    take_code(id != owner, has_other_settings, is_newer);
+    owner = id;
     px.ReportChangedGUCOptions();
 }
 
 static void read_handover(void)
 {
-    main_handler = *px.PG_exception_stack, *px.PG_exception_stack = NULL;
+    main_handler = *px.PG_exception_stack;
+    *px.PG_exception_stack = NULL;
     ++*px.InterruptHoldoffCount;
     clear_text(&handover);
     px.pq_getbyte();
     if (px.pq_getmessage(&handover, MAX_HANDOVER_BYTES)) refuse_malformed();
     if (!is_idle || stage || px.IsTransactionOrTransactionBlock() || *pg.debug_query_string || obstacles.len)
         raise_error(ABI_ERROR, "55000", "the backend has state that cannot be removed, such as that of a login trigger", NULL);
-    stage = AWAITS_CLOSE, is_idle = 0;
+    stage = AWAITS_CLOSE;
+    is_idle = 0;
     take_over();
     if (unnamed.len) stage = AWAITS_PARSE;
     --*px.InterruptHoldoffCount;
@@ -315,24 +352,35 @@ static int confirm(void)
 {
     for (struct abi_text *kept = parameters; told_digest != digest && kept < parameters + MAX_PARAMETERS && kept->len; kept++)
         plain->putmessage('S', kept->data, (size_t) kept->len);
-    told_options.idle_timeout = -1;
+    told_options.idle_timeout = -1; /* so that the options are reported for the new session */
     report_numbers();
     add_section(&out, 'A', NULL, 0);
     send_report();
     clear_text(&handover);
-    stage = NONE, is_idle = 1;
-    *px.PG_exception_stack = main_handler, main_handler = NULL;
+    stage = NONE;
+    is_idle = 1;
+    *px.PG_exception_stack = main_handler;
+    main_handler = NULL;
     return 0;
 }
 
 /* ---- the connection ---- */
 
+/* Only errors and notices pass. CloseComplete, ParseComplete and ReadyForQuery answer the gateway's messages behind the handover. */
 static int put_during_handover(char type, const char *body, size_t length)
 {
     if (type == 'E' || type == 'N') return plain->putmessage(type, body, length);
     if (type == '3' && stage == AWAITS_CLOSE) return confirm();
-    if (type == 'Z' && stage == AWAITS_SYNC) return skips_flush = 1, confirm();
-    if (type == '1' && stage == AWAITS_PARSE) fill_unnamed(unnamed), stage = AWAITS_SYNC;
+    if (type == 'Z' && stage == AWAITS_SYNC)
+    {
+        skips_flush = 1;
+        return confirm();
+    }
+    if (type == '1' && stage == AWAITS_PARSE)
+    {
+        fill_unnamed(unnamed);
+        stage = AWAITS_SYNC;
+    }
     else if (type != 'S') refuse_malformed();
     return 0;
 }
@@ -346,9 +394,17 @@ static void around_description(char type)
     static _Bool is_describing;
     static int isolation;
     if (type == 't' && !*px.FirstSnapshotSet)
-        is_describing = 1, isolation = *px.XactIsoLevel, *px.XactIsoLevel = ABI_XACT_READ_COMMITTED;
+    {
+        is_describing = 1;
+        isolation = *px.XactIsoLevel;
+        *px.XactIsoLevel = ABI_XACT_READ_COMMITTED;
+    }
     else if (is_describing && (type == 'T' || type == 'n' || type == 'E'))
-        is_describing = 0, *px.XactIsoLevel = isolation, *px.FirstSnapshotSet = 0;
+    {
+        is_describing = 0;
+        *px.XactIsoLevel = isolation;
+        *px.FirstSnapshotSet = 0;
+    }
 }
 
 static int put_message(char type, const char *body, size_t length)
@@ -367,11 +423,14 @@ static int put_message(char type, const char *body, size_t length)
 /* The confirmation goes out with the answer to the client's request, so a handover costs no system call. */
 static int flush(void)
 {
-    if (skips_flush) return skips_flush = 0;
-    if (flushes_error) return flushes_error = 0, plain->flush();
-    if (!has_greeted || main_handler || px.pq_is_reading_msg() || px.pq_buffer_remaining_data() <= 0) return plain->flush();
-    px.pq_startmsgread();
-    if (px.pq_peekbyte() != TYPE) return px.pq_endmsgread(), plain->flush();
+    if (skips_flush)
+    {
+        skips_flush = 0;
+        return 0;
+    }
+    _Bool may_read = !flushes_error && has_greeted && !main_handler;
+    flushes_error = 0;
+    if (!may_read || !begin_message_of(TYPE)) return plain->flush();
     read_handover();
     return 0;
 }
@@ -385,7 +444,8 @@ static _Bool check_pooled(_Bool *value, void **extra, int source)
     if (source != ABI_PGC_S_CLIENT) return !*value;
     if (*value) begin_reads();
     if (!*value || !is_usable || is_pooled || !*pg.MyProcPort) return 1;
-    locks = find_table(*px.TopMemoryContext, "LOCALLOCK hash"), portals = find_table(*px.TopMemoryContext, "Portal hash");
+    locks = find_table(*px.TopMemoryContext, "LOCALLOCK hash");
+    portals = find_table(*px.TopMemoryContext, "Portal hash");
     if (!check_that(POOLING, locks && portals && begin_statement_notes() && begin_library(), "set of hash tables")) return 1;
     is_pooled = 1;
     clear_text(&out);
@@ -395,7 +455,8 @@ static _Bool check_pooled(_Bool *value, void **extra, int source)
     next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
     *pg.ProcessUtility_hook = run_utility;
     methods = *(plain = *pg.PqCommMethods);
-    methods.putmessage = put_message, methods.flush = flush;
+    methods.putmessage = put_message;
+    methods.flush = flush;
     *pg.PqCommMethods = &methods;
     return 1;
 }

@@ -59,29 +59,49 @@ static void flush(enum cache cache)
 
 void outdate_code(void)
 {
-    if (is_foreign) drop_plans(), drop_functions(), flush(CONSTROID), flush(TSCONFIGOID);
-    is_foreign = 0, is_private = 1;
+    if (is_foreign)
+    {
+        drop_plans();
+        drop_functions();
+        flush(CONSTROID);
+        flush(TSCONFIGOID);
+    }
+    is_foreign = 0;
+    is_private = 1;
 }
 
 static void notice_reload(void)
 {
-    if (reloaded_at != *px.PgReloadTime) reloaded_at = *px.PgReloadTime, outdate_code();
+    if (reloaded_at == *px.PgReloadTime) return;
+    reloaded_at = *px.PgReloadTime;
+    outdate_code();
 }
 
 void take_code(int is_other_session, int has_other_settings, int is_newer)
 {
     /* A newer session has seen every change before its login, also of a dictionary's file, or of what a function has read for a plan. */
-    if (is_newer) need_transaction(), flush(TSDICTOID);
+    if (is_newer)
+    {
+        need_transaction();
+        flush(TSDICTOID);
+    }
     notice_reload();
     is_foreign |= is_other_session;
-    if (is_private || has_other_settings || is_newer || !watches_catalogs) outdate_code(), is_private = !is_other_session;
+    if (is_private || has_other_settings || is_newer || !watches_catalogs)
+    {
+        /* For another session all code is dropped. The same session keeps its own, which stays private. */
+        outdate_code();
+        is_private = !is_other_session;
+    }
 
     /* The first closes the connections of postgres_fdw. Only the second forgets a function that is inlined into an index. */
     if (is_other_session) flush(USERMAPPINGOID);
     if (is_other_session && (has_changed_function || !watches_catalogs))
     {
         need_transaction();
-        is_flushing = 1, px.InvalidateSystemCaches(), is_flushing = has_changed_function = 0;
+        is_flushing = 1;
+        px.InvalidateSystemCaches();
+        is_flushing = has_changed_function = 0;
     }
     end_transaction();
 }

@@ -40,12 +40,18 @@ static void bind_statement(struct item *item, const char *name, int64_t prepared
     {
         need_transaction();
         note = make_note(item->bytes);
-        if (!item->note) *(note->place = &item->note) = note;
+        if (!item->note)
+        {
+            item->note = note;
+            note->place = &item->note;
+        }
     }
-    note->analysis->is_deferred = !MEMBER(_Bool, note->source, IS_VALID), note->bound_at = ++bindings;
+    note->analysis->is_deferred = !MEMBER(_Bool, note->source, IS_VALID);
+    note->bound_at = ++bindings;
     struct abi_prepared *prepared = px.hash_search(notes.table, name, ABI_HASH_ENTER, &found);
     if (found) refuse_malformed();
-    prepared->plansource = note->source, prepared->prepare_time = prepared_at;
+    prepared->plansource = note->source;
+    prepared->prepare_time = prepared_at;
     prepared->from_sql = item->bytes.data[strlen(item->bytes.data) + 1] == 'q';
     enter_note(note, name, item->bytes.len);
 }
@@ -77,16 +83,25 @@ static struct entry *find_entry(const char *name)
 static void provide(struct entry *entry)
 {
     void *handler = *px.PG_exception_stack;
-    *px.PG_exception_stack = NULL, ++*px.InterruptHoldoffCount, is_binding = 1;
+    *px.PG_exception_stack = NULL;
+    ++*px.InterruptHoldoffCount;
+    is_binding = 1;
     if (entry && entry->taken_in != tenure)
     {
         struct item *item = find_item(entry->definition);
-        entry->taken_in = tenure, notes.reported_bytes -= item->bytes.len;
+        entry->taken_in = tenure;
+        notes.reported_bytes -= item->bytes.len; /* the directory's header has counted it, and enter_note does so again */
         bind_statement(item, entry->name, entry->prepared_at);
     }
-    if (notes.may_lack_columns && !px.IsAbortedTransactionBlockState()) need_transaction(), complete_columns();
+    if (notes.may_lack_columns && !px.IsAbortedTransactionBlockState())
+    {
+        need_transaction();
+        complete_columns();
+    }
     end_transaction();
-    *px.PG_exception_stack = handler, --*px.InterruptHoldoffCount, is_binding = 0;
+    *px.PG_exception_stack = handler;
+    --*px.InterruptHoldoffCount;
+    is_binding = 0;
 }
 
 static uint32_t hash_name(const void *name, size_t size)
@@ -104,7 +119,8 @@ void deallocate_unbound(void)
 {
     for (uint32_t slot = 0; slot < slot_count(); slot++)
         if (entry_at(slot) && entry_at(slot)->taken_in != tenure) report_removal(entry_at(slot)->name);
-    directory.len = 0, notes.reported_bytes = 0;
+    directory.len = 0;
+    notes.reported_bytes = 0;
 }
 
 /* ---- handovers ---- */
@@ -119,22 +135,30 @@ static void drop_unused_sources(void)
     }
 }
 
-/* The gateway closes or replaces the unnamed statement next. */
-void unbind_statements(void)
+static void unbind_named(void)
 {
     struct abi_scan scan;
-    if (notes.unnamed) unbind_note(notes.unnamed);
-    if ((is_binding = notes.named_count > 0)) px.hash_seq_init(&scan, notes.table);
-    for (struct abi_prepared *prepared; is_binding && (prepared = px.hash_seq_search(&scan));)
+    is_binding = 1; /* or each removal would bind its name again */
+    px.hash_seq_init(&scan, notes.table);
+    for (struct abi_prepared *prepared; (prepared = px.hash_seq_search(&scan));)
     {
         struct note *note = note_of(prepared->plansource);
         unbind_note(note);
         if (!note->place) pg.DropCachedPlan(note->source);
         px.hash_search(notes.table, prepared->stmt_name, ABI_HASH_REMOVE, NULL);
     }
+    is_binding = 0;
+}
+
+/* The gateway closes or replaces the unnamed statement next. */
+void unbind_statements(void)
+{
+    if (notes.unnamed) unbind_note(notes.unnamed);
+    if (notes.named_count > 0) unbind_named();
     if (notes.count > MAX_SOURCES) drop_unused_sources();
     if (!++tenure) raise_error(ABI_ERROR, "57P03", "the backend has had too many handovers", NULL);
-    is_binding = 0, directory.len = 0, notes.reported_bytes = 0;
+    directory.len = 0;
+    notes.reported_bytes = 0;
 }
 
 static void add_item(int64_t id, struct span bytes)

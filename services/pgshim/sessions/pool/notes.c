@@ -19,15 +19,23 @@ static struct abi_text removals, scratch;
 
 /* ---- analyses ---- */
 
+/* The library no longer has the note, and the next report says that its statement is gone. */
+static void withdraw(struct note *note)
+{
+    if (note->place) *note->place = NULL;
+    note->place = NULL;
+    if (note->use == NAMED && note->size) report_removal(note->name);
+    is_unnamed_gone |= note->use == UNNAMED;
+    unbind_note(note);
+}
+
 /* It is reported as a new statement, and other sessions no longer get its source. */
 static void redefine(struct abi_plan_source *source)
 {
     struct note *note = note_of(source);
-    if (note->place) *note->place = NULL, note->place = NULL;
-    if (note->use == NAMED && note->size) report_removal(note->name);
-    is_unnamed_gone |= note->use == UNNAMED;
-    unbind_note(note);
-    note->use = FRESH, has_fresh = 1;
+    withdraw(note);
+    note->use = FRESH;
+    has_fresh = 1;
 }
 
 /*
@@ -55,7 +63,12 @@ void outdate_statements(void)
 
 void unbind_note(struct note *note)
 {
-    if (note->use == NAMED) notes.named_count--, unreported_count -= !note->size, notes.reported_bytes -= note->size;
+    if (note->use == NAMED)
+    {
+        notes.named_count--;
+        unreported_count -= !note->size;
+        notes.reported_bytes -= note->size;
+    }
     if (note->use == UNNAMED) notes.unnamed = NULL;
     note->use = UNBOUND;
 }
@@ -65,13 +78,11 @@ void report_removal(const char *name) { add_section(&removals, '-', name, (int) 
 static void forget(void *argument)
 {
     struct note *note = argument;
-    *(note->newer ? &note->newer->older : &notes.newest) = note->older;
+    if (note->newer) note->newer->older = note->older;
+    else notes.newest = note->older;
     if (note->older) note->older->newer = note->newer;
-    if (note->place) *note->place = NULL;
     notes.count--;
-    if (note->use == NAMED && note->size) report_removal(note->name);
-    is_unnamed_gone |= note->use == UNNAMED;
-    unbind_note(note);
+    withdraw(note);
 }
 
 struct note *note_of(struct abi_plan_source *source)
@@ -146,9 +157,12 @@ static int fits(struct note *note, long room) { return (long) strlen(MEMBER(char
 
 void enter_note(struct note *note, const char *name, int size)
 {
-    note->use = NAMED, note->size = size;
+    note->use = NAMED;
+    note->size = size;
     strcpy(note->name, name);
-    notes.named_count++, unreported_count += !size, notes.reported_bytes += size;
+    notes.named_count++;
+    unreported_count += !size;
+    notes.reported_bytes += size;
 }
 
 static void report_named(struct abi_text *out)
@@ -172,20 +186,34 @@ static void report_named(struct abi_text *out)
     }
 }
 
-/* A new source that is not in the table is the unnamed statement. New ones are the first in the list. */
+static struct note *newest_fresh(void)
+{
+    struct note *note = has_fresh ? notes.newest : NULL;
+    while (note && note->use != FRESH) note = note->older;
+    return note;
+}
+
 int report_statements(struct abi_text *out)
 {
-    struct note *fresh = NULL;
-    if (removals.len) pg.appendBinaryStringInfo(out, removals.data, removals.len), clear_text(&removals);
+    if (removals.len)
+    {
+        pg.appendBinaryStringInfo(out, removals.data, removals.len);
+        clear_text(&removals);
+    }
     if (px.hash_get_num_entries(notes.table) != notes.named_count) report_named(out);
-    for (struct note *note = notes.newest; has_fresh && note && !fresh; note = note->older) fresh = note->use == FRESH ? note : NULL;
-    if (fresh || is_unnamed_gone)
+
+    /* A source that is still fresh is not in PostgreSQL's table, so it is the unnamed statement. */
+    struct note *unnamed = newest_fresh();
+    if (unnamed)
     {
         clear_text(&scratch);
-        if (fresh && fits(fresh, MAX_STATE_BYTES)) add_definition(&scratch, fresh, 0);
-        if (fresh) notes.unnamed = fresh, fresh->use = UNNAMED, fresh->size = scratch.len;
+        if (fits(unnamed, MAX_STATE_BYTES)) add_definition(&scratch, unnamed, 0);
+        unnamed->use = UNNAMED;
+        unnamed->size = scratch.len;
+        notes.unnamed = unnamed;
         add_section(out, 'U', scratch.data, scratch.len);
     }
+    else if (is_unnamed_gone) add_section(out, 'U', NULL, 0);
     has_fresh = is_unnamed_gone = 0;
     return unreported_count || (notes.unnamed && !notes.unnamed->size);
 }
@@ -216,7 +244,9 @@ static struct abi_raw_statement *parse(const char *text, char *place, const char
     struct abi_raw_statement *raw = commands->elements[0];
     if (!from_sql) return raw;
     if (strcmp(pg.GetCommandTagName(pg.CreateCommandTag(raw->stmt)), "PREPARE")) refuse_malformed();
-    raw->stmt = ((struct abi_prepare_statement *) raw->stmt)->query, raw->stmt_location = (int) location, raw->stmt_len = (int) length;
+    raw->stmt = ((struct abi_prepare_statement *) raw->stmt)->query;
+    raw->stmt_location = (int) location;
+    raw->stmt_len = (int) length;
     return raw;
 }
 
@@ -233,11 +263,15 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
     int count = 0, lacks_columns = *columns && px.IsAbortedTransactionBlockState();
     for (int i = 0; i < LITERAL_SETTINGS; i++) take_string(&definition);
     struct abi_raw_statement *raw = parse(text, place, settings);
-    void *caller = *pg.CurrentMemoryContext, *context = *pg.CurrentMemoryContext = MEMBER(void *, source, CONTEXT);
+
+    /* What the source points to must live as long as it does. */
+    void *caller = *pg.CurrentMemoryContext, *context = MEMBER(void *, source, CONTEXT);
+    *pg.CurrentMemoryContext = context;
     uint32_t *types = pg.palloc(strlen(parameters) * sizeof *types);
     for (int64_t type; next_number(&parameters, &type);) types[count++] = (uint32_t) type;
     MEMBER(char *, source, QUERY_STRING) = text = px.MemoryContextStrdup(context, text);
-    MEMBER(uint32_t *, source, PARAM_TYPES) = count ? types : NULL, MEMBER(int, source, NUM_PARAMS) = count;
+    MEMBER(uint32_t *, source, PARAM_TYPES) = count ? types : NULL;
+    MEMBER(int, source, NUM_PARAMS) = count;
     if (raw)
     {
         source->raw_parse_tree = px.copyObjectImpl(raw);
@@ -247,9 +281,13 @@ static struct note *fill(struct abi_plan_source *source, struct span definition)
         else MEMBER(void *, source, QUERY_LIST) = pg.pg_analyze_and_rewrite_fixedparams(px.copyObjectImpl(raw), text, types, count, NULL);
     }
     *pg.CurrentMemoryContext = caller;
-    struct note *note = attach(restore_analysis(source, time, definition.len ? take_string(&definition) : ""));
+
+    /* A definition from a backend of release 0.4.0 has no basis. */
+    const char *basis = definition.len ? take_string(&definition) : "";
+    struct note *note = attach(restore_analysis(source, time, basis));
     note->use = UNBOUND;
-    if (lacks_columns) note->columns = px.MemoryContextStrdup(context, columns), notes.may_lack_columns = 1;
+    if (lacks_columns) note->columns = px.MemoryContextStrdup(context, columns);
+    notes.may_lack_columns |= lacks_columns;
     return note;
 }
 

@@ -145,10 +145,10 @@ static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bo
 /* in_hot_standby is how a client can ask where it reads. */
 static void check_setting(struct abi_call *call)
 {
-    const char *name = is_guarded ? pg.text_to_cstring((void *) call->args[0].value) : NULL;
-    struct abi_setting *s = name ? pg.find_option(name, 0, 1, ABI_ERROR) : NULL;
-    if (s && (s->context < ABI_PGC_SUSET ? strcmp(s->name, "in_hot_standby")
-                                         : IS(s->name, "transaction_read_only", "allow_in_place_tablespaces"))) refuse(UNSUITABLE);
+    if (!is_guarded) return;
+    struct abi_setting *s = pg.find_option(pg.text_to_cstring((void *) call->args[0].value), 0, 1, ABI_ERROR);
+    if (!s || IS(s->name, "in_hot_standby")) return;
+    if (s->context < ABI_PGC_SUSET || IS(s->name, "transaction_read_only", "allow_in_place_tablespaces")) refuse(UNSUITABLE);
 }
 
 static uintptr_t replaced_setting(struct abi_call *call) { return check_setting(call), original_setting(call); }
@@ -263,8 +263,22 @@ static int takes_clock(int64_t time)
     static int64_t offset;
     int64_t own = pr.GetCurrentTimestamp() - offset;
     if (time < own - MAX_SKEW_US || time > own + MAX_SKEW_US) return 0;
-    advance_clock(time - own - offset), offset = time - own;
+    advance_clock(time - own - offset);
+    offset = time - own;
     return 1;
+}
+
+static void prepare_read(void)
+{
+    if (order.second && !takes_clock((int64_t) order.second)) note_outcome(BEHIND);
+    if (!is_guarded)
+    {
+        /* A login trigger has run unguarded, and may have left plans with folded calls. */
+        is_guarded = 1;
+        drop_plans();
+    }
+    if (!reaches(order.number)) note_outcome(BEHIND);
+    watch_locks();
 }
 
 static void read_order(void)
@@ -275,22 +289,30 @@ static void read_order(void)
     if (px.pq_getmessage(&message, 64) || message.len != sizeof order || (message.data[sizeof order.number] == READ) != is_reader)
         raise_error(ABI_FATAL, "08P01", "the gateway's order is malformed, or is meant for another server", NULL);
     memcpy(&order, message.data, sizeof order);
-    if (is_reader && order.second && !takes_clock((int64_t) order.second)) note_outcome(BEHIND);
-
-    /* A login trigger has run unguarded, and may have left plans with folded calls. */
-    if (is_reader && !is_guarded) is_guarded = 1, drop_plans();
-    if (is_reader && !reaches(order.number)) note_outcome(BEHIND);
-    if (is_reader) watch_locks();
+    if (is_reader) prepare_read();
     --*px.InterruptHoldoffCount;
 }
 
 static int flush(void)
 {
-    if (!has_greeted || px.pq_is_reading_msg() || px.pq_buffer_remaining_data() <= 0) return plain->flush();
-    px.pq_startmsgread();
-    if (px.pq_peekbyte() != TYPE) return px.pq_endmsgread(), plain->flush();
+    if (!has_greeted || !begin_message_of(TYPE)) return plain->flush();
     read_order();
     return 0;
+}
+
+static void send_verdict(char transaction_status)
+{
+    pr.disable_timeout(lock_timer, 0);
+    if (!has_sessions_meaning()) note_outcome(BEHIND);
+
+    /* The primary does not have an open transaction's locks, and could not go on under its snapshot. */
+    _Bool may_stay_open = has_replica_transactions && *px.XactIsoLevel <= ABI_XACT_READ_COMMITTED;
+    if (transaction_status == 'T' && !may_stay_open) note_outcome(UNSUITABLE);
+    verdict.began = pg.GetCurrentTransactionStartTimestamp();
+    verdict.level = (uint8_t) consistency;
+    verdict.proof = proof_of(verdict.began);
+    verdict.replayed = pr.GetCurrentReplayRecPtr(NULL);
+    plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
 }
 
 static int put_message(char type, const char *body, size_t length)
@@ -298,18 +320,14 @@ static int put_message(char type, const char *body, size_t length)
     if ((type == 'C' || type == 's') && order.stop_after) order.stop_after--;
     if (type != 'Z') return plain->putmessage(type, body, length);
     if (order.kind == SKIP && *body == 'T') take_time(); /* after COMMIT AND CHAIN */
-    if (is_guarded)
-    {
-        pr.disable_timeout(lock_timer, 0);
-        if (!has_sessions_meaning()) note_outcome(BEHIND);
+    if (is_guarded) send_verdict(*body);
 
-        /* The primary does not have an open transaction's locks, and could not go on under its snapshot. */
-        if (*body == 'T' && (!has_replica_transactions || *px.XactIsoLevel > ABI_XACT_READ_COMMITTED)) note_outcome(UNSUITABLE);
-        verdict.began = pg.GetCurrentTransactionStartTimestamp(), verdict.level = (uint8_t) consistency;
-        verdict.proof = proof_of(verdict.began), verdict.replayed = pr.GetCurrentReplayRecPtr(NULL);
-        plain->putmessage(TYPE, (const char *) &verdict, sizeof verdict);
-    }
-    has_greeted = 1, verdict.outcome = ACCEPTED, order.kind = 0, order.stop = NO_STOP, order.level = NO_FLOOR;
+    /* An order is for one request. */
+    has_greeted = 1;
+    verdict.outcome = ACCEPTED;
+    order.kind = 0;
+    order.stop = NO_STOP;
+    order.level = NO_FLOOR;
     return plain->putmessage(type, body, length);
 }
 
@@ -324,11 +342,14 @@ static void after_transaction(int event, void *argument)
 void begin_reads(void)
 {
     if (!is_usable || has_begun) return;
-    has_begun = 1, is_reader = pg.RecoveryInProgress(), is_guarded = is_reader && !*pg.MyProcPort;
+    has_begun = 1;
+    is_reader = pg.RecoveryInProgress();
+    is_guarded = is_reader && !*pg.MyProcPort; /* a parallel worker gets no order */
     next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
     *pg.ProcessUtility_hook = run_utility;
     methods = *(plain = *pg.PqCommMethods);
-    methods.putmessage = put_message, methods.flush = flush;
+    methods.putmessage = put_message;
+    methods.flush = flush;
     if (*pg.MyProcPort) *pg.PqCommMethods = &methods;
     next_run = *pg.ExecutorRun_hook ? *pg.ExecutorRun_hook : pg.standard_ExecutorRun;
     *pg.ExecutorRun_hook = run;

@@ -80,11 +80,13 @@ static uintptr_t replaced_currval(struct abi_call *call)
     int context;
     struct value *value = is_pooled && sequence ? find_value(sequence) : NULL;
     struct abi_sequence *entry = value ? find_entry(sequence) : NULL;
-    if (!value || (entry && entry->last_valid) || value->signature != signature_of(value) || !pg.get_rel_name(sequence))
-        return original_currval(call);
+    if (!value || (entry && entry->last_valid)) return original_currval(call);
+
+    /* PostgreSQL's own function raises the errors. */
+    if (value->signature != signature_of(value) || !pg.get_rel_name(sequence)) return original_currval(call);
     px.GetUserIdAndSecContext(&role, &context);
-    return px.pg_class_aclcheck(sequence, role, ABI_ACL_SELECT | ABI_ACL_USAGE) == ABI_ACLCHECK_OK ? (uintptr_t) value->number
-                                                                                                   : original_currval(call);
+    if (px.pg_class_aclcheck(sequence, role, ABI_ACL_SELECT | ABI_ACL_USAGE) != ABI_ACLCHECK_OK) return original_currval(call);
+    return (uintptr_t) value->number;
 }
 
 static uintptr_t replaced_lastval(struct abi_call *call)
@@ -188,55 +190,91 @@ static uint32_t find_last(void *table)
     int is_locked = 1, knows_last = find_value(0) != NULL;
     if (count_advanced(table, &last) == 1) return last;
     need_transaction();
-    for (px.hash_seq_init(&scan, table); (entry = px.hash_seq_search(&scan)); entry->lxid = 0)
+
+    /* Lock each sequence that lastval may read, and clear all marks. */
+    px.hash_seq_init(&scan, table);
+    while ((entry = px.hash_seq_search(&scan)))
     {
         struct value *value = is_advanced(entry) ? find_value(entry->relid) : NULL;
         if (value && (entry->lxid || value->is_last || !knows_last))
             is_locked &= px.ConditionalLockRelationOid(entry->relid, ABI_RowExclusiveLock);
+        entry->lxid = 0;
     }
     if (!is_locked || !attempt(call_lastval)) return 0;
-    for (px.hash_seq_init(&scan, table); (entry = px.hash_seq_search(&scan));)
+    px.hash_seq_init(&scan, table);
+    while ((entry = px.hash_seq_search(&scan)))
         if (entry->lxid) last = entry->relid;
     return last;
 }
 
-/* Each use of a sequence stores its transaction in the entry. Between transactions any other number will do. */
-int report_sequences(struct abi_text *out)
+static void keep_value(const struct abi_sequence *entry)
 {
-    void *table = has_too_many ? NULL : find_table(*px.TopMemoryContext, TABLE);
+    struct value *value = find_value(entry->relid);
+    if (!value)
+    {
+        struct value added = { .sequence = entry->relid };
+        pg.appendBinaryStringInfo(&values, &added, sizeof added);
+        value = end_of_values() - 1;
+    }
+    value->number = entry->last;
+    value->signature = signature_of(value);
+    has_too_many = end_of_values() - first_value() > MAX_VALUES;
+}
+
+/* Each use of a sequence marks the entry with its transaction. Returns whether any was used since the marks were cleared. */
+static int keep_used_values(void *table)
+{
     struct abi_scan scan;
     struct abi_sequence *entry;
     int is_used = 0, may_have_advanced = 0;
-    for (table ? px.hash_seq_init(&scan, table) : (void) 0; table && (entry = px.hash_seq_search(&scan));)
+    px.hash_seq_init(&scan, table);
+    while ((entry = px.hash_seq_search(&scan)))
     {
         if (!entry->lxid || !entry->last_valid || has_too_many) continue;
-        struct value *value = find_value(entry->relid), added = { .sequence = entry->relid };
-        if (!value) pg.appendBinaryStringInfo(&values, &added, sizeof added), value = end_of_values() - 1;
-        value->number = entry->last, value->signature = signature_of(value);
-        is_used = 1, may_have_advanced |= is_advanced(entry), has_too_many = end_of_values() - first_value() > MAX_VALUES;
+        keep_value(entry);
+        is_used = 1;
+        may_have_advanced |= is_advanced(entry);
     }
+    if (!is_used) return 0;
     if (may_have_advanced && !has_too_many)
     {
         uint32_t last = find_last(table);
         for (struct value *value = first_value(); value < end_of_values(); value++) value->is_last = value->sequence == last;
     }
-    for (is_used ? px.hash_seq_init(&scan, table) : (void) 0; is_used && (entry = px.hash_seq_search(&scan));) entry->lxid = 0;
-    if (is_used || was_discarded) add_section(out, 'Q', values.data, values.len), report_reservations(out, table);
+
+    /* Between transactions PostgreSQL does not need the marks. */
+    px.hash_seq_init(&scan, table);
+    while ((entry = px.hash_seq_search(&scan))) entry->lxid = 0;
+    return 1;
+}
+
+int report_sequences(struct abi_text *out)
+{
+    void *table = has_too_many ? NULL : find_table(*px.TopMemoryContext, TABLE);
+    if ((table && keep_used_values(table)) || was_discarded)
+    {
+        add_section(out, 'Q', values.data, values.len);
+        report_reservations(out, table);
+    }
     was_discarded = 0;
     return has_too_many;
 }
 
 void forget_sequences(void)
 {
-    was_discarded |= values.len > 0, has_too_many = 0;
-    clear_text(&values), clear_text(&restored);
+    was_discarded |= values.len > 0;
+    has_too_many = 0;
+    clear_text(&values);
+    clear_text(&restored);
 }
 
 void take_sequences(struct span brought, struct span reserved)
 {
     if (brought.len % (int) sizeof(struct value)) refuse_malformed();
     pg.ResetSequenceCaches();
-    set_text(&values, brought.data, brought.len), set_text(&reservations, reserved.data, reserved.len), clear_text(&restored);
+    set_text(&values, brought.data, brought.len);
+    set_text(&reservations, reserved.data, reserved.len);
+    clear_text(&restored);
     for (struct reservation each; reserved.len;)
     {
         take_value(&reserved, &each, sizeof each);

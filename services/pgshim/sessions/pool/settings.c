@@ -137,6 +137,24 @@ static int can_follow(const struct abi_setting *s)
         && strcmp(s->name, "default_transaction_read_only") != 0;
 }
 
+/* Adds it to the defaults if a handover can set it, and to the pool's key unless every session of the role may have it set so. */
+static void add_default(struct abi_setting *s, struct abi_text *key)
+{
+    int is_visible = pg.ConfigOptionIsVisible(s), kind = '0' + s->reset_source;
+    const char *value = is_visible && s->source == ABI_PGC_S_SESSION ? pg.GetConfigOptionResetString(s->name) : value_now(s);
+    if (!value) value = "";
+    if (!is_visible)
+    {
+        char signature[20];
+        snprintf(signature, sizeof signature, "%llx", (unsigned long long) sign_for_cluster(value, strlen(value)));
+        add_record(key, kind, s->name, signature);
+        return;
+    }
+    if (can_follow(s)) add_record(&defaults, kind, s->name, value);
+    int may_need_privilege = s->context != ABI_PGC_USERSET || (is_placeholder(s) && s->reset_source != ABI_PGC_S_CLIENT);
+    if (!can_follow(s) || may_need_privilege) add_record(key, kind, s->name, value);
+}
+
 /* Section K has the defaults that a handover cannot change, or not for every role. Sessions that differ in them share no backend. */
 void report_login(struct abi_text *out)
 {
@@ -151,17 +169,8 @@ void report_login(struct abi_text *out)
         int is_preload = s->context >= ABI_PGC_SUSET && strstr(s->name, "_preload_libraries");
         if ((is_of_login(s->reset_source) && !is_own) || is_preload) pg.appendBinaryStringInfo(&sorted, &s, sizeof s);
     }
-    for (struct abi_setting **all = sort(&count), *s; count-- && (s = *all++);)
-    {
-        int is_visible = pg.ConfigOptionIsVisible(s);
-        const char *value = is_visible && s->source == ABI_PGC_S_SESSION ? pg.GetConfigOptionResetString(s->name) : value_now(s);
-        char signature[20];
-        if (!value) value = "";
-        if (is_visible && can_follow(s)) add_record(&defaults, '0' + s->reset_source, s->name, value);
-        if (!is_visible) snprintf(signature, sizeof signature, "%llx", (unsigned long long) sign_for_cluster(value, strlen(value)));
-        if (!is_visible || !can_follow(s) || s->context != ABI_PGC_USERSET || (is_placeholder(s) && s->reset_source != ABI_PGC_S_CLIENT))
-            add_record(&scratch, '0' + s->reset_source, s->name, is_visible ? value : signature);
-    }
+    struct abi_setting **all = sort(&count);
+    for (int i = 0; i < count; i++) add_default(all[i], &scratch);
     if (pg.superuser_arg(pg.GetAuthenticatedUserId())) add_record(&scratch, '0', "is_superuser", "on");
     add_section(out, 'I', identity, sizeof identity);
     add_section(out, 'K', scratch.data, scratch.len);
@@ -299,7 +308,11 @@ static void take_setting(struct span wanted, struct record record)
     struct abi_setting *s = pg.find_option(record.name, 1, 1, ABI_ERROR);
     if ((s && is_placeholder(s)) || !find_record(wanted, 'e', record.name).value)
         set(record.name, record.value, ABI_PGC_S_SESSION, ABI_ERROR);
-    else if (s && s->context >= ABI_PGC_SUSET) reset(record.name), set(record.name, record.value, ABI_PGC_S_SESSION, ABI_LOG);
+    else if (s && s->context >= ABI_PGC_SUSET)
+    {
+        reset(record.name);
+        set(record.name, record.value, ABI_PGC_S_SESSION, ABI_LOG);
+    }
 }
 
 /* The list is known only if a report has followed the last handover. */
@@ -320,8 +333,10 @@ static void take_placeholders(struct span wanted)
         struct abi_setting *s = record.kind == 'e' ? pg.find_option(record.name, 1, 1, ABI_ERROR) : NULL;
         if (s && is_placeholder(s) && s->reset_source == ABI_PGC_S_DEFAULT) memcpy((char *) s->name, record.name, strlen(s->name));
     }
-    for (struct abi_setting **all = find_placeholders(&count), *s; count-- && (s = *all++);)
+    struct abi_setting **all = find_placeholders(&count);
+    for (int i = 0; i < count; i++)
     {
+        struct abi_setting *s = all[i];
         if (s->source != ABI_PGC_S_DEFAULT || find_record(wanted, 'e', s->name).value) continue;
         px.hash_search(table, &s->name, ABI_HASH_REMOVE, NULL);
         px.guc_free((void *) s->name), px.guc_free(s);

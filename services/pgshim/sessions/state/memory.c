@@ -47,44 +47,61 @@ static _Bool check_seed(double *value, void **extra, int source)
 /* An entry also stands for itself with a version or a suffix, as postgis for postgis-3 and postgis.so. */
 static int is_listed(const char *list, const char *name)
 {
-    for (size_t length; (length = strcspn(list += strspn(list, ", "), ", ")); list += length)
+    for (list += strspn(list, ", "); *list; list += strspn(list, ", "))
+    {
+        size_t length = strcspn(list, ", ");
         if (!strncmp(list, name, length) && (!name[length] || name[length] == '-' || name[length] == '.')) return 1;
+        list += length;
+    }
     return 0;
 }
 
 static void note_use(const char *path)
 {
-    const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
-    int is_known = is_listed(known_stateless, name);
-    if (is_listed("dblink", name)) is_known = has_dblink = 1;
-    for (int i = 0; i < used_count && !is_known; i++) is_known = !strncmp(used[i], name, sizeof *used - 1);
-    if (!is_known && used_count == MAX_USED) has_too_many = 1;
-    else if (!is_known) snprintf(used[used_count++], sizeof *used, "%s", name);
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    if (is_listed("dblink", name))
+    {
+        has_dblink = 1;
+        return;
+    }
+    if (is_listed(known_stateless, name)) return;
+    for (int i = 0; i < used_count; i++)
+        if (!strncmp(used[i], name, sizeof *used - 1)) return;
+    if (used_count == MAX_USED) has_too_many = 1;
+    else snprintf(used[used_count++], sizeof *used, "%s", name);
 }
 
-/* Other C functions have promised to keep nothing in their backend. */
+static uintptr_t column_of(void *function, int16_t column) { return pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), function, column); }
+
+/* Other C functions have promised to keep nothing in their backend. Support functions are volatile only for want of a label. */
 static int may_keep_state(void *row)
 {
-    return (char) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_provolatile) == 'v'
-        || (char) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_proparallel) == 'r';
+    uint32_t result = (uint32_t) column_of(row, ABI_Anum_pg_proc_prorettype);
+    int is_support = result == ABI_INTERNALOID || result == ABI_INDEX_AM_HANDLEROID || result == ABI_TABLE_AM_HANDLEROID
+        || result == ABI_TSM_HANDLEROID;
+    if (is_support) return 0;
+    return (char) column_of(row, ABI_Anum_pg_proc_provolatile) == 'v' || (char) column_of(row, ABI_Anum_pg_proc_proparallel) == 'r';
 }
 
-/* Support functions are volatile only for want of a label. */
 static void note_function(uint32_t function)
 {
     void *row = pg.SearchSysCache1(ABI_PROCOID(pg_major), function);
     if (!row) return;
-    uint32_t language = (uint32_t) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_prolang);
-    uint32_t result = (uint32_t) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_prorettype);
-    char *name = language == ABI_INTERNALlanguageId || language == ABI_SQLlanguageId ? NULL
-        : language != ABI_ClanguageId ? pg.get_language_name(language, 0)
-        : pg.text_to_cstring((void *) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_probin));
-    int is_support = result == ABI_INTERNALOID || result == ABI_INDEX_AM_HANDLEROID || result == ABI_TABLE_AM_HANDLEROID
-        || result == ABI_TSM_HANDLEROID;
-    if (is_pooled && language == ABI_ClanguageId) note_module(function, name);
-    else if (is_pooled && name && !strcmp(name, "plpgsql")) note_module(0, "$libdir/plpgsql");
-    if (name && (language != ABI_ClanguageId || (may_keep_state(row) && !is_support))) note_use(name);
-    if (name) pg.pfree(name);
+    uint32_t language = (uint32_t) column_of(row, ABI_Anum_pg_proc_prolang);
+    if (language == ABI_ClanguageId)
+    {
+        char *path = pg.text_to_cstring((void *) column_of(row, ABI_Anum_pg_proc_probin));
+        if (is_pooled) note_module(function, path);
+        if (may_keep_state(row)) note_use(path);
+        pg.pfree(path);
+    }
+    else if (language != ABI_INTERNALlanguageId && language != ABI_SQLlanguageId)
+    {
+        char *name = pg.get_language_name(language, 0);
+        if (is_pooled && !strcmp(name, "plpgsql")) note_module(0, "$libdir/plpgsql");
+        note_use(name);
+        pg.pfree(name);
+    }
     pg.ReleaseSysCache(row);
 }
 

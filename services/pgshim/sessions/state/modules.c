@@ -56,13 +56,19 @@ static void load_wanted(void)
 /* One that cannot be loaded is forgotten: its extension is dropped, or the session's own call has failed too. */
 void take_modules(struct span brought)
 {
-    for (used.count = 0, has_changed = 0; brought.len;)
+    used.count = 0;
+    has_changed = 0;
+    while (brought.len)
     {
         struct module module;
         int known = loaded.count;
         take_value(&brought, &module, sizeof module);
         wanted = (uint32_t) module.function;
-        if (add(&loaded, module) && !attempt(load_wanted)) loaded.count = known, has_changed = 1;
+        if (add(&loaded, module) && !attempt(load_wanted))
+        {
+            loaded.count = known;
+            has_changed = 1;
+        }
         else add(&used, module);
     }
 }

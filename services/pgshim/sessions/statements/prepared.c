@@ -59,14 +59,19 @@ static char *present_settings(char *known)
 {
     char *values[PARSE_SETTINGS], *result = known, *at = known;
     size_t length = 0;
+    _Bool is_same = known != NULL;
     for (int i = 0; i < PARSE_SETTINGS; i++)
     {
         values[i] = pg.ShowGUCOption(parse_settings[i], 0);
         length += strlen(values[i]) + 1;
-        at = at && !strcmp(at, values[i]) ? at + strlen(at) + 1 : NULL;
+        is_same = is_same && !strcmp(at, values[i]);
+        if (is_same) at += strlen(at) + 1;
     }
-    if (!at && (at = result = malloc(length)))
-        for (int i = 0; i < PARSE_SETTINGS; i++) at = stpcpy(at, values[i]) + 1;
+    if (!is_same)
+    {
+        at = result = malloc(length);
+        for (int i = 0; result && i < PARSE_SETTINGS; i++) at = stpcpy(at, values[i]) + 1;
+    }
     for (int i = 0; i < PARSE_SETTINGS; i++) pg.pfree(values[i]);
     return result;
 }
