@@ -15,9 +15,6 @@ using Redoubt.Protocol;
 namespace Redoubt.Gateway.Login;
 
 /// <summary>One attempt to log in to PostgreSQL for a client.</summary>
-/// <param name="route">The client's database.</param>
-/// <param name="credentials">What the client has proved.</param>
-/// <param name="login">Its role.</param>
 /// <param name="prompt">Null when the client cannot be asked.</param>
 internal sealed class BackendLogin(Route route, Credentials credentials, RoleLogin login, ClientPrompt? prompt)
 {

@@ -24,9 +24,19 @@ internal sealed class PooledBackend : ReportReader.IReceiver
         string key = "", generation = "";
         for (ReadOnlySpan<byte> report = backend.Report; Sections.Take(ref report, out char tag, out var section);)
         {
-            Identity = tag == Sections.Identity ? section.ToArray() : Identity;
-            key += tag is Sections.Identity or Sections.Key ? Encoding.Latin1.GetString(section) : "";
-            generation = tag == Sections.Generation ? Encoding.Latin1.GetString(section) : generation;
+            if (tag == Sections.Identity)
+            {
+                Identity = section.ToArray();
+            }
+
+            if (tag is Sections.Identity or Sections.Key)
+            {
+                key += Encoding.Latin1.GetString(section);
+            }
+            else if (tag == Sections.Generation)
+            {
+                generation = Encoding.Latin1.GetString(section);
+            }
         }
 
         (Backend, Key, Wal) = (backend, new PoolKey(startup.Database, startup.User, backend.Admission, key), new FlushedWal(generation));

@@ -77,7 +77,6 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
 
     /// <summary>Writes the messages that give a backend this state.</summary>
     /// <param name="output">Is empty.</param>
-    /// <param name="library">That of the backend.</param>
     /// <param name="withUnnamed">False if the client's first message replaces the unnamed statement.</param>
     public void WriteHandover(ArrayBufferWriter<byte> output, StatementLibrary library, bool withUnnamed)
     {

@@ -21,14 +21,24 @@ internal static class ReadOrder
     /// <summary>For the primary: run the request up to there.</summary>
     public static byte[] Interrupt(Interruption stop) => Build('p', 0, Freshness.None, 0, stop);
 
+    private static byte CodeOf(Interruption? stop) => stop switch
+    {
+        null => 0, // NO_STOP
+        { IsTimeout: false } => 1, // BY_USER
+        _ => 2, // BY_TIMEOUT
+    };
+
     private static byte[] Build(char kind, ulong number, Freshness freshness, ulong second, Interruption? stop)
     {
         Span<byte> order = stackalloc byte[BodyAt + BodyBytes];
         Relay.Frames.Flush.CopyTo(order);
-        (order[Relay.Frames.Flush.Length], order[BodyAt - 1]) = (Type, (byte)(sizeof(int) + BodyBytes));
+        order[Relay.Frames.Flush.Length] = Type;
+        order[BodyAt - 1] = (byte)(sizeof(int) + BodyBytes);
         var body = order[BodyAt..];
         BinaryPrimitives.WriteUInt64LittleEndian(body, number);
-        (body[8], body[9], body[10]) = ((byte)kind, (byte)freshness, (byte)(stop is null ? 0 : stop.Value.IsTimeout ? 2 : 1));
+        body[8] = (byte)kind;
+        body[9] = (byte)freshness;
+        body[10] = CodeOf(stop);
         BinaryPrimitives.WriteInt32LittleEndian(body[11..], stop?.After ?? 0);
         BinaryPrimitives.WriteUInt64LittleEndian(body[15..], second);
         return order.ToArray();

@@ -36,7 +36,8 @@ internal sealed class TransactionLog
     public void Add(byte[] request, Verdict verdict)
     {
         _steps.Add(request);
-        (_bytes, Verdict) = (_bytes + request.Length + BytesOfStep, verdict);
+        _bytes += request.Length + BytesOfStep;
+        Verdict = verdict;
     }
 
     /// <summary>The client has been told that the transaction has failed.</summary>
@@ -69,7 +70,8 @@ internal sealed class TransactionLog
         }
         else if (message.Type == 'Z')
         {
-            (_next, IsRepeating) = (_next + 1, false);
+            _next++;
+            IsRepeating = false;
         }
     }
 }

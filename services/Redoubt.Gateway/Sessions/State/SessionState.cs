@@ -121,7 +121,8 @@ internal sealed class SessionState
                 UnnamedShape = line;
                 return true;
             case ["i", var database, var login, var session, var current]:
-                (Login, Roles) = ((database, login), (session, current));
+                Login = (database, login);
+                Roles = (session, current);
                 return true;
             case ["e", var name]:
                 Settings[KeyOf(name)] = new Setting(SettingOrigin.Reset, "");

@@ -30,7 +30,6 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
     }
 
     /// <summary>Gives a backend that has just logged in the state of a session.</summary>
-    /// <param name="saved">The state.</param>
     /// <param name="unnamed">The body of the unnamed statement's Parse message; empty for none.</param>
     /// <returns>Null if the backend has that state now; otherwise why not, to complete "The session cannot move because".</returns>
     public async Task<string?> RestoreAsync(SessionState saved, byte[] unnamed)

@@ -8,7 +8,6 @@ namespace Redoubt.Gateway.Sessions.State;
 /// null or the end of the sentence "The session cannot move because".
 /// </summary>
 /// <param name="exchange">Sends a batch to the backend, and returns a result for each step.</param>
-/// <param name="saved">The session's state.</param>
 /// <param name="unnamed">The body of the unnamed statement's Parse message; empty for none.</param>
 internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>>> exchange, SessionState saved, byte[] unnamed)
 {
@@ -109,7 +108,8 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
     {
         for (int attempt = 1; ; attempt++)
         {
-            (_batch, _inForce) = (new RequestBatch(), null);
+            _batch = new RequestBatch();
+            _inForce = null;
             _required.Clear();
             Array.ForEach(Timeouts, name => _batch.Set(name, "0"));
             _batch.Set(ClientEncodingName, Verbatim);
