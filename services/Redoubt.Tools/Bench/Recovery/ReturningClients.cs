@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Local;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Recovery;
 
 /// <summary>Clients that change a row a transaction until their connection breaks, and knock again every few milliseconds until they have committed once more.</summary>
 internal sealed class ReturningClients : IAsyncDisposable

@@ -9,7 +9,7 @@ using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.Tls;
 using Redoubt.Wal;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Pages;
 
 /// <summary>A page stream, spoken as the compute speaks it: one page a request, on one thread.</summary>
 internal sealed class PageStreamClient : IDisposable

@@ -1,67 +1,102 @@
 using System.Diagnostics;
 using System.Globalization;
-using Redoubt.Tools.Bench.Replicas;
+using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Replicas;
 
 /// <summary>
 /// What replicas take: time from the command to the first answer at several sizes, how long after a commit a query on one sees it, and what the primary's clients
 /// lose by them; the last two beside stock streaming standbys that no commit waits for.
 /// </summary>
-internal static class ReplicaBench
+internal sealed class ReplicaBench(BenchRun run) : Measurement(run)
 {
+    /// <summary>So large that nine in ten of 10,000 writes change a page that no earlier one changed.</summary>
+    private const int ScaleOfNew = 30;
+
+    private const string New = "new", Load = "load";
     private const int Clients = 8;
     private const string Peer = "stock streaming standbys";
     private static readonly int[] Numbers = [1, 3];
     private static readonly string[] OfReplicas = [Roles.Replicas, Roles.WalReceivers, Roles.StandbyStartups, Roles.StandbyRest];
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, int[] scales, int[] rates, CancellationToken cancellation)
+    private static readonly NumbersOption Scales =
+        new("--scale", "pgbench scale factors at which a replica is added.", [1, 30, 100], Most: 10_000);
+
+    private static readonly NumbersOption Rates =
+        new("--rate", "Write rates, per second, at which the lag is measured.", [1000, 2000], Most: 100_000);
+
+    private static readonly ChoiceOption Part = ChoiceOption.OnePart(
+        [New, Load],
+        "new: the lag of a replica that holds no pages yet, at one --rate (default 1000) "
+            + $"and one --scale (default {ScaleOfNew}); load: start times, then lag and throughput with one and three replicas.");
+
+    public static Benchmark Declaration => new("replica", run => new ReplicaBench(run).RunAsync())
     {
-        var report = new BenchReport("replica");
-        var (ours, theirs) = await options.InTurnAsync(
+        Summary = "Measure a replica's start time, its lag and its cost to the primary, against a stock streaming standby.",
+        Example = "--seconds 10",
+        Options = [NumberOption.Seconds(10), Scales, Rates, Part],
+        Repetitions = 2,
+        CopiesForZoneDelay = 1,
+    };
+
+    public Task RunAsync()
+    {
+        int[] scales = Value(Scales), rates = Value(Rates);
+        if (Run.Parts is [New] && ((Run.IsGiven(Scales) && scales.Length > 1) || (Run.IsGiven(Rates) && rates.Length > 1)))
+        {
+            throw new CliException($"--part {New} measures one replica; give one --scale and one --rate.", CliException.WrongUsage);
+        }
+
+        return RunPartsAsync(
+            (Load, () => LoadAsync(scales, rates)),
+            (New, new NewReplicaBench(Run, Run.IsGiven(Scales) ? scales[^1] : ScaleOfNew, rates[0]).RunAsync));
+    }
+
+    private async Task LoadAsync(int[] scales, int[] rates)
+    {
+        var (ours, theirs) = await Run.InTurnAsync(
             async () =>
             {
-                await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+                await using var redoubt = await StartRedoubtAsync();
                 foreach (int scale in scales)
                 {
-                    options.Say($"scale {scale}");
-                    await new PgBench(redoubt.ConnectionString).InitializeAsync(scale, cancellation);
+                    Say($"scale {scale}");
+                    await new PgBench(redoubt.ConnectionString).InitializeAsync(scale, Cancellation);
                     long began = Stopwatch.GetTimestamp();
                     string replica = await redoubt.AddReplicaAsync();
-                    _ = await BenchSql.QueryAsync<int>(replica, "SELECT abalance FROM pgbench_accounts WHERE aid = 1", cancellation);
-                    report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds,
+                    _ = await QueryAsync<int>(replica, "SELECT abalance FROM pgbench_accounts WHERE aid = 1");
+                    Report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds,
                         label: $"replica add to the first query, scale {scale}");
                     await redoubt.RemoveReplicasAsync();
                 }
 
-                return await MeasureAsync(redoubt, redoubt.AddReplicaAsync, options, scales[^1], rates, cancellation);
+                return await MeasureAsync(redoubt, redoubt.AddReplicaAsync, scales[^1], rates);
             },
             async () =>
             {
-                options.Say($"stock PostgreSQL, scale {scales[^1]}");
-                await using var stock = await StockCluster.StartAsync(options.WithoutFullPages, cancellation);
-                await new PgBench(stock.ConnectionString).InitializeAsync(scales[^1], cancellation);
-                return await MeasureAsync(stock, () => stock.AddStandbyAsync(cancellation), options, scales[^1], rates, cancellation);
+                Say($"stock PostgreSQL, scale {scales[^1]}");
+                await using var stock = await StartStockAsync(Options.WithoutFullPages);
+                await new PgBench(stock.ConnectionString).InitializeAsync(scales[^1], Cancellation);
+                return await MeasureAsync(stock, () => stock.AddStandbyAsync(Cancellation), scales[^1], rates);
             });
 
         foreach (var (our, their) in ours.Zip(theirs))
         {
-            our.AddTo(report, their, ours[0], theirs[0]);
+            our.AddTo(Report, their, ours[0], theirs[0]);
         }
 
-        report.Notes.Add("Replay lag is the time from the acknowledgement of a write until a query on the replica, polled continuously, finds its WAL replayed. Each write is a transaction.");
-        report.Notes.Add("The figure for separate hardware is an estimate: the replicas' CPU time is credited to the other processes in proportion. The remaining loss is the primary's cost of replication.");
-        return report;
+        Report.Notes.Add("Replay lag is the time from the acknowledgement of a write until a query on the replica, polled continuously, finds its WAL replayed. Each write is a transaction.");
+        Report.Notes.Add("The figure for separate hardware is an estimate: the replicas' CPU time is credited to the other processes in proportion. The remaining loss is the primary's cost of replication.");
     }
 
     /// <summary>With no replica, with one, with three.</summary>
-    private static async Task<List<Figures>> MeasureAsync(IBenchSide side, Func<Task<string>> add, BenchOptions options, int scale, int[] rates, CancellationToken cancellation)
+    private async Task<List<Figures>> MeasureAsync(IBenchSide side, Func<Task<string>> add, int scale, int[] rates)
     {
         // The first run after loading is quicker than the ones to come, or slower.
-        _ = await CommitTurn.RunAsync(side, Clients, options.Seconds, countSystemCalls: false, cancellation);
-        options.Say($"{Clients} clients without replicas");
-        var all = new List<Figures> { new(0, await CommitTurn.RunAsync(side, Clients, options.Seconds, countSystemCalls: false, cancellation), []) };
+        _ = await CommitTurn.RunAsync(side, Clients, Options.Seconds, countSystemCalls: false, Cancellation);
+        Say($"{Clients} clients without replicas");
+        var all = new List<Figures> { new(0, await CommitTurn.RunAsync(side, Clients, Options.Seconds, countSystemCalls: false, Cancellation), []) };
         string replica = "";
         foreach (int number in Numbers)
         {
@@ -70,12 +105,12 @@ internal static class ReplicaBench
                 replica = await add();
             }
 
-            options.Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients with {number}; then {string.Join(", ", rates)} and the highest possible write rate"));
-            var turn = await CommitTurn.RunAsync(side, Clients, options.Seconds, countSystemCalls: false, cancellation);
+            Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients with {number}; then {string.Join(", ", rates)} and the highest possible write rate"));
+            var turn = await CommitTurn.RunAsync(side, Clients, Options.Seconds, countSystemCalls: false, Cancellation);
             var lags = new List<LagFigures>();
             foreach (int rate in rates.Append(0))
             {
-                lags.Add(await LagAsync(side.ConnectionString, replica, rate, options.Seconds, scale, cancellation));
+                lags.Add(await LagAsync(side.ConnectionString, replica, rate, Options.Seconds, scale));
             }
 
             all.Add(new Figures(number, turn, lags));
@@ -85,10 +120,10 @@ internal static class ReplicaBench
     }
 
     /// <summary>Commits, and asks the replica until it has replayed that, while pgbench writes.</summary>
-    private static async Task<LagFigures> LagAsync(string primary, string replica, int rate, int seconds, int scale, CancellationToken cancellation)
+    private async Task<LagFigures> LagAsync(string primary, string replica, int rate, int seconds, int scale)
     {
-        var load = new PgBench(primary).WriteRowsAsync(Clients, seconds, rate, scale, cancellation);
-        var samples = await LagProbe.RunAsync(primary, replica, load, cancellation);
+        var load = new PgBench(primary).WriteRowsAsync(Clients, seconds, rate, scale, Cancellation);
+        var samples = await LagProbe.RunAsync(primary, replica, load, Cancellation);
         return new LagFigures(
             rate, (await load).Tps, LatencyFigures.Of([.. samples.Select(s => s.ReceivedMs)]), LatencyFigures.Of([.. samples.Select(s => s.ReplayedMs)]));
     }

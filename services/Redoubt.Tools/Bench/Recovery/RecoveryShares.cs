@@ -1,4 +1,4 @@
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Recovery;
 
 /// <summary>Where the time from the kill of a compute to the next commit went.</summary>
 internal static class RecoveryShares

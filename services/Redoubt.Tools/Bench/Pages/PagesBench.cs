@@ -9,13 +9,13 @@ using Redoubt.Protocol.V1;
 using Redoubt.Tools.Bench.Usage;
 using Redoubt.Wal;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Pages;
 
 /// <summary>
 /// Random pages of one table from one storage process, asked as the compute asks: each client one page at a time. Warm, cold (the process started again, its
 /// files forgotten by the kernel), and while a bulk load runs. The peer answers the same protocol from a file of as many pages.
 /// </summary>
-internal static class PagesBench
+internal sealed class PagesBench(BenchRun run) : Measurement(run)
 {
     private const string Peer = "pread of a file, same protocol";
 
@@ -26,63 +26,73 @@ internal static class PagesBench
         public double? PerCore => ServerCpu > 0 ? Reads.Count / ServerCpu : null;
     }
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
+    private static readonly NumberOption Size = NumberOption.MiB("--mb", "Size of the table in MiB.", 128);
+    private static readonly NumbersOption Clients = NumbersOption.Clients(1, 16, 64);
+
+    public static Benchmark Declaration => new("pages", run => new PagesBench(run).RunAsync())
     {
-        int mib = options.MiB[0];
-        var lasts = TimeSpan.FromSeconds(options.Seconds);
-        options.Say("starting Redoubt");
-        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
-        await BenchSql.ExecuteAsync(redoubt.ConnectionString, CopyRows.Table, cancellation);
-        await CopyRows.SendAsync(redoubt.ConnectionString, (long)mib << 20, cancellation);
-        await BenchSql.ExecuteAsync(redoubt.ConnectionString, "CHECKPOINT", cancellation);
-        var relation = await RelationAsync(redoubt, cancellation);
-        int blocks = (int)(await BenchSql.QueryAsync<long>(redoubt.ConnectionString, "SELECT pg_relation_size('load')", cancellation) / PageRedo.PageSize);
-        var router = new GroupRouter(options.Groups);
+        Summary = "Measure page reads from one storage process (warm, cold and during a bulk load), "
+            + "against pread behind the same socket.",
+        Example = "--seconds 5",
+        Options = [NumberOption.Seconds(5), Size, Clients],
+        Repetitions = 1,
+    };
+
+    public async Task RunAsync()
+    {
+        int mib = Value(Size);
+        var lasts = TimeSpan.FromSeconds(Options.Seconds);
+        Say("starting Redoubt");
+        await using var redoubt = await StartRedoubtAsync();
+        await ExecuteAsync(redoubt, CopyRows.Table);
+        await CopyRows.SendAsync(redoubt.ConnectionString, (long)mib << 20, Cancellation);
+        await ExecuteAsync(redoubt, "CHECKPOINT");
+        var relation = await RelationAsync(redoubt);
+        int blocks = (int)(await QueryAsync<long>(redoubt, "SELECT pg_relation_size('load')") / PageRedo.PageSize);
+        var router = new GroupRouter(Options.Groups);
         var all = Enumerable.Range(0, blocks).Select(b => new PageKey(relation, Fork.Main, (uint)b)).Where(k => router.GroupOf(k) == 0);
-        var (holder, held) = (await redoubt.Copies.HoldersAsync(cancellation)).MaxBy(copy => all.Count(k => copy.Pages.Holds(k)));
+        var (holder, held) = (await redoubt.Copies.HoldersAsync(Cancellation)).MaxBy(copy => all.Count(k => copy.Pages.Holds(k)));
         PageKey[] keys = [.. all.Where(k => held.Holds(k))];
         using var files = new PageFileServer(blocks);
 
-        var report = new BenchReport("pages");
         var server = new StorageSide(redoubt, holder, new SegmentId { Volume = redoubt.Volume.ToString(), Group = 0 });
-        var end = new Lsn((ulong)await BenchSql.LogEndAsync(redoubt.ConnectionString, cancellation));
-        await redoubt.CompleteAsync(holder, end, cancellation);
-        var warmUp = await server.MeasureAsync(keys, 4, lasts, cancellation);
-        options.Say($"{blocks} pages; {warmUp.Reads.Count} read for warm-up");
-        foreach (int clients in options.Clients)
+        var end = new Lsn((ulong)await LogEndAsync(redoubt));
+        await redoubt.CompleteAsync(holder, end, Cancellation);
+        var warmUp = await server.MeasureAsync(keys, 4, lasts, Cancellation);
+        Say($"{blocks} pages; {warmUp.Reads.Count} read for warm-up");
+        foreach (int clients in Value(Clients))
         {
-            var (ours, theirs) = (await server.MeasureAsync(keys, clients, lasts, cancellation), Measure(files, keys, clients, lasts));
-            Add(report, $"{clients} clients, warm", ours, theirs);
-            options.Say($"{clients} clients, warm: p50 {ours.Reads.MedianMs:0.000} ms, p99 {ours.Reads.P99Ms:0.000} ms, {ours.PerSecond:N0} pages/s");
+            var (ours, theirs) = (await server.MeasureAsync(keys, clients, lasts, Cancellation), Measure(files, keys, clients, lasts));
+            Add($"{clients} clients, warm", ours, theirs);
+            Say($"{clients} clients, warm: p50 {ours.Reads.MedianMs:0.000} ms, p99 {ours.Reads.P99Ms:0.000} ms, {ours.PerSecond:N0} pages/s");
         }
 
         await redoubt.KillAsync(holder);
         FileCache.Drop((await redoubt.StatusAsync()).Processes.First(p => p.Name == holder).DataDir);
-        await redoubt.CompleteAsync(holder, default, cancellation);
+        await redoubt.CompleteAsync(holder, default, Cancellation);
         files.DropCache();
         new Random(1).Shuffle(keys);
-        Add(report, "1 client, cold", await server.MeasureAsync(keys, 1, lasts, cancellation, once: true), Measure(files, keys, 1, lasts, once: true));
+        Add("1 client, cold", await server.MeasureAsync(keys, 1, lasts, Cancellation, once: true), Measure(files, keys, 1, lasts, once: true));
 
-        await BenchSql.ExecuteAsync(redoubt.ConnectionString, "CREATE TABLE other (LIKE load); ALTER TABLE load RENAME TO pages; ALTER TABLE other RENAME TO load", cancellation);
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await ExecuteAsync(redoubt, "CREATE TABLE other (LIKE load); ALTER TABLE load RENAME TO pages; ALTER TABLE other RENAME TO load");
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var loading = LoadUntilAsync(redoubt, enough.Token);
-        var loaded = await server.MeasureAsync(keys, 4, lasts * 2, cancellation);
+        var loaded = await server.MeasureAsync(keys, 4, lasts * 2, Cancellation);
         await enough.CancelAsync();
         int mibLoaded = await loading;
-        Add(report, "4 clients while a COPY runs", loaded, null);
-        report.Notes.Add($"Latencies are per page, measured at the client; pages per core are based on the server's CPU time. {mibLoaded} MiB or more were loaded during the last row.");
-        report.Notes.Add("The baseline has no page versions, checksums, WAL or TLS: it shows the cost of sockets and the kernel's page cache.");
-        return report;
+        Add("4 clients while a COPY runs", loaded, null);
+        Report.Notes.Add($"Latencies are per page, measured at the client; pages per core are based on the server's CPU time. {mibLoaded} MiB or more were loaded during the last row.");
+        Report.Notes.Add("The baseline has no page versions, checksums, WAL or TLS: it shows the cost of sockets and the kernel's page cache.");
     }
 
-    private static void Add(BenchReport report, string name, Turn ours, Turn? theirs)
+    private void Add(string name, Turn ours, Turn? theirs)
     {
-        report.Add($"{name}, p50", "ms", ours.Reads.MedianMs, theirs?.Reads.MedianMs, Peer);
+        Report.Add($"{name}, p50", "ms", ours.Reads.MedianMs, theirs?.Reads.MedianMs, Peer);
         string of = $"{name}, p50";
-        report.AddPart(of, "p99", "ms", ours.Reads.P99Ms, theirs?.Reads.P99Ms);
-        report.AddPart(of, "longest", "ms", ours.Reads.LongestMs, theirs?.Reads.LongestMs, label: "maximum");
-        report.AddPart(of, "pages", "1/s", ours.PerSecond, theirs?.PerSecond);
-        report.AddPart(of, "pages a core", "1/s", ours.PerCore, theirs?.PerCore, label: "pages per core");
+        Report.AddPart(of, "p99", "ms", ours.Reads.P99Ms, theirs?.Reads.P99Ms);
+        Report.AddPart(of, "longest", "ms", ours.Reads.LongestMs, theirs?.Reads.LongestMs, label: "maximum");
+        Report.AddPart(of, "pages", "1/s", ours.PerSecond, theirs?.PerSecond);
+        Report.AddPart(of, "pages a core", "1/s", ours.PerCore, theirs?.PerCore, label: "pages per core");
     }
 
     private static async Task<int> LoadUntilAsync(BenchCluster redoubt, CancellationToken enough)
@@ -102,11 +112,11 @@ internal static class PagesBench
         }
     }
 
-    private static async Task<RelFileLocator> RelationAsync(BenchCluster redoubt, CancellationToken cancellation)
+    private async Task<RelFileLocator> RelationAsync(BenchCluster redoubt)
     {
         const string Sql = "SELECT (SELECT dattablespace FROM pg_database WHERE datname = current_database())::bigint << 32 | (SELECT oid FROM pg_database WHERE datname = current_database())::bigint";
-        long place = await BenchSql.QueryAsync<long>(redoubt.ConnectionString, Sql, cancellation);
-        long node = await BenchSql.QueryAsync<long>(redoubt.ConnectionString, "SELECT pg_relation_filenode('load')::bigint", cancellation);
+        long place = await QueryAsync<long>(redoubt, Sql);
+        long node = await QueryAsync<long>(redoubt, "SELECT pg_relation_filenode('load')::bigint");
         return new RelFileLocator((uint)(place >> 32), (uint)place, (uint)node);
     }
 

@@ -1,7 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Wal;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Archiving;
 
 /// <summary>How far an archive was behind, told by its objects alone: each piece of log says in its name when the newest transaction in it ended, and the store when it was there.</summary>
 internal static class ArchiveLag

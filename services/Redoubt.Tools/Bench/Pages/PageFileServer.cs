@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Tools.Bench;
+namespace Redoubt.Tools.Bench.Pages;
 
 /// <summary>The comparator of page reads: pages of one file by pread, over the same protocol, one thread a connection. No page server can do less.</summary>
 internal sealed partial class PageFileServer : IDisposable
