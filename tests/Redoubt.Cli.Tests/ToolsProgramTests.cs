@@ -1,4 +1,5 @@
 using Redoubt.Cli.Shell;
+using Redoubt.CommandLine;
 using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cli.Tests;
@@ -17,8 +18,9 @@ public sealed class ToolsProgramTests : IDisposable
     [Fact]
     public void A_command_is_forwarded_if_it_or_its_help_needs_the_tools()
     {
-        foreach (var (words, command) in CommandTree.Walk(CommandTree.Create(ToolCommands.Create)).Skip(1))
+        foreach (var command in CommandTree.Create(ToolCommands.Create).Walk().Skip(1))
         {
+            string[] words = command.Words();
             bool isTool = words is ["bench" or "test" or "pack" or "simulate", ..] or ["verify", "redo"];
             bool listsTools = words is ["verify"] or ["completion"];
             Assert.True(ToolsProgram.Handles(words) == (isTool || listsTools), command.Name);

@@ -1,49 +1,21 @@
-using System.CommandLine;
-using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
-using Spectre.Console;
 
 namespace Redoubt.Cli.Shell;
 
-/// <summary>Runs one command line, and turns a failure into a sentence and an exit status.</summary>
+/// <summary>Prepares the process, and runs one command line.</summary>
 internal static class CommandRunner
 {
-    public static async Task<int> RunAsync(string[] args, ToolsProgram.CreateCommand? createTool = null)
+    public static Task<int> RunAsync(string[] args, ToolsProgram.CreateCommand? createTool = null)
     {
-        AppDomain.CurrentDomain.UnhandledException +=
-            (_, e) => Environment.Exit(Failure.Report((Exception)e.ExceptionObject, Console.Error));
-        try
+        // These write no data of a cluster, and run other people's programs.
+        if (args is not ["psql" or "test" or "pack" or "kind" or "bench" or "simulate", ..] and not ["verify", "redo", ..])
         {
-            // These write no data of a cluster, and run other people's programs.
-            if (args is not ["psql" or "test" or "pack" or "kind" or "bench" or "simulate", ..] and not ["verify", "redo", ..])
-            {
-                PrivateFiles.SetUmask();
-            }
+            PrivateFiles.SetUmask();
+        }
 
-            CommandTree.Announce();
-            CommandName.ApplyToConsole();
-            if (Console.IsOutputRedirected)
-            {
-                // Eighty columns are a guess when nobody looks; tables then stay in one piece.
-                AnsiConsole.Profile.Width = 160;
-            }
-
-            return await CommandTree.Parse(args, createTool).InvokeAsync(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = TimeSpan.FromMinutes(2) });
-        }
-        catch (OperationCanceledException e) when (e.InnerException is not TimeoutException)
-        {
-            return CliException.Failed;
-        }
-        catch (CliException e)
-        {
-            return Failure.Report(new CliException(EarliestPointAdvice.AddTo(e.Message, "./redoubt", args), e.ExitCode), Console.Error);
-        }
-        catch (Exception e)
-        {
-            return Failure.Report(e, Console.Error);
-        }
+        CommandTree.Announce();
+        CommandName.ApplyToConsole();
+        return CommandTree.Create(createTool).RunAsync(args);
     }
 }

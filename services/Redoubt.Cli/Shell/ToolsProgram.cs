@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
@@ -36,7 +35,8 @@ internal static class ToolsProgram
         }
         catch (Exception e) when (e is CliException or IOException)
         {
-            return Failure.Report(e, Console.Error);
+            Console.Error.WriteLine(e.Message);
+            return CliException.Failed;
         }
     }
 

@@ -52,7 +52,8 @@ internal sealed record BranchHost(
         if (Spec.Copies - down.Count < Spec.WriteQuorum)
         {
             throw new CliException($"Branches need {Plural.Of(Spec.WriteQuorum, "copy", "copies")}, and "
-                + $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down; see ./redoubt status {Options}");
+                + $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down",
+                $"see ./redoubt status {Options}");
         }
     }
 }

@@ -19,7 +19,7 @@ internal static class LocalAuth
     {
         null or "" or Password => spec with { Trusts = false },
         Trust => spec with { Trusts = true },
-        var other => throw new CliException($"{Variable} is {UserText.Quote(other)}; use {Password} or {Trust}.", CliException.WrongUsage),
+        var other => throw CliException.Usage($"{Variable} is {UserText.Quote(other)}", $"use {Password} or {Trust}."),
     };
 
     /// <summary>The lines of pg_hba.conf that follow the manifest's.</summary>

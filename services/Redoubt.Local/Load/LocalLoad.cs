@@ -13,8 +13,7 @@ internal static class LocalLoad
     /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster when that is null.</summary>
     /// <exception cref="CliException">There is no such cluster or branch.</exception>
     public static async Task<string> VolumeAsync(ClusterPaths paths, string? branch, CancellationToken cancellation) => branch is null
-        ? ClusterSpec.Load(paths.Spec)?.Volume.ToString("D")
-            ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up")
+        ? paths.RequireSpec().Volume.ToString("D")
         : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation)).Branches[0].Volume;
 
     /// <exception cref="CliException">The cluster does not run, or its storage does not answer.</exception>

@@ -54,7 +54,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
                 {
                     await FollowAsync(paths.Load(), cancellation);
                 }
-                catch (Exception e) when (Failure.Foreseen(e) is not null)
+                catch (Exception e) when (CliException.Foreseen(e) is not null)
                 {
                     if (e.Message != said)
                     {

@@ -33,7 +33,12 @@ internal static class ControlClient
             }
 
             var answer = JsonSerializer.Deserialize(line, ControlJson.Line.ControlAnswer)!;
-            return answer.Error is null ? answer : throw new CliException(answer.Error, answer.ExitCode);
+            if (answer.ToFailure() is { } failure)
+            {
+                throw failure;
+            }
+
+            return answer;
         }
         catch (IOException)
         {
@@ -45,9 +50,10 @@ internal static class ControlClient
     /// <exception cref="CliException">No supervisor runs, or it refused.</exception>
     public static async Task<ControlAnswer> AskAsync(ClusterPaths paths, ControlRequest request, CancellationToken cancellation) =>
         await TryAskAsync(paths, request, cancellation)
-        ?? throw new CliException(ClusterSpec.Load(paths.Spec) is { } stopped
-            ? $"The cluster in {paths.Folder} is not running; start it with ./redoubt up {paths.Options(stopped.Name)}"
-            : $"There is no cluster in {paths.Folder}; make one with ./redoubt up");
+        ?? throw new CliException(
+            $"The cluster in {paths.Folder} is not running",
+            $"start it with ./redoubt up {paths.Options(paths.RequireSpec().Name)}",
+            FailureCode.NotRunning);
 
     /// <summary>The running cluster's status.</summary>
     public static async Task<ClusterStatus> StatusAsync(ClusterPaths paths, CancellationToken cancellation) =>

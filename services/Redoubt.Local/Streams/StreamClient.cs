@@ -18,7 +18,7 @@ internal static class StreamClient
     /// <exception cref="CliException">There is no cluster.</exception>
     public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
         (await AskAsync(paths, new StreamRequest(StreamVerb.List), needsSupervisor: false, cancellation))?.Streams
-        ?? new StreamFolder(paths).DescribeAll(RequireCluster(paths).Name);
+        ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
     /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
     /// <param name="paths">The cluster.</param>
@@ -82,12 +82,8 @@ internal static class StreamClient
     public static Task DeleteAsync(ClusterPaths paths, string name, CancellationToken cancellation, Action<string>? say = null) =>
         DeleteAsync(paths, new StreamRequest(StreamVerb.Delete, name), say, cancellation);
 
-    /// <exception cref="CliException">There is no cluster.</exception>
-    public static ClusterSpec RequireCluster(ClusterPaths paths) =>
-        ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
-
     public static CliException NoSuchStream(ClusterPaths paths, string cluster, string name) =>
-        new($"{cluster} has no stream {name}; ./redoubt stream list {paths.Options(cluster)} lists its streams.");
+        CliException.NotFound($"{cluster} has no stream {name}", $"./redoubt stream list {paths.Options(cluster)} lists its streams.");
 
     private static async Task DeleteAsync(ClusterPaths paths, StreamRequest request, Action<string>? say, CancellationToken cancellation)
     {
@@ -143,7 +139,7 @@ internal static class StreamClient
         if (format > StreamFormats.First
             && format > ((await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation)).Format ?? StreamFormats.First))
         {
-            string name = RequireCluster(paths).Name, options = paths.Options(name);
+            string name = paths.RequireSpec().Name, options = paths.Options(name);
             throw new CliException(
                 $"{name} was started by a release without these options; run ./redoubt down {options}, then ./redoubt up {options}");
         }

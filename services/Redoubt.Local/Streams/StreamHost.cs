@@ -69,13 +69,13 @@ internal sealed record StreamHost(
                 await session.DisposeAsync();
                 if (e is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName })
                 {
-                    throw new CliException($"The database {UserText.Quote(database)} does not exist; name another one with --database.");
+                    throw new CliException($"The database {UserText.Quote(database)} does not exist", "name another one with --database.");
                 }
 
                 if (!e.IsTransient || clock.Elapsed > ConnectTimeout || primary.Failure is not null || !await primary.IsKeptAliveAsync())
                 {
                     string why = (e as PostgresException)?.MessageText ?? e.Message;
-                    throw new CliException($"The primary of {Spec().Name} accepts no session ({why}); see ./redoubt status {Options}");
+                    throw new CliException($"The primary of {Spec().Name} accepts no session ({why})", $"see ./redoubt status {Options}");
                 }
             }
         }

@@ -88,7 +88,7 @@ internal sealed class ControlServer : IAsyncDisposable
         }
         catch (CliException e)
         {
-            answer = new ControlAnswer(e.Message, e.ExitCode, null, null);
+            answer = ControlAnswer.Of(e);
         }
         catch (Exception e) when (e is JsonException or IOException or OperationCanceledException)
         {

@@ -50,7 +50,7 @@ internal static class ImportAtStop
         }
         catch (CliException e)
         {
-            Console.Error.WriteLine($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
+            Console.Error.WriteLine($"{e.Cause.TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
             return false;
         }
 

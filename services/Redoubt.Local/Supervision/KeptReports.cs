@@ -89,7 +89,7 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
             {
                 string why = (await volumes.HealthAsync(kept, storage)).Shortage ?? "its last snapshot is not taken yet";
                 string log = KeptStorage.NameOf(members[0].Name, volume);
-                throw new CliException($"The storage of an earlier volume does not start ({why}); see ./redoubt logs {log} {Options}");
+                throw new CliException($"The storage of an earlier volume does not start ({why})", $"see ./redoubt logs {log} {Options}");
             }
         }
     }

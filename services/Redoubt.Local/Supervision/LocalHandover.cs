@@ -77,11 +77,11 @@ internal sealed class LocalHandover(
             case Handover.Step.AwaitPrepared when _clock.Elapsed > Deadline:
                 string fault = _report?.State == ProcessStates.Ready ? "does not reach a write quorum and a holder of every shard"
                     : "does not answer";
-                throw new CliException($"{name} {fault}, so the primary stays; {see}");
+                throw new CliException($"{name} {fault}, so the primary stays", $"{see}");
             case Handover.Step.AwaitPromotion when _report is null && _successor.Failure is { } failure:
-                throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}; see {paths.LogOf(name)}.");
+                throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}", $"see {paths.LogOf(name)}.");
             case Handover.Step.AwaitPromotion when _clock.Elapsed > Deadline:
-                throw new CliException($"{name} is not ready as the primary yet; {see}");
+                throw new CliException($"{name} is not ready as the primary yet", $"{see}");
             default:
                 await Task.Delay(step == Handover.Step.AwaitPromotion ? PromotionPoll : PollInterval, cancellation);
                 break;

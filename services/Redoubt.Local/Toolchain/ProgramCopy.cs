@@ -45,7 +45,7 @@ internal sealed class ProgramCopy : IDisposable
         {
             copy?.Dispose();
             throw new CliException(
-                $"Redoubt cannot copy its programs to {parent} ({e.Message.TrimEnd('.')}); set REDOUBT_HOME to a writable folder.");
+                $"Redoubt cannot copy its programs to {parent} ({e.Message.TrimEnd('.')})", "set REDOUBT_HOME to a writable folder.");
         }
 
         foreach (string other in Directory.GetFiles(parent, "*" + LockExtension).Where(file => file != folder + LockExtension))

@@ -111,7 +111,7 @@ internal sealed class DesiredSecrets : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"The Secrets cannot be stored ({e.Message.TrimEnd('.')}); choose a folder that you can write to.");
+            throw new CliException($"The Secrets cannot be stored ({e.Message.TrimEnd('.')})", "choose a folder that you can write to.");
         }
     }
 

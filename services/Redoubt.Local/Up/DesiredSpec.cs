@@ -60,7 +60,7 @@ internal static class DesiredSpec
                 null => spec.Replicas,
                 >= 0 and <= MostReplicas and int count => ReplicaSpec.Fill(spec.Replicas, count, spec.Primary),
                 var count =>
-                    throw new CliException($"--replicas {count} is not possible; use 0 to {MostReplicas}.", CliException.WrongUsage),
+                    throw CliException.Usage($"--replicas {count} is not possible", $"use 0 to {MostReplicas}."),
             },
         };
         spec = DesiredLoadHistory.In(DesiredHistory.In(DesiredLayout.In(spec, request), request), request);

@@ -46,7 +46,7 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
             await session.DisposeAsync();
             if (e is NpgsqlException)
             {
-                throw new CliException($"Branch {name} accepts no session ({e.Message}); see ./redoubt branch list.");
+                throw new CliException($"Branch {name} accepts no session ({e.Message})", "see ./redoubt branch list.");
             }
 
             throw;

@@ -1,3 +1,4 @@
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Tools.Bench.Costs;
 using Redoubt.Tools.Bench.Disks;

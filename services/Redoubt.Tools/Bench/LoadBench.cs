@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.CommandLine;
 using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Commands;
+using Redoubt.CommandLine;
 
 namespace Redoubt.Tools.Bench;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Commands;
+using Redoubt.CommandLine;
 
 namespace Redoubt.Tools.Commands;
 
@@ -15,7 +15,7 @@ internal static class PackCommand
         };
         platforms.AcceptOnlyFromAmong("linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64");
         var url = new Option<string?>("--url") { Description = "URL of the directory that will publish the files, for the krew manifest." };
-        var output = ClusterOptions.Output();
+        var output = SharedOptions.Output();
         var command = new Command(
             "pack",
             "Build the files of a release: tarball, .NET tool, Helm chart, kubectl plugin and checksums.\n\n"

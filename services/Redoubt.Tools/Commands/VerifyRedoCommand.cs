@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Commands;
+using Redoubt.CommandLine;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Commands;
@@ -15,7 +15,7 @@ internal static class VerifyRedoCommand
             Description = "SQL file to run with psql in the database verify. Repeat the option to run several in order (default: the built-in workloads).",
         };
         var dump = new Option<DirectoryInfo?>("--dump") { Description = "Directory for mismatched pages: before redo, after redo, and PostgreSQL's version." };
-        var output = ClusterOptions.Output();
+        var output = SharedOptions.Output();
         var command = new Command(
             "redo", "Replay the WAL of a stock PostgreSQL and compare every page with PostgreSQL's own.\n\nExample: ./redoubt verify redo --postgres 18 --workload my.sql")
         {

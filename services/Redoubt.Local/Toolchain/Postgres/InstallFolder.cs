@@ -39,7 +39,7 @@ internal sealed class InstallFolder(string parent, string name)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"PostgreSQL cannot be installed in {parent} ({e.Message.TrimEnd('.')}); set REDOUBT_HOME to a writable folder.");
+                $"PostgreSQL cannot be installed in {parent} ({e.Message.TrimEnd('.')})", "set REDOUBT_HOME to a writable folder.");
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class InstallFolder(string parent, string name)
             await install(prefix);
             if (!PostgresFolders.HasServer(bin))
             {
-                throw new CliException($"The download of {name} has no postgres and initdb; install PostgreSQL, or set REDOUBT_PG_BIN.");
+                throw new CliException($"The download of {name} has no postgres and initdb", "install PostgreSQL, or set REDOUBT_PG_BIN.");
             }
 
             // PostgreSQL may run as another user, whatever the umask was.

@@ -1,3 +1,4 @@
+using Redoubt.CommandLine;
 using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Cold;

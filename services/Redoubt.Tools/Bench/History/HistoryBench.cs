@@ -1,3 +1,4 @@
+using Redoubt.CommandLine;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;

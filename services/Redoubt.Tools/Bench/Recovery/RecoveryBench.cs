@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Recovery;

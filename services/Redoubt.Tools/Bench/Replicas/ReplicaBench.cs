@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Redoubt.CommandLine;
 using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
