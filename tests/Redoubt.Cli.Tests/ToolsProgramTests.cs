@@ -28,6 +28,16 @@ public sealed class ToolsProgramTests : IDisposable
         }
     }
 
+    [Fact]
+    [Slow]
+    public async Task Forwarding_leaves_no_temporary_file()
+    {
+        string temporary = Directory.CreateDirectory(Path.Combine(_home, "tmp")).FullName;
+        var run = await CommandLine.RunAsync(_home, new Dictionary<string, string> { ["TMPDIR"] = temporary }, "bench", "--help");
+        Assert.Equal(0, run.ExitCode);
+        Assert.Empty(Directory.GetFileSystemEntries(temporary));
+    }
+
     [Theory]
     [Slow]
     [InlineData("help bench commit", 0, "--zone-delay", "")]
