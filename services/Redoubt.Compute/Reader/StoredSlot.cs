@@ -80,10 +80,6 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
                     request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
                 return new StoredSlot(name, new Lsn(vdl), reply.State.Memory, (long)reply.LimitBytes);
             }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-            {
-                throw new OrderFailedException($"{copy.Name} runs a release without change streams; upgrade storage first");
-            }
             catch (RpcException)
             {
                 cancellationToken.ThrowIfCancellationRequested();

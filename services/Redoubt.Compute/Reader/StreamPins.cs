@@ -51,9 +51,8 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
     public Task<Lsn?> FindAsync(string slot, CancellationToken cancellationToken) => AskAsync<Lsn?>(
         async (client, call) =>
         {
-            // An older release ignores the slot, and answers with the snapshots, whose names have no colon.
             var reply = await client.ListAsync(new ListSnapshotsRequest { Volume = volume, Stream = slot }, call()).ConfigureAwait(false);
-            var pin = reply.Snapshots.LastOrDefault(s => s.Name.EndsWith($":{slot}", StringComparison.Ordinal));
+            var pin = reply.Snapshots.LastOrDefault();
             return pin is null ? null : new Lsn(pin.Lsn);
         },
         cancellationToken);

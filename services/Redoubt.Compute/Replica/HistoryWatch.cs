@@ -78,16 +78,6 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
-    /// <summary>A process did not answer. One of release 0.2.0 names no run, so this is all that tells of its restart.</summary>
-    public void NoteSilence(int copy)
-    {
-        lock (_gate)
-        {
-            _trusted[copy] = _trusted[copy] == 0 ? null : _trusted[copy];
-            _doubts[copy] = _doubts[copy] is { Run: 0 } ? null : _doubts[copy];
-        }
-    }
-
     /// <summary>Looks for proof of a fork in the answers to one look, trusted or not.</summary>
     /// <param name="newest"><see cref="Newest"/> before the copies were asked, and so on a write quorum by then.</param>
     /// <param name="answers">Of all groups; null for a copy that is silent.</param>

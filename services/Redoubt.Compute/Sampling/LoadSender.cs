@@ -58,7 +58,7 @@ internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string
         while (!await PutAsync(copy, request).ConfigureAwait(false) && ++attempt < Attempts);
     }
 
-    /// <returns>False when it may succeed later. A process of an older release never takes it.</returns>
+    /// <returns>False when it may succeed later.</returns>
     private async Task<bool> PutAsync(int copy, PutLoadRequest request)
     {
         try

@@ -35,7 +35,7 @@ internal static class EpochEnd
             }
             catch (Exception e) when (e is RpcException or ObjectDisposedException)
             {
-                // The copy is away, or of an older release.
+                // The copy is away.
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
@@ -119,7 +120,8 @@ public sealed class StorageProcess : IDisposable
     {
         var channel = Open(address, Identity);
         _channels.Add(channel);
-        return new Place(address, channel, new(channel), new(channel));
+        var invoker = channel.Intercept(new ReleaseCheck(Name));
+        return new Place(address, channel, new(invoker), new(invoker));
     }
 
     private static GrpcChannel Open(Uri address, TlsIdentity? identity) => GrpcChannel.ForAddress(address, new GrpcChannelOptions

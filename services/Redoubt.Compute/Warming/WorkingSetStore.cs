@@ -72,7 +72,7 @@ internal sealed class WorkingSetStore(
         }
     }
 
-    /// <summary>Null: no answer. A process of an older release has no list.</summary>
+    /// <summary>Null: no answer.</summary>
     private static async Task<StoredWorkingSet?> GetAsync(StorageProcess process, GetWorkingSetRequest request, CancellationToken stop)
     {
         try
@@ -82,7 +82,7 @@ internal sealed class WorkingSetStore(
         }
         catch (Exception e) when (e is RpcException or ObjectDisposedException)
         {
-            return e is RpcException { StatusCode: StatusCode.Unimplemented } ? new StoredWorkingSet() : null;
+            return null;
         }
     }
 

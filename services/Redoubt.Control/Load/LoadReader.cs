@@ -56,7 +56,7 @@ public static class LoadReader
                     }
                     catch (LoadUnavailableException e)
                     {
-                        failure = failure is null or { IsOutdated: true } ? e : failure;
+                        failure ??= e;
                     }
                 }
             }
@@ -81,10 +81,7 @@ public static class LoadReader
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";
             said = said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
-            throw new LoadUnavailableException(UserText.Escape(said))
-            {
-                IsOutdated = result.Errors.Contains($"'{LoadCall.Mode}' is not an option", StringComparison.Ordinal),
-            };
+            throw new LoadUnavailableException(UserText.Escape(said));
         }
 
         try

@@ -45,12 +45,9 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, Kep
         catch (LoadUnavailableException e)
         {
             throw new CliException(
-                e.IsOutdated && usesOwnPod ? $"The compute image of {name} is too old for this; update spec.images.compute."
-                : e.IsOutdated
-                    ? $"The storage of {name} runs a release without load history; upgrade Redoubt, or update spec.images.storage."
-                : e.Message.Contains("pods/exec", StringComparison.Ordinal)
+                e.Message.Contains("pods/exec", StringComparison.Ordinal)
                     ? $"The load history is read inside a pod; ask for the rights get and create on pods/exec in {api.Namespace}."
-                : $"The load history of {name} cannot be read ({e.Message}); {advice}");
+                    : $"The load history of {name} cannot be read ({e.Message}); {advice}");
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {

@@ -187,7 +187,7 @@ internal sealed class LocalBranches : IAsyncDisposable
             notice = $"No branch accepts connections now, because {problem}; see ./redoubt status {_host.Options}";
         }
 
-        return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice, KnowsBackups = true };
+        return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice };
     }
 
     /// <returns>What to tell the user; null: there was one.</returns>

@@ -149,17 +149,6 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
         }
     }
 
-    private async Task<ImportAnswer> AskAsync(ImportRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return (await ControlClient.AskAsync(paths, new ControlRequest("import", Import: request), cancellation)).Import!;
-        }
-        catch (CliException e) when (e.Message.StartsWith("There is no '' here", StringComparison.Ordinal))
-        {
-            // That is how a supervisor answers a request that it does not know.
-            string options = paths.Options(Name);
-            throw new CliException($"{Name} was started by an earlier release; run ./redoubt down {options}, then ./redoubt up {options}");
-        }
-    }
+    private async Task<ImportAnswer> AskAsync(ImportRequest request, CancellationToken cancellation) =>
+        (await ControlClient.AskAsync(paths, new ControlRequest("import", Import: request), cancellation)).Import!;
 }

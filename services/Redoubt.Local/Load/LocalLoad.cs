@@ -28,12 +28,6 @@ internal static class LocalLoad
             string off = CommandName.AsTyped($"Load history is off; to turn it on: ./redoubt up --load-history 7d {Options()}");
             return paths.TryLoad()?.LoadHistory == LoadRetention.Off ? report with { Warnings = [off, .. report.Warnings] } : report;
         }
-        catch (Exception e) when (e is CliException { ExitCode: CliException.WrongUsage } or LoadUnavailableException { IsOutdated: true })
-        {
-            // An earlier supervisor takes the word for a drill.
-            throw new CliException(
-                $"The cluster runs a release without load history; run ./redoubt down {Options()}, then ./redoubt up {Options()}");
-        }
         catch (LoadUnavailableException e)
         {
             throw Unavailable(e.Message);

@@ -4,9 +4,9 @@ namespace Redoubt.Local.Requests;
 
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
-/// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
-/// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list, kept delete,
-/// storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
+/// status, starting (status as far as a waiting up needs it), release, down, reload, replace, replica add, replica remove, failover,
+/// switchover, promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list,
+/// kept delete, storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
 /// the volume of kept status; the snapshot of kept delete; force, of promote.</param>

@@ -47,7 +47,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         if (request.Verb == StreamVerb.List)
         {
             var running = await Task.WhenAll(_streams.Select(stream => stream.DescribeAsync()));
-            return new StreamAnswer(WithUnreadable(running), Format: StreamFormats.Current);
+            return new StreamAnswer(WithUnreadable(running));
         }
 
         try

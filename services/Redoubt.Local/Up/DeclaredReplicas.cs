@@ -79,7 +79,7 @@ internal static class DeclaredReplicas
         }
         catch (CliException e)
         {
-            return e.ExitCode == CliException.WrongUsage ? "An earlier release runs the cluster; restart it with down and up." : e.Message;
+            return e.Message;
         }
     }
 }

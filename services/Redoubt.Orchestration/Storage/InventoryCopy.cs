@@ -11,13 +11,10 @@ internal sealed record InventoryCopy(string Name, string? Zone, StorageReport? R
 {
     public IReadOnlyList<SegmentReport> Segments => Report?.Segments ?? [];
 
-    public bool Answers => Segments.Count > 0;
+    public bool Answers => Segments.Count > 0 && !Report!.IsTooOld;
 
     /// <summary>It has joined the volume, and can bring the pages that it holds up to date.</summary>
     public bool IsIntact => Answers && Segments.All(s => s.Shards?.IsIntact ?? s.State is SegmentStates.Complete or SegmentStates.Behind);
-
-    /// <summary>It has learned of every snapshot and branch that a disk in its place has stored, and reports them.</summary>
-    public bool ListsHoldings => IsIntact && Report!.Holdings is not null;
 
     public bool HasIncompleteBranches => Report?.Branches?.Incomplete > 0;
 

@@ -130,8 +130,12 @@ internal sealed class PagePlacement
         public ShardsReport? Shards => Segment?.Shards;
 
         /// <summary>Why it does not serve what it should.</summary>
-        public string Trouble => Segment is null ? "down" : Shards is null ? "its release has no page copies"
-            : Segment.Message is [_, ..] message ? message : "not complete";
+        public string Trouble => Segment switch
+        {
+            null => "down",
+            { Message: [_, ..] message } => message,
+            _ => "not complete",
+        };
 
         public bool Serves(int shard) => Shards is { IsIntact: true } report && report.Held.Contains(shard);
     }

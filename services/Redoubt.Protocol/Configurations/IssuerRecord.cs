@@ -19,7 +19,7 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
     /// <summary>Of every other volume, which release 0.2.0 reads.</summary>
     private const int FormatWithoutRestore = 1;
 
-    /// <summary>How far the members' disks have come; null: nothing is known. Release 0.2.0 ignores it.</summary>
+    /// <summary>How far the members' disks have come; null: nothing is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<StoredSighting>? Seen { get; init; }
 

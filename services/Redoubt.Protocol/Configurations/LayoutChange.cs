@@ -20,7 +20,7 @@ internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout
     /// <param name="copies">The answers of all members, by copy.</param>
     public IEnumerable<ConfigurationMember>? Next(IReadOnlyList<ProcessState> copies)
     {
-        if (IsIssued || !copies.All(c => c.CanDividePages && c.IncompleteBranches == 0) || !record.Members.All(HasWhatItKeeps))
+        if (IsIssued || !copies.All(c => c.IncompleteBranches == 0) || !record.Members.All(HasWhatItKeeps))
         {
             return null;
         }

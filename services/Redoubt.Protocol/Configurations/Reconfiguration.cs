@@ -13,6 +13,9 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     /// <summary>A learner that lacks more log (bytes) is still copying. The joint phase lasts until it has fetched the rest.</summary>
     private const ulong MaxBehindBytes = 16 << 20;
 
+    /// <summary>What a learner of release 0.4.0 lists as the member of its own copy.</summary>
+    private const string NoDisk = "none";
+
     /// <summary>Which copies shall hold which pages; null: as they do. Only a volume of six copies and one group can be divided.</summary>
     public PageLayout? Layout { get; init; }
 
@@ -29,12 +32,6 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     /// <param name="mayCreate">The volume has never had a database, so empty disks are a new volume and not a lost one.</param>
     public VolumeConfiguration? Next(VolumeConfiguration? record, bool mayCreate)
     {
-        if (Segments.Any(s => s.Disk.Length == 0))
-        {
-            // A process of release 33c64ee neither stores a configuration nor votes.
-            return null;
-        }
-
         if (ConfigurationRules.Newest(Segments) is { } heard && heard.IsNewerThan(record))
         {
             // The record was lost or restored from a backup. A minority of the copies may be as outdated as the record.
@@ -109,8 +106,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     }
 
     private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members)
-        .Where(m => m.Copy == copy && m.Id != ConfigurationRules.NoDisk)
-        .Aggregate((Member?)null, (newest, member) => member.IsNewer(newest) ? member : newest);
+        .Where(m => m.Copy == copy && m.Id != NoDisk)
+        .OrderBy(m => m.Epoch).ThenBy(m => m.Id, StringComparer.Ordinal).LastOrDefault();
 
     /// <summary>A joint configuration for the first learner that is ready. One copy changes at a time.</summary>
     private VolumeConfiguration? Begin(VolumeConfiguration record)

@@ -49,7 +49,7 @@ internal sealed partial class LoadKeeper(
             }
             catch (Exception e) when (e is RpcException or IOException { InnerException: RpcException })
             {
-                isComplete &= e is RpcException { StatusCode: StatusCode.Unimplemented };
+                isComplete = false;
             }
         }
 

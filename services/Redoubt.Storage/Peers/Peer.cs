@@ -71,7 +71,7 @@ internal sealed class Peer : IDisposable
     /// <summary>For the load history.</summary>
     public LoadService.LoadServiceClient Load => new(Invoker);
 
-    private CallInvoker Invoker => (_budget is { IsQuiet: true } ? _quiet : _usual).Use();
+    private CallInvoker Invoker => (_budget is { IsQuiet: true } ? _quiet : _usual).Use().Intercept(new ReleaseCheck($"storage-{Index}"));
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)

@@ -24,12 +24,7 @@ internal static class BranchVotes
     public static void Vote(PinIndex pins, SnapshotPin pin, PinMerge merge)
     {
         var (branch, known) = (pin.Branch!, pins.Find(pin.Id));
-        if (branch is { IsAbandoned: true, Ballot.Verdict: BranchVerdict.None })
-        {
-            Abandon(known, pin.Id, merge);
-            return;
-        }
-
+        Require(branch is not { IsAbandoned: true, Ballot.Verdict: BranchVerdict.None }, "a proposal is given up only by a ballot");
         if (branch.Ballot.Verdict == BranchVerdict.GiveUp)
         {
             Require(known?.Branch is not { Stage: BranchStage.Confirmed }, $"volume {pin.Id} is confirmed");
@@ -83,20 +78,6 @@ internal static class BranchVotes
         if (Rivals(pins, pin).Any(r => r.Branch!.MayBeKept || (r.Branch.IsVisible && r.Id != branch.Replaces)))
         {
             throw new SnapshotException(Refusal.Taken, "another branch has the name");
-        }
-    }
-
-    /// <summary>As release 0.2.0 asks for it, without a ballot.</summary>
-    private static void Abandon(SnapshotPin? known, string volume, PinMerge merge)
-    {
-        if (known?.Branch is not { IsEntry: true, IsVisible: false, MayBeKept: false } mine)
-        {
-            throw new SnapshotException(Refusal.Contradiction, $"volume {volume} may be confirmed, or is unknown here");
-        }
-
-        if (!mine.IsAbandoned && !mine.IsHidden)
-        {
-            merge.Take(known with { Branch = mine with { IsAbandoned = true } });
         }
     }
 

@@ -274,6 +274,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                 ["state"] = "ready",
                 [value.ToJsonString().Contains("REDOUBT_HISTORY_WINDOW_MS", StringComparison.Ordinal) ? "history" : "reach"] =
                     new JsonObject { ["fromLsn"] = "0/1000000" },
+                ["holdings"] = new JsonArray(),
                 ["segments"] = new JsonArray([.. Enumerable.Range(0, Groups(value)).Select(group => (JsonNode)new JsonObject
                 {
                     ["group"] = group,

@@ -70,10 +70,8 @@ internal static class Rollback
             _ = await UpgradeClient.AskAsync(paths, new UpgradeRequest(UpgradeVerb.CloseForRollback), cancellation);
         }
 
-        // A supervisor of release 0.3.0 closes the primary without a mark.
-        bool needsMark = !force && (wasClosed || RollbackMarks.IsClosed(paths, spec));
         _ = status is null ? 0 : await ClusterStop.RunAsync(paths, destroy: false, force: false, CancellationToken.None);
-        return await FinishAsync(await SwitchAsync(paths, point, snapshots, branches, needsMark), result);
+        return await FinishAsync(await SwitchAsync(paths, point, snapshots, branches, needsMark: !force), result);
 
         async Task<int> FinishAsync(ClusterSpec back, Result result)
         {

@@ -68,11 +68,11 @@ internal sealed class BranchDirectory(
     /// <exception cref="SnapshotException">There is no such branch, it cannot be backed up, or too few copies answer.</exception>
     public async Task<Branch> SetBackupAsync(SetBackupRequest request, CancellationToken cancellation)
     {
-        var reading = await quorum.ReadAsync(cancellation, hearsAll: request.Backup).ConfigureAwait(false);
+        _ = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
         var pin = Visible(request.Volume);
         if (request.Backup)
         {
-            BranchLimits.RequireBackup(context.Options, reading, request.LastScript);
+            BranchLimits.RequireBackup(context.Options, request.LastScript);
         }
 
         var changed = pin.Branch! with { Backup = pin.Branch.Backup.Changed(request.Backup, request.Backup ? request.LastScript : "") };

@@ -30,7 +30,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">There is no such point, or too few copies answer.</exception>
     public async Task<BranchPoint> FindAsync(
-        CreateBranchRequest request, CatalogView view, long nowUnixMs, Func<Task> requireArchived, CancellationToken cancellation)
+        CreateBranchRequest request, CatalogView view, long nowUnixMs, Action requireArchived, CancellationToken cancellation)
     {
         var parent = SnapshotsOf(request.ParentVolume);
         var past = PastOf(request.ParentVolume, ArchiveOf(request.ParentVolume) is { } own

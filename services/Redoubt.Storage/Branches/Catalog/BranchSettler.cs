@@ -82,7 +82,6 @@ internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalo
             await SettleAsync(Later(pin), cancellation).ConfigureAwait(false);
         }
 
-        // A copy of release 0.2.0 reads only the stage and IsAbandoned.
         var ballot = BranchBallot.For(number, keeps ? BranchVerdict.Keep : BranchVerdict.GiveUp);
         var vote = pin.Branch with { Ballot = ballot, IsAbandoned = !keeps };
         var votes = await quorum.VoteAsync(pin with { Branch = vote }, 0, cancellation).ConfigureAwait(false);

@@ -44,14 +44,12 @@ internal sealed class CatalogQuorum
     private int Blocking => _shape.Copies - _shape.WriteQuorum + 1;
 
     /// <summary>Learns everything that a write quorum has stored.</summary>
-    /// <param name="cancellation">Ends it.</param>
-    /// <param name="hearsAll">Waits a while for every copy, to find those of an older release.</param>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
-    public async Task<Reading> ReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    public async Task<Reading> ReadAsync(CancellationToken cancellation)
     {
         for (long begun = _context.Time.GetTimestamp(); ;)
         {
-            var reading = await TryReadAsync(cancellation, hearsAll).ConfigureAwait(false);
+            var reading = await TryReadAsync(cancellation).ConfigureAwait(false);
             if (reading.Problem is null)
             {
                 return reading;
@@ -69,38 +67,21 @@ internal sealed class CatalogQuorum
     }
 
     /// <summary>One attempt of <see cref="ReadAsync"/>.</summary>
-    public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    public async Task<Reading> TryReadAsync(CancellationToken cancellation)
     {
         _poll.Learn(_ledger.Members.Configuration);
-        string? older = null, withoutBackups = null, withoutVersions = null, withoutArchived = null;
         var answers = await _poll.AskAsync(
-            async (peer, id, _) =>
-            {
-                var reply = await SyncAsync(peer, id, [], cancellation).ConfigureAwait(false);
-                older = reply.Digest.IsEmpty ? peer.Name : older;
-                withoutBackups = reply.BranchBackups ? withoutBackups : peer.Name;
-                withoutVersions = reply.BranchVersions ? withoutVersions : peer.Name;
-                withoutArchived = reply.ArchivedBranches ? withoutArchived : peer.Name;
-                return reply;
-            },
-            reply => reply.Vote,
-            QuorumKind.Blocking,
-            cancellation,
-            hearsAll ? StragglerWait : null).ConfigureAwait(false);
+            (peer, id, _) => SyncAsync(peer, id, [], cancellation), reply => reply.Vote, QuorumKind.Blocking, cancellation)
+            .ConfigureAwait(false);
         Merge(answers);
-        long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).Where(now => now != 0).OrderDescending()];
+        long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).OrderDescending()];
         if (clocks.Length >= Blocking)
         {
             Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.Pins.NowUnixMs());
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
-        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0)
-        {
-            WithoutBackups = withoutBackups,
-            WithoutVersions = withoutVersions,
-            WithoutArchived = withoutArchived,
-        };
+        return new Reading(problem, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0);
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
@@ -111,17 +92,8 @@ internal sealed class CatalogQuorum
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
         _poll.Learn(_ledger.Members.Configuration);
-        bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
-        bool hasVersion = pins.Any(p => p.Branch is { PgVersion: not null });
-        bool hasArchived = pins.Any(p => p.IsOverArchive());
         var answers = await _poll.WriteAsync(
-            (peer, id, _) => SyncAsync(peer, id, pins, cancellation),
-            reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) || (hasVersion && !reply.BranchVersions)
-                || (hasArchived && !reply.ArchivedBranches)
-                ? null
-                : reply.Vote,
-            null,
-            cancellation).ConfigureAwait(false);
+            (peer, id, _) => SyncAsync(peer, id, pins, cancellation), reply => reply.Vote, null, cancellation).ConfigureAwait(false);
         Merge(answers);
         if (!answers.IsQuorum)
         {
@@ -141,7 +113,7 @@ internal sealed class CatalogQuorum
             (peer, id, generation) => peer.Snapshots.PutPinAsync(
                 new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
                 .ResponseAsync,
-            answer => SnapshotPin.BranchOf(answer)?.BackupVersion >= pin.Branch!.Backup.Version ? answer.Vote : null,
+            answer => answer.Vote,
             null,
             cancellation,
             SnapshotMaker.HeldBy(holders)).ConfigureAwait(false);
@@ -196,17 +168,6 @@ internal sealed class CatalogQuorum
 
     /// <summary>What a read has found beside the entries.</summary>
     /// <param name="Problem">Why the answers are too few; null: they are not.</param>
-    /// <param name="OlderCopy">A copy whose program has no branches; null: none has answered.</param>
     /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have told theirs.</param>
-    internal sealed record Reading(string? Problem, string? OlderCopy, long AgreedUnixMs)
-    {
-        /// <summary>A copy whose program does not back up branches; null: none has answered.</summary>
-        public string? WithoutBackups { get; init; }
-
-        /// <summary>A copy whose program has no branches of a newer major version; null: none has answered.</summary>
-        public string? WithoutVersions { get; init; }
-
-        /// <summary>A copy whose program has no branches from the archive; null: none has answered.</summary>
-        public string? WithoutArchived { get; init; }
-    }
+    internal sealed record Reading(string? Problem, long AgreedUnixMs);
 }

@@ -276,7 +276,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         throw TooFew(problem);
     }
 
-    /// <returns>Null: the copy cannot tell, as one of release 0.2.0.</returns>
+    /// <returns>Null: the copy cannot tell.</returns>
     private static async Task<FindTimeReply?> FindInSummariesAsync(Peer peer, FindTimeRequest request, CancellationToken cancellation)
     {
         try
