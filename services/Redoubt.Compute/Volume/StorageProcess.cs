@@ -124,26 +124,13 @@ public sealed class StorageProcess : IDisposable
         return new Place(address, channel, new(invoker), new(invoker));
     }
 
-    private static GrpcChannel Open(Uri address, TlsIdentity? identity) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
+    private static GrpcChannel Open(Uri address, TlsIdentity? identity)
     {
-        HttpHandler = TlsIdentity.Use(
-            new SocketsHttpHandler
-            {
-                ConnectTimeout = TimeSpan.FromSeconds(2),
-                EnableMultipleHttp2Connections = false,
-                InitialHttp2StreamWindowSize = 4 << 20,
-                PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-                KeepAlivePingDelay = TimeSpan.FromSeconds(5),
-                KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-                UseProxy = false,
-            },
-            identity),
-        HttpVersion = HttpVersion.Version20,
-        MaxReceiveMessageSize = null, // a prepared transaction's state may be as long as a record
-        InitialReconnectBackoff = TimeSpan.FromMilliseconds(50),
-        MaxReconnectBackoff = TimeSpan.FromMilliseconds(250),
-        DisposeHttpClient = true,
-    });
+        var handler = StorageChannel.Handler(identity, pingAfter: TimeSpan.FromSeconds(5));
+        handler.InitialHttp2StreamWindowSize = 4 << 20;
+        handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
+        return StorageChannel.Open(address, handler);
+    }
 
     private sealed record Place(
         Uri Address, GrpcChannel Channel, SegmentService.SegmentServiceClient Client, SnapshotService.SnapshotServiceClient Snapshots)

@@ -58,7 +58,7 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
         }
 
         NativeIo.SyncDirectory(prepared.Folder);
-        BranchFolder.WritePrivate(FileOf(prepared), JsonSerializer.Serialize(this, FileJson.Indented.InPlaceRecord), isDurable: true);
+        WholeFile.Replace(FileOf(prepared), JsonSerializer.Serialize(this, FileJson.Indented.InPlaceRecord), isDurable: true);
         NativeIo.SyncDirectory(prepared.Folder);
         NativeIo.SyncDirectory(Path.GetDirectoryName(prepared.Folder)!);
     }

@@ -16,7 +16,7 @@ internal static class VolumeFolders
     /// <summary>Lets <see cref="Sweep"/> delete a volume once <c>cluster.json</c> no longer names it.</summary>
     public static void Release(ClusterPaths volume)
     {
-        BranchFolder.WritePrivate(OrderOf(volume), "", isDurable: true);
+        WholeFile.Replace(OrderOf(volume), "", isDurable: true);
         File.Delete(volume.VolumeMarker);
         NativeIo.SyncDirectory(volume.VolumeFiles);
     }

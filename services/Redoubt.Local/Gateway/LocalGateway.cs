@@ -4,6 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Gateway;
 
@@ -72,7 +73,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
             PoolQueueTimeoutMs = wanted.PoolQueueTimeoutMs,
             Reads = wanted.Reads,
         };
-        ClusterFiles.Replace(paths.Gateway, settings.ToJson());
+        WholeFile.Replace(paths.Gateway, settings.ToJson());
     }
 
     /// <summary>Writes the file for the computes of the volume that a major upgrade has made. The process goes on as it is.</summary>

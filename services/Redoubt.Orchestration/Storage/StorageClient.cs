@@ -29,14 +29,7 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or StatusCode.FailedPrecondition
         or StatusCode.OutOfRange or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Aborted;
 
-    public GrpcChannel ChannelTo(string endpoint) => _channels.GetOrAdd(endpoint, _ => GrpcChannel.ForAddress(endpoint, new()
-    {
-        HttpHandler = handler(),
-        DisposeHttpClient = true,
-        MaxReceiveMessageSize = null,
-        InitialReconnectBackoff = TimeSpan.FromMilliseconds(40),
-        MaxReconnectBackoff = TimeSpan.FromMilliseconds(250),
-    }));
+    public GrpcChannel ChannelTo(string endpoint) => _channels.GetOrAdd(endpoint, _ => StorageChannel.Open(new Uri(endpoint), handler()));
 
     /// <summary>The branches, without the temporary ones of history commands.</summary>
     /// <param name="root">The cluster's volume.</param>

@@ -20,7 +20,7 @@ public sealed class ConfigurationFile(string path, string volume) : IConfigurati
             return Task.FromResult(false);
         }
 
-        DurableFile.Replace(path, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)));
+        WholeFile.Replace(path, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)), isDurable: true);
         return Task.FromResult(true);
     }
 
