@@ -10,6 +10,7 @@ public sealed class RollingUpgradeTests : IDisposable
 {
     private const string Storage = "Redoubt.Storage";
     private const string Compute = "Redoubt.Compute";
+    private const string Gateway = "Redoubt.Gateway";
 
     /// <summary>The release's home. Its services are links, so that its supervisor starts whatever they lead to by then.</summary>
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-rolling-").FullName;
@@ -30,7 +31,7 @@ public sealed class RollingUpgradeTests : IDisposable
         {
             await ReleaseAsync(
                 "up", "--port", FreePort(), "--page-copies", "3", "--page-shards", "2", "--history", "1h", "--archive", archive,
-                "--detach");
+                "--gateway", "on", "--detach");
             await Layouts.ReachedAsync(Cluster, 3, 2);
             string uri = await UriAsync(Cluster);
             var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10), Accounts = 10_000 };
@@ -46,6 +47,10 @@ public sealed class RollingUpgradeTests : IDisposable
                 await (copy == 3 ? ReplaceComputeAsync(bank) : Task.CompletedTask);
                 await ExecuteAsync(uri, $"CREATE TABLE load_{copy} AS SELECT n, repeat('x', 100) FROM generate_series(1, 30000) n");
             }
+
+            // The release's gateway is still there, and serves today's compute.
+            string gateway = (await StatusAsync()).GetProperty("endpoints").GetProperty("gateway").GetString()!;
+            await Layouts.AssertRowsAsync(gateway);
 
             await stop.CancelAsync();
             await clients;
@@ -91,6 +96,7 @@ public sealed class RollingUpgradeTests : IDisposable
         Directory.CreateSymbolicLink(Path.Combine(_home, "postgres-17"), Path.GetDirectoryName(postgres)!);
         Link(Storage, Path.Combine(built, "bin", Storage));
         Link(Compute, Path.Combine(built, "bin", Compute));
+        Link(Gateway, Path.Combine(built, "bin", Gateway));
     }
 
     private void Link(string service, string folder)
