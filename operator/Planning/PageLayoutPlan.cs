@@ -11,8 +11,6 @@ internal static class PageLayoutPlan
     public const string Invalid = "PageLayoutInvalid", OneHolder = "LastPageHolder", NoHolder = "PagesUnavailable";
 
     /// <summary>Why the spec's layout is not possible, for a CRD that lacks the rules; null: it is.</summary>
-    /// <param name="spec">The cluster's.</param>
-    /// <param name="groups">That it asks for.</param>
     public static string? Refusal(StorageSpec spec, int groups) =>
         PageLayoutRules.Fields.Problem(spec.Copies, groups, spec.PageCopies, spec.PageShards ?? 1);
 

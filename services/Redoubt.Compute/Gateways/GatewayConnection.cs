@@ -87,7 +87,6 @@ internal sealed class GatewayConnection : IDisposable
 
     /// <summary>Runs until the link ends.</summary>
     /// <param name="take">Gets every message that is no answer.</param>
-    /// <param name="cancellation">Ends the link.</param>
     /// <exception cref="IOException">It broke.</exception>
     public async Task RunAsync(Action<LinkMessage> take, CancellationToken cancellation)
     {

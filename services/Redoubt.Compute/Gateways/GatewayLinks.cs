@@ -154,7 +154,6 @@ internal sealed class GatewayLinks : IAsyncDisposable
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
     /// <param name="deadlineMs">For open transactions.</param>
     /// <param name="force">See <see cref="DrainRequest"/>.</param>
-    /// <param name="timeoutMs">For the answers.</param>
     /// <param name="cancellation">Ends the wait as the timeout does.</param>
     public async Task<DrainAnswer?[]> DrainAsync(int deadlineMs, bool force, int timeoutMs, CancellationToken cancellation)
     {

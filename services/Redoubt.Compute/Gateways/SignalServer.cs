@@ -18,9 +18,7 @@ internal sealed class SignalServer : IDisposable
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly GatewayLinks _links;
 
-    /// <param name="path">Of the socket.</param>
     /// <param name="owner">The user that PostgreSQL runs as.</param>
-    /// <param name="links">To the gateways.</param>
     public SignalServer(string path, OsAccount owner, GatewayLinks links)
     {
         _links = links;

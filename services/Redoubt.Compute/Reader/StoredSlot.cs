@@ -9,7 +9,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>A replication slot of the primary as storage has it.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="End">End of the durable WAL, at which it was read.</param>
 /// <param name="State">Its file; empty: there is no such slot.</param>
 /// <param name="LimitBytes">The most WAL that storage keeps for slots.</param>

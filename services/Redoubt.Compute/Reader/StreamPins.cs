@@ -8,8 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>The pins at which change streams read their snapshots. Any storage process makes, finds or deletes one for all.</summary>
-/// <param name="storage">The volume's processes.</param>
-/// <param name="volume">Its id.</param>
 internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string volume) : IDisposable
 {
     /// <summary>Storage gives up after 10 s.</summary>

@@ -9,10 +9,8 @@ namespace Redoubt.Compute.Replica;
 /// Keeps one life of a replica on one history of its volume (docs/decisions/0157). A disk is put back only between two runs of its
 /// process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
 /// </summary>
-/// <param name="shape">Of the volume.</param>
 /// <param name="copies">By group and copy.</param>
 /// <param name="time">The clock of its timeouts.</param>
-/// <param name="stop">Ends all calls.</param>
 internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
@@ -59,7 +57,6 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
     }
 
     /// <summary>Whether a run of a storage process may be read from. A new one is checked first.</summary>
-    /// <param name="copy">The process.</param>
     /// <param name="run">As it has just answered.</param>
     /// <param name="isBlank">The replica knows nothing of the volume yet.</param>
     public Task<bool> AdmitsAsync(int copy, ulong run, bool isBlank)

@@ -5,7 +5,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>Collects the samples of one minute. No text of a statement gets past it with its literals.</summary>
-/// <param name="run">Who samples.</param>
 /// <param name="number">Minutes since 1970.</param>
 internal sealed class MinuteBuilder(Run run, long number)
 {

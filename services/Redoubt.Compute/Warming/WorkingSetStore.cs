@@ -6,9 +6,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>Saves a <see cref="WorkingSet"/> to every storage process, and finds the newest one there. For one caller at a time.</summary>
-/// <param name="processes">All of storage.</param>
-/// <param name="volume">Its id.</param>
-/// <param name="systemIdentifier">PostgreSQL's.</param>
 /// <param name="epoch">The primary's; 0 on a replica, which saves the list that all replicas share.</param>
 /// <param name="logger">Told of lists that are ignored.</param>
 internal sealed class WorkingSetStore(

@@ -1,7 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>Agent to gateway: the first message of a link, and again after every change. It ends a drain.</summary>
-/// <param name="Name">Name of the process.</param>
 /// <param name="Epoch">Its last epoch, 0 before the first. Among the computes of a route, the highest epoch is the primary.</param>
 /// <param name="State">One of <see cref="Status.ProcessStates"/>. Only a <c>ready</c> compute gets connections.</param>
 /// <param name="Port">PostgreSQL's port, on the address that the link comes from.</param>

@@ -5,7 +5,6 @@ namespace Redoubt.History.Listing;
 
 /// <summary>Reads one database's <see cref="PastCatalog"/> at any LSN from storage's pages, without PostgreSQL.</summary>
 /// <param name="copies">Its exceptions pass through.</param>
-/// <param name="version">The volume's.</param>
 /// <param name="database">Its OID; 0: only the names of databases are wanted.</param>
 /// <param name="withSequences">They count as tables.</param>
 internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database, bool withSequences = false)

@@ -21,7 +21,6 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
 
     /// <summary>A failure before the cluster is put aside withdraws the restore, so that no later start carries it out.</summary>
     /// <param name="write">Writes the restored cluster's files; null: they are there.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task RunAsync(Action<ClusterPaths>? write, CancellationToken cancellation)
     {
         try

@@ -133,7 +133,6 @@ internal sealed class BranchCatalog(BranchHost host)
     }
 
     /// <summary>The result, unless it is a failure.</summary>
-    /// <param name="result">Of a call.</param>
     /// <param name="whenOpen">What to tell the user if the outcome is open.</param>
     /// <exception cref="CliException">It is.</exception>
     public CallResult Require(CallResult result, string whenOpen) => result.Error is not { } error ? result

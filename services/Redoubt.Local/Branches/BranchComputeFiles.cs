@@ -26,7 +26,6 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
     /// <summary>Writes all files, and says how the process is started.</summary>
-    /// <param name="record">The branch's.</param>
     /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {

@@ -63,7 +63,6 @@ internal sealed class LocalBranches : IAsyncDisposable
     /// <summary>Null while there is no branch.</summary>
     public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
 
-    /// <param name="request">What is asked.</param>
     /// <param name="hasLeft">Whether the command that asks has ended.</param>
     /// <exception cref="CliException">It cannot be done; the message says why.</exception>
     public async Task<BranchAnswer> HandleAsync(BranchRequest request, Func<bool>? hasLeft = null)

@@ -23,7 +23,6 @@ internal static class LocalAuth
     };
 
     /// <summary>The lines of pg_hba.conf that follow the manifest's.</summary>
-    /// <param name="spec">The cluster.</param>
     /// <param name="ownRoles">Those that a branch gives passwords of their own, which it always asks for.</param>
     public static string Rules(ClusterSpec spec, params string[] ownRoles)
     {

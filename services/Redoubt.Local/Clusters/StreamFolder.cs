@@ -113,7 +113,6 @@ internal sealed class StreamFolder(ClusterPaths paths)
     }
 
     /// <summary>Changes a stream durably.</summary>
-    /// <param name="record">What it is now.</param>
     /// <param name="secrets">All of its credentials; null: they stay.</param>
     public void Write(StreamRecord record, IReadOnlyDictionary<string, string>? secrets = null) =>
         WriteInto(Of(record.Definition.Name), record, secrets);

@@ -9,9 +9,7 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Gateway;
 
 /// <summary>One <see cref="SleepRequest"/>, sent by signal, and the wait for its outcome (docs/internals/sleep.md).</summary>
-/// <param name="cluster">The cluster's name.</param>
 /// <param name="primary">The process that is the primary now.</param>
-/// <param name="status">Asks it.</param>
 internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary, StatusReader status)
     : IPlatform<SleepRequest.View, SleepRequest.Step>
 {

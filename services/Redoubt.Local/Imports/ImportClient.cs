@@ -6,7 +6,6 @@ using Redoubt.Local.Requests;
 namespace Redoubt.Local.Imports;
 
 /// <summary>Asks a cluster's supervisor for the steps of an import or export, and waits for the agent's answer to each.</summary>
-/// <param name="paths">The cluster.</param>
 /// <param name="show">Gets each status that is waited through.</param>
 internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show)
 {

@@ -15,9 +15,7 @@ internal static class BranchCalls
 
     /// <summary>Refuses something that a cluster's branches would not survive.</summary>
     /// <param name="paths">The cluster, which need not run.</param>
-    /// <param name="name">Its name.</param>
     /// <param name="what">Completes "NAME cannot …".</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="CliException">It has branches.</exception>
     public static async Task RequireNoneAsync(ClusterPaths paths, string name, string what, CancellationToken cancellation)
     {

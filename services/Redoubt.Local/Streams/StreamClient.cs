@@ -21,7 +21,6 @@ internal static class StreamClient
         ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
     /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
-    /// <param name="paths">The cluster.</param>
     /// <param name="stream">What it publishes, and where.</param>
     /// <param name="cancellation">Gives up, and deletes it.</param>
     /// <param name="change">Further settings, and the credentials.</param>

@@ -9,9 +9,6 @@ using Redoubt.Local.Clusters;
 namespace Redoubt.Local.Streams;
 
 /// <summary>What the streams use of their cluster's supervisor.</summary>
-/// <param name="Paths">Where the cluster is.</param>
-/// <param name="Spawner">Starts processes.</param>
-/// <param name="Status">Asks them.</param>
 /// <param name="Spec">The cluster as the supervisor has it now.</param>
 /// <param name="Primary">The process that is the primary now. Its port is the same after a failover.</param>
 /// <param name="Replicas">The replicas as they are now.</param>

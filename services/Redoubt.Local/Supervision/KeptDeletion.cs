@@ -12,7 +12,6 @@ internal sealed class KeptDeletion(IUpgradeHost host, KeptVolumes volumes, Cance
 
     private string Options => host.Paths.Options(host.Spec.Name);
 
-    /// <param name="name">The snapshot's.</param>
     /// <param name="force">WAL that is not archived is given up, and storage need not answer.</param>
     /// <returns>What has become of the volume, as a sentence.</returns>
     /// <exception cref="CliException">There is no such snapshot, or its volume is still needed.</exception>

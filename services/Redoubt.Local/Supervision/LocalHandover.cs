@@ -9,12 +9,8 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>One <see cref="Handover"/> between processes. Orders are signals, because signed requests need TLS.</summary>
-/// <param name="old">The primary.</param>
 /// <param name="next">The replica that takes over; null: the old process starts again.</param>
-/// <param name="state">Of the old one.</param>
 /// <param name="record">Swaps their roles and ports, in <c>cluster.json</c> too; null: the old process is recorded as the primary.</param>
-/// <param name="status">Asks them.</param>
-/// <param name="paths">Where their logs are.</param>
 internal sealed class LocalHandover(
     ManagedProcess old, ManagedProcess? next, Handover.Primary state, Action? record, StatusReader status, ClusterPaths paths)
     : IPlatform<Handover.View, Handover.Step>

@@ -18,7 +18,6 @@ internal static class DesiredSpec
     private const string UndeclaredSource = "{}";
 
     /// <param name="existing">What is on disk; null: the cluster is new.</param>
-    /// <param name="request">What is asked.</param>
     /// <param name="paths">Where it is, for advice.</param>
     /// <exception cref="CliException">It cannot be, or cannot change so.</exception>
     public static ClusterSpec Of(ClusterSpec? existing, UpRequest request, ClusterPaths? paths = null)

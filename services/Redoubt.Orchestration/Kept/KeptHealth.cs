@@ -6,7 +6,6 @@ namespace Redoubt.Orchestration.Kept;
 
 /// <summary>The <see cref="Inventory"/> of a kept volume, compared with the snapshots for which it is kept. No I/O.</summary>
 /// <param name="copies">All, by index.</param>
-/// <param name="writeQuorum">Of the volume.</param>
 /// <param name="snapshots">Their ids in storage, and the names that the user knows. Empty disks know of none.</param>
 internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQuorum, IReadOnlyList<(string Id, string Name)> snapshots)
 {
@@ -25,7 +24,6 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
 
     /// <summary>The same for a status.</summary>
-    /// <param name="hasArchive">Of the cluster.</param>
     public IEnumerable<HoldingStatus> LostRows(bool hasArchive) => snapshots.Where(snapshot => IsLost(snapshot.Id))
         .Select(lost => new Holding(HoldingKinds.Snapshot, lost.Id, lost.Name, [[]], [[]], [])
         {

@@ -16,7 +16,6 @@ internal sealed class Inventory
     private readonly int _writeQuorum;
 
     /// <param name="copies">All, by index.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
     public Inventory(IReadOnlyList<InventoryCopy> copies, int writeQuorum)
     {
         (_copies, _writeQuorum) = (copies, writeQuorum);

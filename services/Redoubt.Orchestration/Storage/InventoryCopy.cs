@@ -4,7 +4,6 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>One copy of a volume, as an <see cref="Inventory"/> is told of it.</summary>
-/// <param name="Name">Of its process.</param>
 /// <param name="Zone">Null: unknown.</param>
 /// <param name="Report">Null: it does not answer.</param>
 internal sealed record InventoryCopy(string Name, string? Zone, StorageReport? Report)

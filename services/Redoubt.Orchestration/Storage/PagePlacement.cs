@@ -118,7 +118,6 @@ internal sealed class PagePlacement
         : "the copies are not in three zones of two, so the loss of a zone and one more disk can lose pages";
 
     /// <summary>One copy as observed.</summary>
-    /// <param name="Name">Of its process.</param>
     /// <param name="Zone">Null: unknown.</param>
     /// <param name="Segment">Null: it does not answer.</param>
     /// <param name="LacksBranches">It has yet to get a branch or a snapshot.</param>

@@ -32,9 +32,7 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     public GrpcChannel ChannelTo(string endpoint) => _channels.GetOrAdd(endpoint, _ => StorageChannel.Open(new Uri(endpoint), handler()));
 
     /// <summary>The branches, without the temporary ones of history commands.</summary>
-    /// <param name="root">The cluster's volume.</param>
     /// <param name="settle">Volumes whose creation has had no answer: storage decides them first.</param>
-    /// <param name="cancel">Gives up.</param>
     public async Task<ListBranchesReply> ListBranchesAsync(string root, IEnumerable<string> settle, CancellationToken cancel)
     {
         var all = await AskAsync((to, options) => Branches(to).ListAsync(new() { Root = root, Settle = { settle } }, options), cancel);

@@ -5,8 +5,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>The text that an <see cref="IConfigurationStore"/> keeps.</summary>
-/// <param name="Format">Of this text.</param>
-/// <param name="Volume">Volume id.</param>
 /// <param name="Configuration">The newest that was issued.</param>
 public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration Configuration)
 {

@@ -8,7 +8,6 @@ namespace Redoubt.Protocol.Configurations;
 /// what it lacks, and then all are assigned no more than they need.
 /// </summary>
 /// <param name="record">The issuer's record, with six members and no next set.</param>
-/// <param name="layout">What is wanted.</param>
 internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout)
 {
     private readonly Partitions[] _wanted = Choose(record.Members, layout);

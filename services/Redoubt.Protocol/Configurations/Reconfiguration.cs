@@ -6,7 +6,6 @@ namespace Redoubt.Protocol.Configurations;
 /// The issuer's decisions, without I/O (docs/decisions/0115): from its record and the answers of one round to the next configuration.
 /// It keeps nothing between rounds, so an issuer that was killed continues from any step.
 /// </summary>
-/// <param name="shape">Of the volume.</param>
 /// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
 public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
 {
@@ -56,8 +55,6 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     public bool HasLayout(VolumeConfiguration? record) => record is null || ChangeOf(record) is not { IsIssued: false };
 
     /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
-    /// <param name="record">The issuer's record.</param>
-    /// <param name="copy">Of which copy.</param>
     public bool IsMember(VolumeConfiguration? record, int copy) => record is { Next.Count: 0 }
         && Wanted(copy) is { } wanted && Has(wanted, record.Members[copy]) && Groups.All(g => IsMet(record, g, QuorumKind.Write));
 
@@ -181,10 +178,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         learner.Segments[g] is var mine && mine.Applied >= mine.LogStart && mine.Pages().Covers(member.Assigned())
         && Of(g).Where(s => s.Joined).All(s => s.Scl <= mine.Scl + MaxBehindBytes && s.LogStart <= mine.Scl));
 
-    /// <param name="record">The configuration.</param>
-    /// <param name="group">The protection group.</param>
     /// <param name="copy">Its member is left out.</param>
-    /// <param name="kind">Of the quorum.</param>
     /// <param name="orOlder">Members count that have not stored this generation yet.</param>
     private bool OthersMeet(VolumeConfiguration record, int group, int copy, QuorumKind kind, bool orOlder = false)
     {

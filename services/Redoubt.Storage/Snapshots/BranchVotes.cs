@@ -9,8 +9,6 @@ namespace Redoubt.Storage.Snapshots;
 internal static class BranchVotes
 {
     /// <summary>True when a request to put a pin is only a vote, because another pin keeps its versions or it was put before.</summary>
-    /// <param name="pin">Of the request.</param>
-    /// <param name="volume">That is asked.</param>
     public static bool IsVoteOnly(SnapshotPin pin, string? volume) =>
         pin.Branch is { IsEntry: true } branch
         && (branch.Stage != BranchStage.Proposed || branch.IsAbandoned || branch.Parent != volume || branch.IsFromArchive);

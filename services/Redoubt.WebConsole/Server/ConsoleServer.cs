@@ -32,9 +32,7 @@ public sealed class ConsoleServer : IAsyncDisposable
     }
 
     /// <summary>Returns once it listens.</summary>
-    /// <param name="source">The cluster.</param>
     /// <param name="port">0: any free one.</param>
-    /// <param name="cancellation">Ends the call.</param>
     /// <exception cref="CliException">The port cannot be used.</exception>
     public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {

@@ -5,7 +5,6 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// compiled in. A link names the attempt that was completed.
 /// </summary>
 /// <param name="parent">Holds the attempts, the link and a lock file.</param>
-/// <param name="name">Name of the link.</param>
 internal sealed class InstallFolder(string parent, string name)
 {
     /// <summary>EWOULDBLOCK, as .NET reports a file that another process has locked.</summary>
@@ -21,7 +20,6 @@ internal sealed class InstallFolder(string parent, string name)
 
     /// <summary>Installs unless that is done. Of concurrent callers one installs, and the others wait for it.</summary>
     /// <param name="install">Creates the folder that it is given, with <c>bin/postgres</c>.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>The folder of programs.</returns>
     /// <exception cref="CliException">The installation failed, and left nothing behind.</exception>
     public async Task<string> EnsureAsync(Func<string, Task> install, CancellationToken cancellation)

@@ -11,7 +11,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <remarks>
 /// It fails with <see cref="BeforeArchiveException"/>, <see cref="ArchiveException"/> or <see cref="ObjectStoreException"/>.
 /// </remarks>
-/// <param name="archive">The root's.</param>
 /// <param name="log">Proves that the archive is the root's own.</param>
 /// <param name="isTemporary">The branch will not copy the pages.</param>
 /// <param name="requireAllowed">Throws a <see cref="SnapshotException"/> if this branch cannot start from a base backup.</param>

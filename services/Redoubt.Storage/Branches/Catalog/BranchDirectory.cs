@@ -8,10 +8,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Lists, changes and deletes branches. No call opens one, unless it has just expired.</summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
-/// <param name="expiry">Hides what has expired.</param>
-/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchDirectory(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry, BranchSettler settler)
 {

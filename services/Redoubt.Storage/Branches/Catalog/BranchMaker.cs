@@ -13,11 +13,8 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// its volume id has stopped.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
 /// <param name="points">Finds and pins points in parents.</param>
 /// <param name="expiry">Frees the names of expired branches.</param>
-/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchMaker(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {

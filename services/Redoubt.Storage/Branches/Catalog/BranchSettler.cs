@@ -9,8 +9,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// write quorum may have voted for that already, and given up otherwise. Thread-safe.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
 internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum)
 {
     private const int Ballots = 8;

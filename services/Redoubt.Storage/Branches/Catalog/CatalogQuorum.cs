@@ -27,7 +27,6 @@ internal sealed class CatalogQuorum
     private long _skewMs;
 
     /// <param name="context">Of the root's group 0.</param>
-    /// <param name="ledger">Of the same.</param>
     /// <param name="copies">All copies, this process among them.</param>
     public CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
     {
@@ -85,9 +84,7 @@ internal sealed class CatalogQuorum
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
-    /// <param name="pins">Entries.</param>
     /// <param name="what">Ends "too few copies know that …".</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
@@ -105,7 +102,6 @@ internal sealed class CatalogQuorum
     /// <summary>Asks for the copies' votes on an entry (<see cref="BranchVotes"/>).</summary>
     /// <param name="pin">The entry as it shall be.</param>
     /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <param name="holders">Of each shard, that must have the versions of such a proposal.</param>
     public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation, int holders = 0)
     {
