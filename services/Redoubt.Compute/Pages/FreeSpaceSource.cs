@@ -77,7 +77,15 @@ public sealed class FreeSpaceSource(SegmentReads reads, int groups)
                 First = number * FreeSpaceMap.SlotsPerPage,
                 Count = FreeSpaceMap.SlotsPerPage,
             };
-            return await segment.Process.Client.GetFreeSpaceAsync(request, cancellationToken: token).ConfigureAwait(false);
+            try
+            {
+                return await segment.Process.Client.GetFreeSpaceAsync(request, cancellationToken: token).ConfigureAwait(false);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+            {
+                // Storage of an older release, in the middle of an upgrade: it knows nothing of free space.
+                return new GetFreeSpaceReply();
+            }
         }, cancellationToken);
     }
 }

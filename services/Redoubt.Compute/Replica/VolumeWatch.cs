@@ -407,6 +407,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
         catch (RpcException)
         {
+            History?.NoteSilence(copy.Segment.Copy);
             copy.IsGone();
             return null;
         }

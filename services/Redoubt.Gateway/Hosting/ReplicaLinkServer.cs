@@ -31,8 +31,7 @@ internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
         {
-            string cause = gone.IsCancellationRequested ? "it is silent" : e.Message;
-            reason = closing.IsCancellationRequested ? "the gateway stops" : cause;
+            reason = closing.IsCancellationRequested ? "the gateway stops" : gone.IsCancellationRequested ? "it is silent" : e.Message;
         }
         finally
         {

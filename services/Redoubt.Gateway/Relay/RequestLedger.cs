@@ -47,16 +47,12 @@ internal sealed class RequestLedger
     /// Whether the client waits for nothing, and a Sync of the gateway's own would make the session idle and commit nothing. Either
     /// statements were prepared with Flush, as asyncpg does, or only Syncs are unanswered that a failed COPY has probably ignored.
     /// </summary>
-    public bool LacksOnlySync => !(IsLost || _inTransaction || _skipsToSync || _needsSync || _copiesIn) && _current == None
-        && (_isReady ? HasOnlyDoubtfulSyncs : HasOnlyPrepared);
+    public bool LacksOnlySync => !(IsLost || _inTransaction || _skipsToSync || _needsSync || _copiesIn) && _current == None && (_isReady
+        ? _requests.Count > 0 && _requests.Count <= _doubtfulSyncs && _requests.All(request => request == 'S')
+        : _requests.Count == 0 && !_hasBound);
 
     /// <summary>Whether a request may be running, and so may still commit.</summary>
     public bool MayBeRunning => IsLost || (IsWaiting && !LacksOnlySync);
-
-    private bool HasOnlyDoubtfulSyncs =>
-        _requests.Count > 0 && _requests.Count <= _doubtfulSyncs && _requests.All(request => request == 'S');
-
-    private bool HasOnlyPrepared => _requests.Count == 0 && !_hasBound;
 
     private bool IsWaiting => _current != None || _requests.Count > 0;
 
@@ -156,10 +152,7 @@ internal sealed class RequestLedger
         }
 
         Complete();
-        _isReady = true;
-        _inTransaction = status != 'I';
-        _needsSync = false;
-        _hasBound = false;
+        (_isReady, _inTransaction, _needsSync, _hasBound) = (true, status != 'I', false, false);
         _doubtfulSyncs = IsWaiting ? _doubtfulSyncs : 0;
     }
 
@@ -180,8 +173,7 @@ internal sealed class RequestLedger
     {
         if (_current == None && _requests.TryDequeue(out byte next))
         {
-            _current = (char)next;
-            _isReady = false;
+            (_current, _isReady) = ((char)next, false);
             _hasBound |= _current is 'B' or 'E';
         }
     }

@@ -57,18 +57,15 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             catch (RpcException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                problem ??= $"{copy.Name}: {e.Reason().TrimEnd('.')}";
+                problem ??= e.StatusCode == StatusCode.Unimplemented ? null : $"{copy.Name}: {e.Reason().TrimEnd('.')}";
                 _order = e.Refusal() == Refusal.Partition ? _order : [.. _order.Where(other => other != copy), copy];
             }
         }
 
-        if (gone is not null)
-        {
-            throw new PastGoneException(gone);
-        }
-
-        throw new HistoryException(
-            $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
+        throw gone is not null ? new PastGoneException(gone)
+            : new HistoryException(problem is null && copies.Length > 0
+                ? "Storage runs a release that cannot read its history; upgrade the storage first."
+                : $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
     }
 
     /// <summary>Whether the first copy that answers knows of archived WAL.</summary>

@@ -34,23 +34,22 @@ internal static class ClusterState
         }
     }
 
-    /// <exception cref="CliException">It has none.</exception>
+    /// <exception cref="PluginException">It has none.</exception>
     public static void RequireGateway(this DatabaseCluster cluster)
     {
         if (cluster.Spec.GatewayInForce() is null)
         {
-            throw new CliException(
-                $"{cluster.Name()} has no gateway",
-                $"add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
+            throw new PluginException(
+                $"{cluster.Name()} has no gateway; add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
         }
     }
 
-    /// <exception cref="CliException">The operator would ignore a request.</exception>
+    /// <exception cref="PluginException">The operator would ignore a request.</exception>
     public static void RequireNotPaused(this DatabaseCluster cluster)
     {
         if (cluster.Spec.Paused)
         {
-            throw new CliException($"{cluster.Name()} is paused, so the operator would do nothing", "set spec.paused to false first.");
+            throw new PluginException($"{cluster.Name()} is paused, so the operator would do nothing; set spec.paused to false first.");
         }
     }
 }

@@ -22,28 +22,30 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
     private readonly string _name = cluster.Name(), _request = Guid.NewGuid().ToString("N")[..12];
 
-    public string Cluster => _name;
-
-    /// <exception cref="CliException">There is none.</exception>
-    public ImportStatus Status => cluster.Status?.Import ?? throw CliException.NotFound(
-        $"{_name} has no import or export under way", $"begin one with {Advice.Of($"import start {_name} --from URI")}");
+    /// <exception cref="PluginException">There is none.</exception>
+    public ImportStatus Status => cluster.Status?.Import ?? throw new PluginException(
+        $"{_name} has no import or export under way; begin one with {Advice.Of($"import start {_name} --from URI")}");
 
     private string SeeStatus => $"see {Advice.Of($"import status {_name}")}";
 
-    public async Task<ImportStatus> CheckAsync(ImportSpec spec, string? uri)
+    public async Task CheckAsync(ImportSpec spec, string? uri)
     {
         spec = await BeginAsync(spec with { Goal = nameof(ImportGoal.Check) }, uri);
+        ImportStatus status;
         try
         {
-            return await AwaitAsync(ImportGoal.Check, "the check", () => Task.FromResult("It is withdrawn."));
+            status = await AwaitAsync(ImportGoal.Check, "the check", () => Task.FromResult("It is withdrawn."));
         }
         finally
         {
             await RemoveAsync(spec);
         }
+
+        Print(status.FindingLines());
+        Console.WriteLine(status.HasReached(ImportGoal.Check) == true ? status.Passed() : throw new PluginException(status.CheckFailure()));
     }
 
-    public async Task<ImportStatus> StartAsync(ImportSpec spec, string? uri)
+    public async Task StartAsync(ImportSpec spec, string? uri)
     {
         spec = await BeginAsync(spec, uri);
         var status = await AwaitAsync(ImportGoal.Follow, "the copy to begin", Continues);
@@ -51,16 +53,17 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         {
             // Or the operator would try again, and begin when nobody expects it.
             await RemoveAsync(spec);
-            if (status.IsPhysical)
-            {
-                await Console.Error.WriteLineAsync($"A physical import needs a new cluster, so delete {_name} before the next try.");
-            }
+            bool isList = status.Findings?.Count(f => f.Blocks) > 1;
+            Print(isList ? status.FindingLines() : []);
+            string next = status.IsPhysical ? $" A physical import needs a new cluster, so delete {_name} first." : "";
+            throw new PluginException((isList ? status.CheckFailure() : status.Failure()) + next);
         }
 
-        return status;
+        Print([.. Reached(status, ImportGoal.Follow).FindingLines(), .. status.WarningLines()]);
+        Console.WriteLine($"The {status.Title()} is under way; {SeeStatus}");
     }
 
-    public async Task<ImportVerification> VerifyAsync()
+    public async Task VerifyAsync()
     {
         _ = Present();
         await PatchAsync(api, new JsonObject { ["verifyRequest"] = _request });
@@ -68,15 +71,17 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             () => api.ClusterAsync(_name),
             c => c.Status?.Import?.Verification?.Request == _request || SpecOf(c)?.VerifyRequest != _request,
             Progress);
-        return found.Status?.Import?.Verification is { } done && done.Request == _request ? done : throw TakenOver();
+        var result = found.Status?.Import?.Verification is { } done && done.Request == _request ? done : throw TakenOver();
+        Print(result.Differences);
+        Console.WriteLine(result.IsEqual() ? result.Summary() : throw new PluginException(result.Failure()));
     }
 
-    public async Task<ImportStatus> CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
+    public async Task CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
     {
         var spec = Present();
         if (Status.Against(goal, reverse) is { } why)
         {
-            throw new CliException(why);
+            throw new PluginException(why);
         }
 
         // The manifest's reverse counts too.
@@ -92,13 +97,12 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         if (status.HasReached(goal) != true)
         {
             _ = await WithdrawAsync(spec);
-            throw new CliException(status.Failure());
         }
 
-        return status;
+        Print([Reached(status, goal).Outcome(_name), .. status.WarningLines()]);
     }
 
-    public async Task<ImportStatus> CancelAsync()
+    public async Task CancelAsync()
     {
         var spec = Present();
         await PatchAsync(api, new JsonObject { ["goal"] = nameof(ImportGoal.Cancel), ["request"] = _request });
@@ -106,8 +110,11 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
-        return status;
+        Print([(status with { PauseMs = null }).Outcome(_name), .. status.WarningLines()]);
+        Print(status is { IsPhysical: true, IsCutOver: false } ? [$"{_name} cannot take another physical import; delete it."] : []);
     }
+
+    private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);
 
     private static IList<string>? Union(IList<string>? before, IList<string>? more) =>
         more is null ? before : [.. (before ?? []).Union(more)];
@@ -124,9 +131,12 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"A file of the connection string cannot be read: {e.Message}");
+            throw new PluginException($"A file of the connection string cannot be read: {e.Message}");
         }
     }
+
+    private static ImportStatus Reached(ImportStatus status, ImportGoal goal) =>
+        status.HasReached(goal) == true ? status : throw new PluginException(status.Failure());
 
     private static string Progress(DatabaseCluster seen) =>
         seen.Status?.Import is { AnsweredRequest: not null } status ? status.Progress() : seen.Progress();
@@ -135,13 +145,13 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     private Task<string> Continues() => Task.FromResult($"The operator continues; {SeeStatus}");
 
-    private CliException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
+    private PluginException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
 
     private ImportSpec Present()
     {
         cluster.RequireNotPaused();
         return Status.VolumeId == cluster.Status!.VolumeId && SpecOf(cluster) is { } spec && spec.IsSubjectOf(Status, isExport) ? spec
-            : throw new CliException($"The {Status.Title()} has ended or is being cancelled", $"{SeeStatus}");
+            : throw new PluginException($"The {Status.Title()} has ended or is being cancelled; {SeeStatus}");
     }
 
     /// <summary>Named after the server, so that no agent sees an order beside the URI of another one.</summary>
@@ -159,7 +169,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         };
         if (cluster.IsStandby())
         {
-            throw new CliException($"{_name} is a standby cluster", "promote it first.");
+            throw new PluginException($"{_name} is a standby cluster; promote it first.");
         }
 
         if (cluster.Status?.Import is { IsSettled: false } open)
@@ -168,11 +178,11 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
                 && spec.Goal is null && spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) != false
                 ? same with { Request = _request, Address = spec.Address ?? same.Address, Skip = Union(same.Skip, spec.Skip) }
-                : throw new CliException($"{_name} has an unfinished {open.Title()}", "finish or cancel it first.");
+                : throw new PluginException($"{_name} has an unfinished {open.Title()}; finish or cancel it first.");
         }
         else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })
         {
-            throw new CliException($"{_name} is not empty", "import into a new cluster.");
+            throw new PluginException($"{_name} is not empty; import into a new cluster.");
         }
 
         var entries = uri is null ? null : EntriesOf(Conninfo.Parse(uri));
@@ -221,7 +231,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         }
 
         return SpecOf(written) is not null ? written
-            : throw new CliException("The CRD of DatabaseCluster has no import or export", "upgrade the operator first.");
+            : throw new PluginException("The CRD of DatabaseCluster has no import or export; upgrade the operator first.");
     }
 
     /// <summary>A user who may not read the Secret can still name it.</summary>
@@ -230,7 +240,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         try
         {
             return (await api.SecretAsync(secret)).Data?.ContainsKey(ImportSpec.UriKey) == true ? secret
-                : throw new CliException($"Secret {secret} has no key {ImportSpec.UriKey}", "add the server's URI under it.");
+                : throw new PluginException($"Secret {secret} has no key {ImportSpec.UriKey}; add the server's URI under it.");
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
         {
@@ -272,7 +282,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             return isPromoted ? $"spec.promote still asks for the cutover; {SeeStatus}"
                 : $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
         }
-        catch (CliException)
+        catch (PluginException)
         {
             return $"The request could not be withdrawn and may still take effect; {SeeStatus}";
         }

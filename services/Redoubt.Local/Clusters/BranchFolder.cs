@@ -14,6 +14,7 @@ namespace Redoubt.Local.Clusters;
 internal sealed class BranchFolder(ClusterPaths paths)
 {
     private const string Unlisted = "unlisted";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>False for a cluster that has never had a branch.</summary>
     public bool Exists => Directory.Exists(paths.Branches);
@@ -57,7 +58,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     public void Write(string volume, BranchRecord record)
     {
         _ = UserFolders.CreateInside(paths.Branches);
-        WholeFile.Replace(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
+        WritePrivate(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
         NativeIo.SyncDirectory(paths.Branches);
     }
 
@@ -116,7 +117,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>Notes durably that a branch is closed for the cluster that copies it.</summary>
     public void MarkDetaching(string volume, string cluster)
     {
-        WholeFile.Replace(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
+        WritePrivate(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
         NativeIo.SyncDirectory(paths.Branches);
     }
 
@@ -163,6 +164,21 @@ internal sealed class BranchFolder(ClusterPaths paths)
                 Folders.Delete(folder);
             }
         }
+    }
+
+    /// <summary>Writes a file that only its owner can read, whole or not at all.</summary>
+    public static void WritePrivate(string path, string text, bool isDurable = false)
+    {
+        string temporary = path + ".new";
+        File.Delete(temporary);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
+        using (var file = new FileStream(temporary, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            file.Flush(isDurable);
+        }
+
+        File.Move(temporary, path, overwrite: true);
     }
 
     private static bool IsVolume(string name) => Guid.TryParseExact(name, "D", out _);

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -30,12 +29,12 @@ internal static class ClusterFiles
     /// <returns>The SHA-256 of the parameters file, by which an agent's status says that it has judged parameters and rules.</returns>
     public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool imports = false)
     {
-        WholeFile.Replace(paths.Declared, spec.Declared ?? "{}");
-        WholeFile.Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
+        Replace(paths.Declared, spec.Declared ?? "{}");
+        Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
         string rules = spec.Hba + LocalAuth.Rules(spec);
-        WholeFile.Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + rules);
+        Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + rules);
         string parameters = ParametersFile.Write(ParametersOf(spec, paths, imports)) + $"# with pg_hba.conf {Hash(rules)}\n";
-        WholeFile.Replace(paths.Parameters, parameters);
+        Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }
 
@@ -63,4 +62,12 @@ internal static class ClusterFiles
     }
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
+    /// <summary>Writes a file whole or not at all.</summary>
+    public static void Replace(string path, string text)
+    {
+        string temporary = path + ".new";
+        File.WriteAllText(temporary, text);
+        File.Move(temporary, path, overwrite: true);
+    }
 }

@@ -19,14 +19,14 @@ internal static partial class ClusterFolder
     {
         if (Path.GetDirectoryName(paths.Folder) == RepositoryLayout.Home && HomeFolder().IsMatch(Path.GetFileName(paths.Folder)))
         {
-            throw CliException.Usage($"Redoubt keeps programs in {paths.Folder}", "choose another name with --name.");
+            throw new CliException($"Redoubt keeps programs in {paths.Folder}; choose another name with --name.", CliException.WrongUsage);
         }
 
         if (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).FirstOrDefault(IsInUse) is { } entry)
         {
-            throw CliException.Usage(
-                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)})",
-                "choose an empty folder with --dir.");
+            throw new CliException(
+                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)}); choose an empty folder with --dir.",
+                CliException.WrongUsage);
         }
 
         new SecretFolder(paths).DeleteIfOrphaned();

@@ -1,5 +1,4 @@
 using Redoubt.Local.Toolchain;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -15,7 +14,7 @@ internal static class DrillToken
         if (!File.Exists(FilePath))
         {
             string own = $"{FilePath}.{Path.GetRandomFileName()}";
-            WholeFile.Replace(own, ClusterLogins.NewPassword(), isDurable: true);
+            BranchFolder.WritePrivate(own, ClusterLogins.NewPassword(), isDurable: true);
             try
             {
                 File.Move(own, FilePath, overwrite: false);

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Redoubt.Control.Imports;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -65,7 +64,7 @@ internal sealed class ImportFolder(ClusterPaths paths)
         }
         else if (text != SecretFolder.Read(file))
         {
-            WholeFile.Replace(file, text, isDurable: true);
+            BranchFolder.WritePrivate(file, text, isDurable: true);
         }
     }
 }

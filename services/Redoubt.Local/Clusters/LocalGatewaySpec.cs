@@ -27,8 +27,9 @@ public sealed record LocalGatewaySpec(int Port, long? SleepAfterMs = null, bool 
     {
         if (LoginPolicy.UnmetOf(cluster.Parameters.Keys) is { } parameter)
         {
-            throw CliException.Usage(
-                $"A gateway, which branches and sleep need too, cannot apply {parameter}", "remove that parameter with up -f.");
+            throw new CliException(
+                $"A gateway, which branches and sleep need too, cannot apply {parameter}; remove that parameter with up -f.",
+                CliException.WrongUsage);
         }
     }
 }

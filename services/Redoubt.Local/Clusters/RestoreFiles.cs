@@ -1,6 +1,5 @@
 using System.Text;
 using Redoubt.Control.Restores;
-using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Clusters;
@@ -88,6 +87,8 @@ internal static class RestoreFiles
             return;
         }
 
-        WholeFile.Replace(restored.Restore, text);
+        string temporary = restored.Restore + ".new";
+        File.WriteAllBytes(temporary, text);
+        File.Move(temporary, restored.Restore, overwrite: true);
     }
 }

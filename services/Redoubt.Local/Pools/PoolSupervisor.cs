@@ -4,7 +4,6 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Pools;
 
@@ -46,7 +45,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         await using var held = await paths.LockAsync(paths.Common.Lock, cancellation);
         Array.ForEach(Directory.GetFiles(paths.Common.Logs, "*.failure"), File.Delete);
         Array.ForEach(Directory.GetFiles(Directory.CreateDirectory(paths.Restarts).FullName, "*.json"), File.Delete);
-        WholeFile.Replace(paths.SupervisorPid, $"{Environment.ProcessId}");
+        BranchFolder.WritePrivate(paths.SupervisorPid, $"{Environment.ProcessId}");
         try
         {
             for (string? said = null; !cancellation.IsCancellationRequested;)
@@ -55,7 +54,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
                 {
                     await FollowAsync(paths.Load(), cancellation);
                 }
-                catch (Exception e) when (CliException.Foreseen(e) is not null)
+                catch (Exception e) when (Failure.Foreseen(e) is not null)
                 {
                     if (e.Message != said)
                     {
@@ -70,7 +69,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         {
             await _delivery.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.WhenAll(_nodes.Keys.ToList().Select(StopAsync));
-            WholeFile.Replace(paths.SupervisorPid, "");
+            BranchFolder.WritePrivate(paths.SupervisorPid, "");
         }
     }
 
@@ -84,7 +83,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             {
                 _build = build;
                 await StopAsync(node.Name);
-                WholeFile.Replace(FailureFile(paths, node.Name), "");
+                BranchFolder.WritePrivate(FailureFile(paths, node.Name), "");
                 File.Delete(paths.RestartOf(node.Name));
             }
         }
@@ -109,7 +108,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 
         foreach (var (name, (process, _, _)) in _nodes.Where(each => each.Value.Process.Failure != FailureOf(paths, each.Key)))
         {
-            WholeFile.Replace(FailureFile(paths, name), process.Failure ?? "");
+            BranchFolder.WritePrivate(FailureFile(paths, name), process.Failure ?? "");
         }
 
         _delivery = _delivery.IsCompleted ? PoolClient.DeliverAsync(paths, cancellation) : _delivery;

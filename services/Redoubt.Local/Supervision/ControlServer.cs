@@ -57,7 +57,6 @@ internal sealed class ControlServer : IAsyncDisposable
             answer = request.Command switch
             {
                 "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
-                "release" => new ControlAnswer(null, 0, null, Control.Values.ProductVersion.Current),
                 "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
                 "down" => await DownAsync(request.Drain),
                 "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
@@ -89,7 +88,7 @@ internal sealed class ControlServer : IAsyncDisposable
         }
         catch (CliException e)
         {
-            answer = ControlAnswer.Of(e);
+            answer = new ControlAnswer(e.Message, e.ExitCode, null, null);
         }
         catch (Exception e) when (e is JsonException or IOException or OperationCanceledException)
         {

@@ -3,7 +3,6 @@ using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
 
@@ -167,7 +166,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
         if (IsPaired || File.Exists(host.Paths.Peer))
         {
             var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec().Term };
-            WholeFile.Replace(host.Paths.Peer, settings.ToJson());
+            ClusterFiles.Replace(host.Paths.Peer, settings.ToJson());
         }
     }
 }

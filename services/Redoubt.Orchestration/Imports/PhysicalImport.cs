@@ -35,6 +35,7 @@ internal static class PhysicalImport
         _ => [Step.Follow],
     };
 
+    /// <param name="Stage">Of the volume.</param>
     /// <param name="Goal">Null: there is no order.</param>
     public sealed record View(Stage Stage, ImportGoal? Goal)
     {

@@ -37,7 +37,8 @@ internal sealed class TenantFiles(PoolOptions node, string volume)
             if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(contents))
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                WholeFile.Replace(path, contents);
+                File.WriteAllBytes(path + ".new", contents);
+                File.Move(path + ".new", path, overwrite: true);
             }
         }
 

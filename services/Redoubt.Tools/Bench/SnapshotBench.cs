@@ -5,65 +5,60 @@ namespace Redoubt.Tools.Bench;
 
 /// <summary>What snapshots cost the clients of a cluster: in each run of pgbench a second with a snapshot has one without beside it, so that what drifts, and what else the machine does, is on
 /// both sides; and how long making each takes.</summary>
-internal sealed class SnapshotBench(BenchRun run) : Measurement(run)
+internal static class SnapshotBench
 {
     private const int Clients = 16;
     private const int Runs = 4;
     private const int Snapshots = 20;
     private const int LeadInSeconds = 2;
 
-    public static Benchmark Declaration => new("snapshot", run => new SnapshotBench(run).RunAsync())
+    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
     {
-        Summary = "Measure how long a snapshot takes and how it affects throughput.",
-        Example = "--seconds 20",
-        Options = [NumberOption.Seconds(20), NumberOption.Scale(50)],
-    };
-
-    public async Task RunAsync()
-    {
-        Say($"starting Redoubt, {Options.Copies} copies, scale {Options.Scale}");
-        await using var redoubt = await StartRedoubtAsync();
+        options.Say($"starting Redoubt, {options.Copies} copies, scale {options.Scale}");
+        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
         var bench = new PgBench(redoubt.ConnectionString);
-        await bench.InitializeAsync(Options.Scale, Cancellation);
+        await bench.InitializeAsync(options.Scale, cancellation);
         using var client = redoubt.OpenSnapshots();
-        _ = await client.ListAsync(Cancellation); // connects
-        Say($"{Clients} clients, {Options.Seconds} s of warm-up");
-        _ = await bench.TransactionsAsync(Clients, Options.Seconds, Cancellation);
-        int part = Math.Max(1, Options.Seconds / Snapshots);
+        _ = await client.ListAsync(cancellation); // connects
+        options.Say($"{Clients} clients, {options.Seconds} s of warm-up");
+        _ = await bench.TransactionsAsync(Clients, options.Seconds, cancellation);
+        int part = Math.Max(1, options.Seconds / Snapshots);
         var (with, without, ms) = (new List<double>(), new List<double>(), new List<double>());
         for (int run = 0; run < Runs; run++)
         {
-            Say($"{Clients} clients, {Snapshots} times {part} s with a snapshot and {part} s without");
-            double[] tps = await RunAsync(bench, client, part, ms);
+            options.Say($"{Clients} clients, {Snapshots} times {part} s with a snapshot and {part} s without");
+            double[] tps = await RunAsync(bench, client, part, ms, cancellation);
             for (int i = 0; i < tps.Length; i++)
             {
                 (Makes(i) ? with : without).Add(tps[i]);
             }
 
-            foreach (var made in await client.ListAsync(Cancellation))
+            foreach (var made in await client.ListAsync(cancellation))
             {
-                await client.DeleteAsync(made.Name, Cancellation);
+                await client.DeleteAsync(made.Name, cancellation);
             }
         }
 
         var times = LatencyFigures.Of(ms);
-        Report.Add($"{Clients} clients, {Snapshots} snapshots", "tps", with.Average(), without.Average(), "the same runs without snapshots");
-        Report.Add("making one, median", "ms", times.MedianMs, label: "snapshot creation time, p50");
-        Report.Add("making one, longest", "ms", times.LongestMs, label: "snapshot creation time, maximum");
-        Report.Notes.Add($"The targets are a ratio of at least 0.97 and a creation time of at most 100 ms. The ratio has a standard error of {StandardError(with, without):0.000}. Creation times in ms: {string.Join(", ", ms.Select(m => $"{m:0}"))}.");
+        var report = new BenchReport("snapshot");
+        report.Add($"{Clients} clients, {Snapshots} snapshots", "tps", with.Average(), without.Average(), "the same runs without snapshots");
+        report.Add("making one, median", "ms", times.MedianMs, label: "snapshot creation time, p50");
+        report.Add("making one, longest", "ms", times.LongestMs, label: "snapshot creation time, maximum");
+        report.Notes.Add($"The targets are a ratio of at least 0.97 and a creation time of at most 100 ms. The ratio has a standard error of {StandardError(with, without):0.000}. Creation times in ms: {string.Join(", ", ms.Select(m => $"{m:0}"))}.");
+        return report;
     }
 
     /// <summary>Whether a part has a snapshot: one with follows one without as often as the other way round.</summary>
     private static bool Makes(int part) => part % 4 is 1 or 2;
 
     /// <summary>One pgbench, and its transactions a second in each part.</summary>
-    private async Task<double[]> RunAsync(PgBench bench, SnapshotClient client, int part, List<double> ms)
+    private static async Task<double[]> RunAsync(PgBench bench, SnapshotClient client, int part, List<double> ms, CancellationToken cancellation)
     {
         var tps = new double[2 * Snapshots];
         var making = Task.CompletedTask;
         using var run = bench.Start(Clients, LeadInSeconds + (part * tps.Length) + 1);
         int second = -LeadInSeconds;
-        await foreach (var progress in run.ProgressAsync(Cancellation))
+        await foreach (var progress in run.ProgressAsync(cancellation))
         {
             if (second >= 0 && second / part < tps.Length)
             {
@@ -74,7 +69,7 @@ internal sealed class SnapshotBench(BenchRun run) : Measurement(run)
             if (second >= 0 && second % part == 0 && second / part < tps.Length && Makes(second / part))
             {
                 await making;
-                making = MakeAsync(client, ms);
+                making = MakeAsync(client, ms, cancellation);
             }
         }
 
@@ -82,10 +77,10 @@ internal sealed class SnapshotBench(BenchRun run) : Measurement(run)
         return tps;
     }
 
-    private async Task MakeAsync(SnapshotClient client, List<double> ms)
+    private static async Task MakeAsync(SnapshotClient client, List<double> ms, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
-        await client.CreateAsync($"bench-{ms.Count}", "", "", Cancellation);
+        await client.CreateAsync($"bench-{ms.Count}", "", "", cancellation);
         ms.Add(clock.Elapsed.TotalMilliseconds);
     }
 

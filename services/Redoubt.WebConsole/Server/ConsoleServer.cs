@@ -32,8 +32,10 @@ public sealed class ConsoleServer : IAsyncDisposable
     }
 
     /// <summary>Returns once it listens.</summary>
+    /// <param name="source">The cluster.</param>
     /// <param name="port">0: any free one.</param>
-    /// <exception cref="CliException">The port cannot be used.</exception>
+    /// <param name="cancellation">Ends the call.</param>
+    /// <exception cref="ConsoleException">The port cannot be used.</exception>
     public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
         // The empty builder reads no variable and no file, so nothing can add an address or a log.
@@ -58,7 +60,7 @@ public sealed class ConsoleServer : IAsyncDisposable
             await application.DisposeAsync();
             await api.DisposeAsync();
             string reason = e.GetBaseException().Message.TrimEnd('.');
-            throw new CliException($"The console cannot listen on port {port} ({reason})", "choose another with --port.");
+            throw new ConsoleException($"The console cannot listen on port {port} ({reason}); choose another with --port.");
         }
 
         api.WarmUp();

@@ -5,7 +5,6 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
-using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 
@@ -67,7 +66,7 @@ internal sealed class ReadsCluster : IAsyncDisposable
     /// <summary>Returns when the second gateway reports it, and both send reads to a replica.</summary>
     public async Task SetAsync(GatewayReads reads, int? pool)
     {
-        WholeFile.Replace(Cluster.Paths.Gateway, (_settings with { Reads = reads, PoolSize = pool }).ToJson());
+        ClusterFiles.Replace(Cluster.Paths.Gateway, (_settings with { Reads = reads, PoolSize = pool }).ToJson());
         await Wait.UntilAsync("the setting", async () => (await ReportAsync())?.Mode == $"{reads}");
         await RoutingAsync();
     }

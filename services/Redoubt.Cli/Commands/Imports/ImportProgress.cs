@@ -6,7 +6,8 @@ using Redoubt.Local.Imports;
 namespace Redoubt.Cli.Commands.Imports;
 
 /// <summary>Shows what a command waits for: one changing line on a terminal, and now and then a line elsewhere.</summary>
-internal sealed class ImportProgress : IDisposable
+/// <param name="lines">Gets those lines.</param>
+internal sealed class ImportProgress(TextWriter lines) : IDisposable
 {
     private const string ClearLine = "\r\e[K";
     private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(2), LineEvery = TimeSpan.FromSeconds(5);
@@ -14,10 +15,10 @@ internal sealed class ImportProgress : IDisposable
     private TimeSpan _next = QuietStart;
     private string? _last;
 
-    /// <summary>Runs the work with a client whose waiting is shown.</summary>
-    public static async Task<T> ShowAsync<T>(ClusterPaths paths, Func<ImportClient, Task<T>> work)
+    /// <summary>Runs the work with a client whose waiting is shown. With JSON, standard output stays free.</summary>
+    public static async Task<T> ShowAsync<T>(ClusterPaths paths, bool isJson, Func<ImportClient, Task<T>> work)
     {
-        using var progress = new ImportProgress();
+        using var progress = new ImportProgress(isJson ? Console.Error : Console.Out);
         return await work(new ImportClient(paths, progress.Show));
     }
 
@@ -33,7 +34,7 @@ internal sealed class ImportProgress : IDisposable
         if (Console.IsErrorRedirected)
         {
             _next = _clock.Elapsed + LineEvery;
-            Console.WriteLine(line);
+            lines.WriteLine(line);
         }
         else
         {

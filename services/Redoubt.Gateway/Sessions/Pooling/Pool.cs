@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Wire;
 
@@ -54,9 +55,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     /// <summary>Takes in a session with a backend that has just logged in.</summary>
     public void Join(PoolMember member, PooledBackend backend)
     {
-        member.Pool = this;
-        member.Backend = backend;
-        member.HasHadTurn = false;
+        (member.Pool, member.Backend, member.HasHadTurn) = (this, backend, false);
         _members++;
         GainedAt = Stopwatch.GetTimestamp();
         Recount(member);
@@ -144,11 +143,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     }
 
     /// <summary>A login needs the place of that backend, so it is closed instead of handed over, and not replaced at once.</summary>
-    public void Shed(PooledBackend backend)
-    {
-        backend.IsPrivate = true;
-        _opensAfter = Math.Max(_opensAfter, Now + PauseForLoginMs);
-    }
+    public void Shed(PooledBackend backend) => (backend.IsPrivate, _opensAfter) = (true, Math.Max(_opensAfter, Now + PauseForLoginMs));
 
     /// <summary>Fails the requests that have waited since before a time.</summary>
     public void Expire(long before, long limitMs)
@@ -255,9 +250,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
 
         Place(member, null);
-        member.Backend = backend;
-        member.HasHadTurn = false;
-        backend.Socket.Owner = member.Session;
+        (member.Backend, member.HasHadTurn, backend.Socket.Owner) = (backend, false, member.Session);
         Recount(member);
         member.Session.OnBackendChanged();
     }
@@ -319,7 +312,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
             opened.Dispose();
             if (isOfUse && waits)
             {
-                lender.Session.Refuse("pooling is off on the server; its log says why");
+                lender.Session.Refuse(Obstacle.OlderServer.Reason);
             }
 
             return;

@@ -56,12 +56,7 @@ internal sealed class ReplicaAnswer
     {
         Bytes.Clear();
         Parameters.Clear();
-        Verdict = default;
-        Error = null;
-        IsSuspended = false;
-        HasObstacle = false;
-        HasTraces = false;
-        Status = default;
+        (Verdict, Error, IsSuspended, HasObstacle, HasTraces, Status) = (default, null, false, false, false, default);
         Commands = Reads = 0;
     }
 

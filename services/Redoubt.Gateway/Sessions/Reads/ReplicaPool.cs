@@ -145,7 +145,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
 
         var backend = new ReplicaBackend(this, opened, connector.Startup);
-        if (backend.Key != key)
+        if (backend.Key != key || !backend.IsCurrent)
         {
             backend.Close();
             return null;

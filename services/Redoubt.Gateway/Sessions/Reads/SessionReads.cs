@@ -10,7 +10,10 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// Takes one session's reads to replicas, one request at a time (docs/internals/replica-reads.md). A request that a replica does not
 /// answer in full goes back to the held bytes, as if it had never left. On the loop only.
 /// </summary>
+/// <param name="session">Its owner.</param>
+/// <param name="member">Has the session's state.</param>
 /// <param name="held">The client's bytes that no server has got.</param>
+/// <param name="route">The replicas.</param>
 /// <param name="maxBytes">Of a request that is routed.</param>
 internal sealed class SessionReads(IReadingSession session, PoolMember member, ByteQueue held, RouteReads route, int maxBytes)
     : ReplicaBackend.IUser, IDisposable
@@ -67,29 +70,26 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             return IsUnderWay || _backend is not null;
         }
 
-        if (_log is null && WhyNoReplicaMayRead() is { } reason)
+        if (_log is null && (!route.IsOn || member.Obstacle is not null || member.Image.UnflushedIn is not null))
         {
-            LeaveToPrimary(reason);
+            (_isForPrimary, Reason) = (true, !route.IsOn ? "unavailable" : member.Obstacle is null ? "unflushed" : "pinned");
             return false;
         }
 
         _scan = _scanner.Scan(held.Span);
-        bool isCandidate = _log is not null || IsCandidate(_scan) || IsResetBeforeCandidate();
+        bool isCandidate = _log is not null || IsCandidate(_scan)
+            || (_scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
+                && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next));
         if (isCandidate && (_scan.IsArriving || (_scan.Length > 0 && !canStart)))
         {
-            // It stays held until it is complete, and the client has taken the last answer.
             return true;
         }
 
         if (_log is null && (!isCandidate || _scan.Length == 0))
         {
-            LeaveToPrimary(_scan switch
-            {
-                { Begins: true } => "transaction",
-                { HasOther: true } => "mixed",
-                { First: not null } when !isCandidate => "mode",
-                _ => "unsuitable",
-            });
+            _isForPrimary = true;
+            Reason = _scan.Begins ? "transaction" : _scan.HasOther ? "mixed"
+                : isCandidate || _scan.First is null ? "unsuitable" : "mode";
             return false;
         }
 
@@ -112,18 +112,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     }
 
     /// <summary>The primary has got a request, so the session may have changed, and may have seen anything.</summary>
-    public void NotePrimary()
-    {
-        _isForPrimary = false;
-        _last = default;
-        _home = null;
-
-        // While the primary repeats a transaction, the cancelled request is still to come.
-        if (_log is null)
-        {
-            _stop = null;
-        }
-    }
+    public void NotePrimary() => (_isForPrimary, _last, _home, _stop) = (false, default, null, _log is null ? null : _stop);
 
     /// <summary>The gateway answers the held requests with an error.</summary>
     /// <returns>Whether that fails an open transaction.</returns>
@@ -214,24 +203,6 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     void ReplicaBackend.IUser.OnFault(Exception exception) => member.Session.OnFault(exception);
 
     private int Shape => HashCode.Combine(_scan.Shape, member.Pool.Key.Database, member.Pool.Key.Role);
-
-    private string? WhyNoReplicaMayRead() => member switch
-    {
-        _ when !route.IsOn => "unavailable",
-        { Obstacle: not null } => "pinned",
-        { Image.UnflushedIn: not null } => "unflushed",
-        _ => null,
-    };
-
-    private void LeaveToPrimary(string reason)
-    {
-        _isForPrimary = true;
-        Reason = reason;
-    }
-
-    // Npgsql sends DISCARD ALL in front of the first statement on a reused connection.
-    private bool IsResetBeforeCandidate() => _scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
-        && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next);
 
     private bool IsCandidate(ReadRequest request) => request switch
     {
@@ -376,16 +347,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     {
         byte[] request = _request!;
         (_request, _stop) = (null, null);
-        if (_freshness == Freshness.Global)
-        {
-            _home = backend.Pool;
-        }
-        else if (_scan.MayRead && _home != backend.Pool)
-        {
-            // This replica may have shown what the session's own has not replayed yet.
-            _home = null;
-        }
-
+        _home = _freshness == Freshness.Global ? backend.Pool : _scan.MayRead && _home != backend.Pool ? null : _home;
         route.Metrics.ReadsOnReplicas.Inc(answer.Reads);
         session.Deliver(answer);
         if (answer.Status == 'I')
@@ -424,9 +386,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             held.Append(all);
         }
 
-        _isForPrimary = !held.IsEmpty;
-        _request = null;
-        _last = default;
+        (_isForPrimary, _request, _last) = (!held.IsEmpty, null, default);
         Release();
     }
 

@@ -36,8 +36,7 @@ internal sealed class TransactionLog
     public void Add(byte[] request, Verdict verdict)
     {
         _steps.Add(request);
-        _bytes += request.Length + BytesOfStep;
-        Verdict = verdict;
+        (_bytes, Verdict) = (_bytes + request.Length + BytesOfStep, verdict);
     }
 
     /// <summary>The client has been told that the transaction has failed.</summary>
@@ -50,7 +49,7 @@ internal sealed class TransactionLog
     }
 
     /// <summary>The next step for the primary; null after the last.</summary>
-    public (byte[] Order, byte[] Request)? Next()
+    public (byte[] Order, byte[] Request)? Next(bool isCurrent)
     {
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)
         {
@@ -58,7 +57,7 @@ internal sealed class TransactionLog
         }
 
         IsRepeating = _next < _steps.Count;
-        return IsRepeating ? (ReadOrder.Repeat(Verdict), _steps[_next]) : null;
+        return IsRepeating ? (ReadOrder.Repeat(Verdict, isCurrent), _steps[_next]) : null;
     }
 
     /// <summary>Takes a message of the primary's answer to a step.</summary>
@@ -70,8 +69,7 @@ internal sealed class TransactionLog
         }
         else if (message.Type == 'Z')
         {
-            _next++;
-            IsRepeating = false;
+            (_next, IsRepeating) = (_next + 1, false);
         }
     }
 }

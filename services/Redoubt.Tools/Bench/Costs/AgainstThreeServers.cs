@@ -3,10 +3,11 @@ using Redoubt.Tools.Bench.Disks;
 namespace Redoubt.Tools.Bench.Costs;
 
 /// <summary>Measures Redoubt as <c>up</c> makes it, and three stock servers. One side is gone before the other starts.</summary>
-internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
+internal static class AgainstThreeServers
 {
     /// <summary>The options of each side. Every server has a disk of its own.</summary>
-    /// <remarks>A memory budget overrides the <c>shared_buffers</c> of the options.</remarks>
+    /// <param name="options">What the user has asked for.</param>
+    /// <param name="memory">Sets <c>shared_buffers</c>; null: the options do.</param>
     public static (BenchOptions Redoubt, BenchOptions Stock) SidesOf(BenchOptions options, MemoryBudget? memory)
     {
         ServerDisks.RequireRoot();
@@ -18,22 +19,25 @@ internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
         static BenchOptions WithBuffers(BenchOptions side, int? mib) => mib is null ? side : side.With("shared_buffers", $"{mib}MB");
     }
 
+    /// <param name="options">What the user has asked for.</param>
     /// <param name="memory">Of each server; null: any amount.</param>
     /// <param name="measure">Gets a side that is new and empty.</param>
-    public async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(MemoryBudget? memory, Func<IBenchSide, Task<T>> measure)
+    /// <param name="cancellation">Stops the run.</param>
+    public static async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(
+        BenchOptions options, MemoryBudget? memory, Func<IBenchSide, Task<T>> measure, CancellationToken cancellation)
     {
-        var sides = SidesOf(Options, memory);
-        var (ours, theirs) = await Run.InTurnAsync(
+        var sides = SidesOf(options, memory);
+        var (ours, theirs) = await options.InTurnAsync(
             async () =>
             {
-                Say("starting Redoubt");
-                await using var redoubt = await StartRedoubtAsync(sides.Redoubt);
+                options.Say("starting Redoubt");
+                await using var redoubt = await BenchCluster.StartAsync(sides.Redoubt, cancellation);
                 return await WithinMemoryAsync(redoubt);
             },
             async () =>
             {
-                await using var stock = await StartStockAsync(sides.Stock);
-                await stock.AddStandbysAsync(Cancellation);
+                await using var stock = await StockCluster.StartAsync(sides.Stock, cancellation);
+                await stock.AddStandbysAsync(cancellation);
                 return await WithinMemoryAsync(stock);
             });
         return (ours, theirs, sides.Stock.Peer);

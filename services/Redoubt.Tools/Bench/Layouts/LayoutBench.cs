@@ -3,6 +3,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Tools.Bench.Usage;
+using static Redoubt.Tools.Bench.Layouts.LayoutBenchOptions;
 
 namespace Redoubt.Tools.Bench.Layouts;
 
@@ -10,66 +11,43 @@ namespace Redoubt.Tools.Bench.Layouts;
 /// Three copies of each page against six full copies, with the same build, settings and TLS. The sides take turns, and a turn ends when
 /// the side's compactions have, so that no side leaves work to another's turn.
 /// </summary>
-internal sealed class LayoutBench(BenchRun run) : Measurement(run)
+internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, CancellationToken cancellation)
 {
-    private const string Load = "load", Rebuild = "rebuild", Update = "update", Commit = "commit", Capacity = "capacity";
     private const string Peer = "six full copies";
     private const int Clients = 16;
     private const double MiB = 1 << 20;
 
-    private static readonly NumberOption Size = NumberOption.MiB("--mb", "MiB that each turn loads.", 256, Load, Rebuild, Update);
+    private readonly BenchReport _report = new("layout");
 
-    private static readonly NumberOption DiskSize =
-        new("--disk-mb", "MiB of each disk that is filled.", 1024, NumberOption.MostMiB, Least: 400, Parts: [Capacity]);
-
-    private static readonly NumberOption Rounds = new(
-        "--rounds", "Number of turns of each side for each row. Those of the part commit share --seconds.", 3, Most: 100,
-        Parts: [Load, Rebuild, Update, Commit]);
-
-    private static readonly NumbersOption Shards =
-        new("--page-shards", "Numbers of shards to measure with three page copies: 2, 1 or 1,2.", [2], Most: 2);
-
-    private static readonly ChoiceOption Part = ChoiceOption.SomeParts(
-        [Load, Rebuild, Update, Commit, Capacity],
-        "load: COPY and the page bytes after it; rebuild: a wiped copy; update: a bulk UPDATE; "
-            + "commit: pgbench with 16 clients; capacity: the data that fits on equal disks, which needs root.");
+    /// <summary>The baseline first.</summary>
+    private readonly BenchOptions[] _layouts =
+        [options, .. own.Shards.Select(shards => options with { PageCopies = PageLayouts.Holders, PageShards = shards })];
 
     private readonly List<BenchCluster> _sides = [];
 
-    public static Benchmark Declaration => new("layout", run => new LayoutBench(run).RunAsync())
-    {
-        Summary = "Measure disk space, capacity, commits, loads and a rebuild with three copies of each page, against six.",
-        Example = "--part load --page-shards 1,2",
-        Options = [Size, DiskSize, NumberOption.Seconds(12, Commit), NumberOption.Scale(20, Commit), Rounds, Shards, Part],
-        HasOwnLayouts = true,
-    };
-
-    /// <summary>The baseline first.</summary>
-    private BenchOptions[] Layouts =>
-        [Options, .. Value(Shards).Distinct().Select(shards => Options with { PageCopies = PageLayouts.Holders, PageShards = shards })];
-
     /// <exception cref="CliException">A part that was asked for by name cannot run here.</exception>
-    public async Task RunAsync()
+    public async Task<BenchReport> RunAsync()
     {
-        string? obstacle = Has(Capacity) ? await MemoryDisks.ObstacleAsync(Options.Copies, Value(DiskSize)) : null;
-        if (obstacle is not null && Run.Parts.Length < Part.Choices.Length)
+        string? obstacle = own.Has(Capacity) ? await MemoryDisks.ObstacleAsync(options.Copies, own.DiskMiB) : null;
+        if (obstacle is not null && own.Parts.Length < AllParts.Length)
         {
             throw new CliException($"The part {Capacity} cannot run: {obstacle}.");
         }
 
-        var buffered = Options.With("shared_buffers", CommitBench.SharedBuffers);
-        await (Has(Load, Rebuild, Update) ? OnNewClustersAsync(Options.Settings, BulkAsync) : Task.CompletedTask);
-        await (Has(Commit) ? OnNewClustersAsync(buffered.Settings, CommitsAsync) : Task.CompletedTask);
-        await (Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
-        if (Value(Rounds) > 1 && Run.Parts is not [Capacity])
+        await (own.Has(LayoutBenchOptions.Load, Rebuild, Update) ? OnNewClustersAsync(options.Settings, BulkAsync) : Task.CompletedTask);
+        await (own.Has(Commit) ? OnNewClustersAsync(CommitBench.SettingsOf(options), CommitsAsync) : Task.CompletedTask);
+        await (own.Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
+        if (own.Rounds > 1 && own.Parts is not [Capacity])
         {
-            Report.Notes.Add($"Times and rates are the medians of {Value(Rounds)} turns, with the lowest and the highest in brackets.");
+            _report.Notes.Add($"Times and rates are the medians of {own.Rounds} turns, with the lowest and the highest in brackets.");
         }
 
         if (obstacle is not null)
         {
-            Report.Notes.Add($"The part {Capacity} was skipped: {obstacle}.");
+            _report.Notes.Add($"The part {Capacity} was skipped: {obstacle}.");
         }
+
+        return _report;
     }
 
     private static string NameOf(BenchOptions layout) =>
@@ -79,10 +57,10 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
     {
         try
         {
-            foreach (var (index, layout) in Layouts.Index())
+            foreach (var (index, layout) in _layouts.Index())
             {
-                Say($"starting a cluster with {NameOf(layout)}");
-                _sides.Add(await StartRedoubtAsync(layout with { Settings = settings }, suffix: $"-{index}"));
+                options.Say($"starting a cluster with {NameOf(layout)}");
+                _sides.Add(await BenchCluster.StartAsync(layout with { Settings = settings }, cancellation, suffix: $"-{index}"));
             }
 
             await measure();
@@ -100,53 +78,53 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
 
     private async Task BulkAsync()
     {
-        int mib = Value(Size);
+        int mib = options.MiB[0];
         var copies = await TakeTurnsAsync(async (side, round) =>
         {
-            await ExecuteAsync(side, CopyRows.Table);
-            var step = await WriteAsync(side, () => CopyRows.SendAsync(side.ConnectionString, (long)mib << 20, Cancellation));
-            await ExecuteAsync(side, $"ALTER TABLE load RENAME TO load_{round}");
+            await BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Table, cancellation);
+            var step = await WriteAsync(side, () => CopyRows.SendAsync(side.ConnectionString, (long)mib << 20, cancellation));
+            await BenchSql.ExecuteAsync(side.ConnectionString, $"ALTER TABLE load RENAME TO load_{round}", cancellation);
             return step;
         });
         AddWrites("COPY", "MB/s", copies, seconds => mib * MiB / 1e6 / seconds);
-        if (Has(Load, Rebuild))
+        if (own.Has(LayoutBenchOptions.Load, Rebuild))
         {
-            Say("waiting for the page stores to flush, for up to a minute");
-            await Task.WhenAll(_sides.Select(side => side.Copies.FlushedAsync(Cancellation)));
-            await Task.WhenAll(_sides.Select(side => side.Copies.QuietAsync(Cancellation)));
+            options.Say("waiting for the page stores to flush, for up to a minute");
+            await Task.WhenAll(_sides.Select(side => side.Copies.FlushedAsync(cancellation)));
+            await Task.WhenAll(_sides.Select(side => side.Copies.QuietAsync(cancellation)));
             List<long[]>[] sizes = [.. _sides.Select(side => new List<long[]> { side.Copies.PageBytes() })];
             Add("page bytes on all disks", "MiB", sizes, bytes => bytes.Sum() / MiB,
                 ("largest page store", "MiB", bytes => bytes.Max() / MiB));
         }
 
-        if (Has(Rebuild))
+        if (own.Has(Rebuild))
         {
             var rebuilds = await TakeTurnsAsync((side, _) => RebuildAsync(side));
             Add("rebuild of a wiped copy", "s", rebuilds, r => r.Seconds,
                 ("time until its process answers", "s", r => r.StartSeconds), ("largest page store", "MiB", r => r.Bytes / MiB));
         }
 
-        if (Has(Update))
+        if (own.Has(Update))
         {
             var updates = await TakeTurnsAsync((side, round) => WriteAsync(
-                side, () => ExecuteAsync(side, CopyRows.Update($"load_{round}"))));
+                side, () => BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Update($"load_{round}"), cancellation)));
             AddWrites("bulk UPDATE", "s", updates, seconds => seconds);
         }
 
-        Report.Notes.Add($"Each turn loads or updates a table of {mib} MiB. Its time ends when every copy has applied its WAL.");
+        _report.Notes.Add($"Each turn loads or updates a table of {mib} MiB. Its time ends when every copy has applied its WAL.");
     }
 
     private async Task<Write> WriteAsync(BenchCluster side, Func<Task> work)
     {
-        await side.SettleAsync(Cancellation);
+        await side.SettleAsync(cancellation);
         var processes = await side.ProcessesAsync();
         var before = UsageSnapshot.Take(processes, new HashSet<int>());
         var clock = Stopwatch.StartNew();
         await work();
         double committed = clock.Elapsed.TotalSeconds;
-        await side.CatchUpAsync(Cancellation);
+        await side.CatchUpAsync(cancellation);
         double applied = clock.Elapsed.TotalSeconds;
-        await side.Copies.QuietAsync(Cancellation);
+        await side.Copies.QuietAsync(cancellation);
         var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes, new HashSet<int>()));
         return new Write(committed, applied, RoleParts.Sum(used, role => role.CpuSeconds, Roles.Storage) ?? 0);
     }
@@ -154,8 +132,8 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
     /// <summary>Wipes the last copy that holds pages, and waits until it holds them again, has applied all WAL and votes.</summary>
     private async Task<Rebuilt> RebuildAsync(BenchCluster side)
     {
-        await side.SettleAsync(Cancellation);
-        var before = await side.Copies.UntilAsync("answer", _ => true, Cancellation);
+        await side.SettleAsync(cancellation);
+        var before = await side.Copies.UntilAsync("answer", _ => true, cancellation);
         int copy = Array.FindLastIndex(before, state => state.Pages() != Protocol.Partitions.None);
         var old = before[copy];
 
@@ -169,47 +147,47 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
             started ??= clock.Elapsed.TotalSeconds;
             return state is { State: SegmentStates.Complete, Joined: true, Hydrating: false }
                 && state.Disk != old.Disk && state.Applied >= old.Applied && state.Pages() == old.Pages();
-        }, Cancellation);
+        }, cancellation);
         double seconds = clock.Elapsed.TotalSeconds;
-        await side.Copies.QuietAsync(Cancellation);
+        await side.Copies.QuietAsync(cancellation);
         return new Rebuilt(seconds, started!.Value, side.Copies.PageBytes().Max());
     }
 
     private async Task CommitsAsync()
     {
-        int seconds = Math.Max(1, Options.Seconds / Value(Rounds));
-        Say($"loading scale {Options.Scale} into each side, and warming up");
+        int seconds = Math.Max(1, options.Seconds / own.Rounds);
+        options.Say($"loading scale {options.Scale} into each side, and warming up");
         foreach (var side in _sides)
         {
-            await new PgBench(side.ConnectionString).InitializeAsync(Options.Scale, Cancellation, CommitBench.FillFactor);
-            await side.CatchUpAsync(Cancellation);
-            await new PgBench(side.ConnectionString).TransactionsAsync(Clients, seconds, Cancellation);
+            await new PgBench(side.ConnectionString).InitializeAsync(options.Scale, cancellation, CommitBench.FillFactor);
+            await side.CatchUpAsync(cancellation);
+            await new PgBench(side.ConnectionString).TransactionsAsync(Clients, seconds, cancellation);
         }
 
-        var turns = await TakeTurnsAsync((side, _) => CommitTurn.RunAsync(side, Clients, seconds, false, Cancellation));
+        var turns = await TakeTurnsAsync((side, _) => CommitTurn.RunAsync(side, Clients, seconds, false, cancellation));
         Add($"steady commits, {Clients} clients", "tps", turns, turn => turn.Tps, ("CPU time of storage per transaction", "us",
             turn => (RoleParts.Sum(turn.Roles, role => role.CpuSeconds, Roles.Storage) ?? 0) * 1e6 / turn.Transactions));
     }
 
     private async Task CapacityAsync()
     {
-        var fillings = new List<DiskFilling>[Layouts.Length];
-        foreach (var (index, layout) in Layouts.Index())
+        var fillings = new List<DiskFilling>[_layouts.Length];
+        foreach (var (index, layout) in _layouts.Index())
         {
-            Say($"filling {Options.Copies} disks of {Value(DiskSize)} MiB with {NameOf(layout)}");
-            fillings[index] = [await DiskFilling.MeasureAsync(layout, Value(DiskSize), Cancellation)];
+            options.Say($"filling {options.Copies} disks of {own.DiskMiB} MiB with {NameOf(layout)}");
+            fillings[index] = [await DiskFilling.MeasureAsync(layout, own.DiskMiB, cancellation)];
         }
 
         Add("data before SQLSTATE 53100", "MiB", fillings, f => f.DataMiB,
             ("largest page store", "MiB", f => f.PageMiB), ("free space on the fullest disk", "MiB", f => f.FreeMiB));
-        Report.Notes.Add($"The disks that were filled are file systems in memory of {Value(DiskSize)} MiB each.");
+        _report.Notes.Add($"The disks that were filled are file systems in memory of {own.DiskMiB} MiB each.");
     }
 
     private Task<List<T>[]> TakeTurnsAsync<T>(Func<BenchCluster, int, Task<T>> turn) =>
-        Turns.TakeAloneAsync(_sides, Value(Rounds), async (side, round) =>
+        Turns.TakeAsync(_sides, _sides.Count, own.Rounds, async (side, round) =>
         {
             // A side that stood still has to reconnect first.
-            await UntilDoneAsync(side, "CHECKPOINT", TimeSpan.FromMinutes(1));
+            await BenchSql.UntilDoneAsync(side.ConnectionString, "CHECKPOINT", TimeSpan.FromMinutes(1), cancellation);
             return await turn(side, round);
         });
 
@@ -222,15 +200,16 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         string what, string unit, List<T>[] turns, Func<T, double> figure,
         params (string Name, string Unit, Func<T, double> Figure)[] parts)
     {
-        foreach (var (layout, ours) in Layouts.Zip(turns).Skip(1))
+        foreach (var (layout, ours) in _layouts.Zip(turns).Skip(1))
         {
             string name = $"{what}, {NameOf(layout)}";
-            Report.Add(name, unit, ours.Zip(turns[0], (our, their) => (figure(our), figure(their))), Peer);
-            var row = Report.Rows[^1];
-            Say($"{name}: {row.Redoubt:N1} against {row.Peer:N1} {unit}, {row.Ratio:0.00}x");
+            _report.Add(name, unit, ours.Zip(turns[0], (our, their) => (figure(our), figure(their))), Peer);
+            var row = _report.Rows[^1];
+            options.Say($"{name}: {row.Redoubt:N1} against {row.Peer:N1} {unit}, {row.Ratio:0.00}x");
             foreach (var part in parts)
             {
-                Report.AddPart(name, part.Name, part.Unit, Median(ours.Select(part.Figure)), Median(turns[0].Select(part.Figure)));
+                double? Median(List<T> side) => BenchReport.Median(side.Select(turn => (double?)part.Figure(turn)));
+                _report.AddPart(name, part.Name, part.Unit, Median(ours), Median(turns[0]));
             }
         }
     }

@@ -4,24 +4,24 @@ using Npgsql;
 namespace Redoubt.Tools.Bench.Streams;
 
 /// <summary>The time from sending a single-row transaction until its event is durable in the folder.</summary>
-internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
+internal static class EventLatency
 {
     private const int WarmUpSeconds = 2;
 
-    public async Task RunAsync()
+    public static async Task RunAsync(BenchReport report, BenchOptions options, int rate, CancellationToken cancellation)
     {
-        Say($"latency: {rate} commits a second for {Options.Seconds} s");
-        await using var cluster = await StartRedoubtAsync();
+        options.Say($"latency: {rate} commits a second for {options.Seconds} s");
+        await using var cluster = await BenchCluster.StartAsync(StreamBench.WithWalLevel(options), cancellation);
         await using var stream = new BenchStream(cluster);
-        await ExecuteAsync(cluster, StreamBench.Table);
-        await stream.CreateAsync(Cancellation);
-        await stream.CatchUpAsync(Cancellation);
+        await BenchSql.ExecuteAsync(cluster.ConnectionString, StreamBench.Table, cancellation);
+        await stream.CreateAsync(cancellation);
+        await stream.CatchUpAsync(cancellation);
 
-        int skipped = rate * WarmUpSeconds, rows = skipped + (rate * Options.Seconds);
+        int skipped = rate * WarmUpSeconds, rows = skipped + (rate * options.Seconds);
         long[] sent = new long[rows], answered = new long[rows];
         List<long> seen = new(rows);
         var writing = WriteAsync();
-        await Task.Factory.StartNew(Watch, Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.Factory.StartNew(Watch, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         await writing;
         stream.RequireEvents(0, rows);
 
@@ -30,30 +30,30 @@ internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
             [.. Enumerable.Range(skipped, rows - skipped).Select(i => Stopwatch.GetElapsedTime(sent[i], ends[i]).TotalMilliseconds)]);
         var (events, commits) = (Until(seen), Until(answered));
         const string Peer = "the commit's own latency";
-        Report.Add($"commit to event at {rate} commits/s, p50", "ms", events.MedianMs, commits.MedianMs, Peer);
-        Report.Add($"commit to event at {rate} commits/s, p99", "ms", events.P99Ms, commits.P99Ms, Peer);
+        report.Add($"commit to event at {rate} commits/s, p50", "ms", events.MedianMs, commits.MedianMs, Peer);
+        report.Add($"commit to event at {rate} commits/s, p99", "ms", events.P99Ms, commits.P99Ms, Peer);
         double reached = (rows - skipped) / Stopwatch.GetElapsedTime(sent[skipped], answered[^1]).TotalSeconds;
         if (reached < 0.9 * rate)
         {
-            Report.Notes.Add($"The client reached only {reached:0} of {rate} commits a second; lower --rate.");
+            report.Notes.Add($"The client reached only {reached:0} of {rate} commits a second; lower --rate.");
         }
 
         async Task WriteAsync()
         {
             await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-            await connection.OpenAsync(Cancellation);
+            await connection.OpenAsync(cancellation);
             long began = Stopwatch.GetTimestamp();
             for (int i = 0; i < rows; i++)
             {
                 var early = TimeSpan.FromSeconds((double)i / rate) - Stopwatch.GetElapsedTime(began);
-                await Task.Delay(early > TimeSpan.Zero ? early : TimeSpan.Zero, Cancellation);
+                await Task.Delay(early > TimeSpan.Zero ? early : TimeSpan.Zero, cancellation);
                 await using var command = new NpgsqlCommand(StreamBench.Insert($"{i}", $"{i}"), connection);
                 sent[i] = Stopwatch.GetTimestamp();
-                await command.ExecuteNonQueryAsync(Cancellation);
+                await command.ExecuteNonQueryAsync(cancellation);
                 answered[i] = Stopwatch.GetTimestamp();
             }
 
-            await stream.CatchUpAsync(Cancellation);
+            await stream.CatchUpAsync(cancellation);
         }
 
         // A thread of its own: timers are coarser than a millisecond.

@@ -1,0 +1,347 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: storagepools.redoubt.dev
+  annotations:
+    # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
+    redoubt.dev/revision: "2"
+spec:
+  group: redoubt.dev
+  scope: Namespaced
+  names:
+    kind: StoragePool
+    listKind: StoragePoolList
+    plural: storagepools
+    singular: storagepool
+    shortNames: [dbpool]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: .status.phase}
+        - {name: Nodes, type: string, jsonPath: .status.nodesReady}
+        - {name: Clusters, type: integer, jsonPath: .status.clusters}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Message, type: string, jsonPath: .status.message, priority: 1}
+      schema:
+        openAPIV3Schema:
+          description: Storage nodes that many DatabaseClusters share. It is deleted only when it holds no copy.
+          type: object
+          required: [spec]
+          x-kubernetes-validations:
+            - rule: size(self.metadata.name) <= 40 && self.metadata.name.matches('^[a-z][-a-z0-9]*$')
+              message: the name is part of host names; choose at most 40 lower-case letters, digits and hyphens, beginning with a letter
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              description: What it shall be.
+              type: object
+              properties:
+                nodes:
+                  description: Number of nodes, each a pod with a volume. A cluster needs as many as it has copies. When it is lowered, nodes are drained.
+                  type: integer
+                  format: int32
+                  default: 6
+                  minimum: 3
+                  maximum: 300
+                size:
+                  description: Size of each node's persistent volume. When it is lowered, the nodes are replaced by smaller ones.
+                  type: string
+                  maxLength: 24
+                  default: 100Gi
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                      message: write a quantity such as 10Gi or 500Mi
+                    - rule: "!isQuantity(self) || (quantity(self).compareTo(quantity('1Gi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0)"
+                      message: spec.size is out of range; write 1Gi to 1Pi
+                storageClassName:
+                  description: StorageClass of the volumes. Defaults to the default StorageClass. When it changes, the nodes are replaced.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                overcommit:
+                  description: The quotas on a node may add up to so many times its size.
+                  type: integer
+                  format: int32
+                  default: 1
+                  minimum: 1
+                  maximum: 1000
+                namespaces:
+                  description: Namespaces whose clusters may enter the pool, beside its own. Removing one evicts no cluster.
+                  type: array
+                  maxItems: 1000
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 63
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                        message: write lower-case letters and digits, with dashes only between them
+                endpoints:
+                  description: Values that clusters may have as an object store's endpoint. Stores without one, at AWS and Azure, are always allowed.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 512
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^https?://\S+$')
+                        message: write a URL such as https://minio.example.com:9000
+                drain:
+                  description: Nodes to empty and remove. Each gets a replacement unless nodes is lowered too.
+                  type: array
+                  maxItems: 300
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 63
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?-node-[0-9]{1,6}$')
+                        message: write a node of the pool, such as shared-node-0
+                discard:
+                  description: Placements of status.unclaimed to delete, with their data.
+                  type: array
+                  maxItems: 300
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    maxLength: 36
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
+                        message: write a UUID in lower case, such as 0b9e3c52-7d41-4c8a-9f06-2a5d8e1b7c34
+                topologyKey:
+                  description: Label that holds a Kubernetes node's zone. Its clusters must have the same. Immutable.
+                  type: string
+                  default: topology.kubernetes.io/zone
+                  minLength: 1
+                  maxLength: 317
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                      message: write the key of a label, such as topology.kubernetes.io/zone
+                    - rule: self == oldSelf
+                      message: spec.topologyKey cannot change, because the nodes are placed by it; make another pool, and move the clusters there
+                zones:
+                  description: Zones to spread the nodes over. Defaults to the first three of Kubernetes. Immutable.
+                  type: array
+                  maxItems: 3
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 63
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                        message: write a zone as the nodes are labelled, such as eu-central-1a
+                resources:
+                  description: CPU and memory of each node.
+                  type: object
+                  properties:
+                    requests:
+                      description: Resource requests of the container.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf: [{type: integer}, {type: string}]
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - &memoryForm
+                          rule: "!('memory' in self) || type(self['memory']) == int || isQuantity(self['memory'])"
+                          message: write memory as a quantity such as 512Mi or 4Gi
+                    limits:
+                      description: Resource limits of the container.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf: [{type: integer}, {type: string}]
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations: [*memoryForm]
+                gateway:
+                  description: The gateways of the clusters that set spec.gateway.shared. They run while there is such a cluster.
+                  default: {}
+                  type: object
+                  properties:
+                    instances:
+                      description: Number of gateway pods.
+                      type: integer
+                      format: int32
+                      default: 2
+                      minimum: 1
+                      maximum: 9
+                    resources:
+                      description: CPU and memory of each gateway. A change replaces them one at a time, which ends their sessions.
+                      type: object
+                      properties:
+                        requests:
+                          description: Resource requests of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
+                        limits:
+                          description: Resource limits of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-validations: [*memoryForm]
+                image:
+                  description: Image of the nodes and gateways. Defaults to the operator's storage image.
+                  type: string
+                  minLength: 1
+                  maxLength: 512
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^\S+$')
+                      message: write the name of an image, without spaces
+                pullSecrets:
+                  description: Names of Secrets with registry credentials.
+                  type: array
+                  maxItems: 8
+                  x-kubernetes-list-type: set
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 253
+                nodeSelector:
+                  description: Labels that a Kubernetes node must have.
+                  type: object
+                  additionalProperties:
+                    type: string
+                    maxLength: 63
+                    pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                tolerations:
+                  description: Tolerations of the pods.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      key: {type: string}
+                      operator: {type: string, enum: [Exists, Equal]}
+                      value: {type: string}
+                      effect: {type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute]}
+                      tolerationSeconds: {type: integer, format: int64}
+                priorityClassName:
+                  description: PriorityClass of the pods.
+                  type: string
+                monitoring:
+                  description: Prometheus integration.
+                  default: {}
+                  type: object
+                  properties:
+                    podMonitor:
+                      description: Whether Prometheus may scrape the nodes, and gets a PodMonitor for them. The metrics of its clusters' copies and shared gateways need it too.
+                      type: boolean
+                      default: false
+                    labels:
+                      description: Labels by which Prometheus selects the PodMonitor.
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: write letters and digits, with dashes, dots and underscores only between them
+              x-kubernetes-validations:
+                - rule: "has(self.zones) ? has(oldSelf.zones) && self.zones == oldSelf.zones : !has(oldSelf.zones)"
+                  message: spec.zones cannot change, because a copy stays in its zone; make another pool, and move the clusters there
+            status:
+              description: What it is.
+              default: {observedGeneration: -1}
+              type: object
+              properties:
+                phase:
+                  description: Creating, Ready, Changing, Degraded or Deleting.
+                  type: string
+                message:
+                  description: What it does, or what is wrong.
+                  type: string
+                nodesReady:
+                  description: Nodes that answer, of all.
+                  type: string
+                gatewaysReady:
+                  description: Shared gateways that take clients, of those wanted. Absent while no cluster uses them.
+                  type: string
+                outdatedGateways:
+                  description: Gateways with an earlier image or pod spec. A new value of the annotation redoubt.dev/restart-gateways replaces them.
+                  type: integer
+                  format: int32
+                clusters:
+                  description: Number of clusters with a copy here.
+                  type: integer
+                  format: int32
+                zones:
+                  description: Zones that take copies.
+                  type: array
+                  items:
+                    type: string
+                image:
+                  description: Image that all nodes run. Absent while they differ.
+                  type: string
+                nodes:
+                  description: The nodes.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: Of its pod, volume and Service.
+                        type: string
+                      zone:
+                        description: Its zone.
+                        type: string
+                      state:
+                        description: Ready, Down or Draining.
+                        type: string
+                      copies:
+                        description: Number of claims on it.
+                        type: integer
+                        format: int32
+                unclaimed:
+                  description: The first hundred copies that no PoolClaim names. They are kept.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      placement:
+                        description: What spec.discard takes.
+                        type: string
+                      node:
+                        description: Where it is.
+                        type: string
+                      volume:
+                        description: ID of its volume.
+                        type: string
+                      owner:
+                        description: Namespace and name of its last PoolClaim.
+                        type: string
+                      empty:
+                        description: True if it has never held data.
+                        type: boolean
+                observedGeneration:
+                  description: Generation of the spec that the status describes.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: Ready, and Reconciling or Stalled until the spec is reached.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reason: {type: string, maxLength: 1024}
+                      message: {type: string, maxLength: 32768}
