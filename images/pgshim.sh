@@ -6,4 +6,4 @@ mkdir -p "$(dirname "$1")"
 case ${TARGETARCH:-$(uname -m)} in amd64) machine=x86_64 ;; arm64) machine=aarch64 ;; *) machine=$(uname -m) ;; esac
 compiler=cc
 [ "$machine" = "$(uname -m)" ] || compiler=$machine-linux-gnu-gcc
-"$compiler" -O2 -fPIC -shared -Wall -Werror -o "$1" "$root"/services/pgshim/{,*/}*.c -Wl,--no-as-needed -l:libdl.so.2
+"$compiler" -O2 -fPIC -shared -Wall -Werror -o "$1" "$root"/services/pgshim/{,*/,*/*/}*.c -Wl,--no-as-needed -l:libdl.so.2

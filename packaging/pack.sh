@@ -30,7 +30,7 @@ archive() { tar -czf "$files/$1" --sort=name --owner=0 --group=0 --numeric-owner
 # The layout of lib is that of services/Redoubt.Local/Toolchain/Installation.cs.
 collect_programs() {
   cp -RL "$programs"/Redoubt.{Cli,Storage,Compute,Gateway,Stream} "$lib/"
-  rm -f "$lib/Redoubt.Cli/Redoubt.Cli" "$lib"/*/librocksdb-*.so "$lib"/*/*.staticwebassets.*
+  rm -f "$lib"/Redoubt.Cli/Redoubt.{Cli,Tools} "$lib"/*/librocksdb-*.so "$lib"/*/*.staticwebassets.*
   find "$lib" -name '*.dll' -exec chmod 644 {} +
   TARGETARCH=$machine "$root/images/pgshim.sh" "$lib/pgshim/pgshim.so"
   cp "$root"/{LICENSE,CHANGELOG.md} "$root/packaging/THIRD-PARTY-NOTICES.txt" "$top/"

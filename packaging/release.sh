@@ -102,7 +102,7 @@ pack_files() {
   rm "$files/SHA256SUMS"
 
   # The published chart names the published images.
-  cp -R "$root/charts/redoubt" "$work/chart"
+  cp -RL "$root/charts/redoubt" "$work/chart"
   cp "$root/LICENSE" "$work/chart/"
   sed -i "s|^imagePrefix: .*|imagePrefix: \"$registry/\"|" "$work/chart/values.yaml"
   [ -z "$runbooks" ] || sed -i "s|^\( *runbooks:\) .*|\1 \"$runbooks\"|" "$work/chart/values.yaml"

@@ -57,7 +57,7 @@ internal static class ArchivePlan
                 Behind, $"WAL archiving to {store.Url} is stalled ({behind.Problem!.TrimEnd('.')}). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore"));
         }
 
-        var groups = Enumerable.Range(0, draft.Groups).Select(g => reports[g].Select(WindowOf).ToList()).ToList();
+        var groups = Enumerable.Range(0, draft.Groups).Select(g => reports[g].Select(report => report.Window).ToList()).ToList();
         if (groups.SelectMany(g => g).Select(w => w?.Problem).FirstOrDefault(p => p is not null) is { } problem && behind is null)
         {
             draft.Problems.Add(new Problem(NotRestorable, $"The archive in {store.Url} is not fully restorable: {problem.TrimEnd('.')}"));
@@ -84,12 +84,6 @@ internal static class ArchivePlan
             EstimatedRestoreSeconds = window.To is null ? null : estimate,
         };
     }
-
-    /// <summary>Storage of release 33c64ee reports no window, only how far it has uploaded.</summary>
-    private static WindowReport? WindowOf(ArchiveReport report) =>
-        report.Window ?? (report.IsWriter && Lsn.TryParse(report.Base, out var at) && at.Value > 0
-            ? new WindowReport { To = report.At, ToTime = report.LastCommit, IsOpen = true }
-            : null);
 
     private static string? Seconds(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 

@@ -43,7 +43,8 @@ public static class ClusterPlanner
             return PausePlan.Plan(draft);
         }
 
-        if (ClusterAdoption.IsOvertaken(draft) || OriginPlan.Refuses(draft) || RetainedVolumesPlan.Refuses(draft))
+        if (OldReleasePlan.Refuses(draft) || ClusterAdoption.IsOvertaken(draft)
+            || OriginPlan.Refuses(draft) || RetainedVolumesPlan.Refuses(draft))
         {
             return StatusPlan.Finish(draft);
         }

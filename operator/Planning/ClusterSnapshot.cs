@@ -96,9 +96,6 @@ public sealed record ClusterSnapshot
 
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
-    /// <summary>The pods of its branches and streams; listed only while the spec has <c>pageCopies</c>.</summary>
-    public IReadOnlyList<V1Pod> DependentPods { get; init; } = [];
-
     /// <summary>The pods that the plugin has made for history commands.</summary>
     public IReadOnlyList<V1Pod> HistoryPods { get; init; } = [];
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];

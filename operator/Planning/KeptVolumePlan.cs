@@ -23,9 +23,7 @@ internal sealed class KeptVolumePlan
     private readonly List<(string Id, string Name)> _snapshots;
     private readonly bool _isSource;
 
-    /// <param name="draft">The plan.</param>
     /// <param name="cluster">A copy of the cluster, with that volume.</param>
-    /// <param name="isSource">Something reads it.</param>
     public KeptVolumePlan(PlanDraft draft, DatabaseCluster cluster, bool isSource)
     {
         (_draft, _isSource) = (draft, isSource);

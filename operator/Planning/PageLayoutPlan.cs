@@ -1,7 +1,5 @@
-using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
-using Redoubt.Operator.Planning.Streams;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Configurations;
 
@@ -13,29 +11,10 @@ internal static class PageLayoutPlan
     public const string Invalid = "PageLayoutInvalid", OneHolder = "LastPageHolder", NoHolder = "PagesUnavailable";
 
     /// <summary>Why the spec's layout is not possible, for a CRD that lacks the rules; null: it is.</summary>
-    /// <param name="spec">The cluster's.</param>
-    /// <param name="groups">That it asks for.</param>
     public static string? Refusal(StorageSpec spec, int groups) =>
         PageLayoutRules.Fields.Problem(spec.Copies, groups, spec.PageCopies, spec.PageShards ?? 1);
 
     public static PageLayout Wanted(StorageSpec spec) => PageLayouts.Of(spec.Copies, spec.PageCopies ?? spec.Copies, spec.PageShards ?? 1);
-
-    /// <summary>
-    /// What keeps a volume of full copies from being divided; null: nothing. Only the cluster's own computes are asked for their release,
-    /// so the pods of branches and streams count by their image.
-    /// </summary>
-    /// <param name="pods">Of the cluster, its branches and its streams.</param>
-    /// <param name="reports">By pod.</param>
-    public static string? Hold(IEnumerable<V1Pod> pods, IReadOnlyDictionary<string, PodReport> reports)
-    {
-        var computes = pods.Where(p => (p.IsCompute() || p.Role() == Names.Stream) && !p.IsTerminal())
-            .Select(p => (Name: p.Name(), Image: AgentImage(p), Report: reports.GetValueOrDefault(p.Name())?.Compute)).ToList();
-        var known = computes.Where(c => c.Report?.KnowsPageCopies == true).Select(c => c.Image).ToHashSet();
-        return computes.Count == 0 ? "waits for the primary to run"
-            : computes.Find(c => c.Report is { KnowsPageCopies: not true } || !known.Contains(c.Image)).Name is { } older
-                ? $"waits until {older} runs a release that has page copies"
-                : null;
-    }
 
     /// <summary>Null: the volume cannot be divided, or no copy says what it holds.</summary>
     public static PagePlacement? Placement(PlanDraft draft) => draft.Inventory.Pages;
@@ -62,11 +41,6 @@ internal static class PageLayoutPlan
         var wanted = Wanted(draft.Spec.Storage);
         if (Placement(draft) is not { } pages)
         {
-            if (refusal is null && wanted != PageLayout.Full && draft.Groups == 1 && draft.Copies.All(c => c.Answers))
-            {
-                draft.Activities.Add($"Changing to {wanted.Describe()}: waits until storage runs a release that has page copies");
-            }
-
             return null;
         }
 
@@ -78,8 +52,7 @@ internal static class PageLayoutPlan
             });
         }
 
-        var status = pages.Describe(wanted, refusal ?? (pages.IsDivided ? null
-            : Hold(draft.Snapshot.Pods.Concat(draft.Snapshot.DependentPods), draft.Snapshot.Reports)));
+        var status = pages.Describe(wanted, refusal);
         if (refusal is null && status?.Change is { } change)
         {
             draft.Activities.Add(PlannedEvent.Capital(change));
@@ -87,7 +60,4 @@ internal static class PageLayoutPlan
 
         return status;
     }
-
-    private static string? AgentImage(V1Pod pod) => (pod.Spec.InitContainers ?? []).Concat(pod.Spec.Containers)
-        .FirstOrDefault(c => c.Name is Names.Agent or Names.Compute or StreamNames.Reader)?.Image;
 }

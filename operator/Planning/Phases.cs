@@ -54,6 +54,7 @@ public static class Phases
         ["PodSecurity"] = "pod security",
         [PointInTimePlan.Failed] = "replica",
         ["QuotaExceeded"] = "quota",
+        [OldReleasePlan.TooOld] = "old release",
         ["RestoreFailed"] = "restore",
         ["RestoreDiffers"] = "restore",
         ["ReplicaFails"] = "replica",

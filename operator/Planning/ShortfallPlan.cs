@@ -10,8 +10,6 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Whether a cluster has reached its spec. One that sleeps, or wakes for a client, has.</summary>
 internal static class ShortfallPlan
 {
-    /// <param name="draft">The finished plan.</param>
-    /// <param name="conditions">The cluster's other conditions.</param>
     /// <returns>Null when it has, and when it is being deleted.</returns>
     public static Shortfall? Of(PlanDraft draft, IReadOnlyList<V1Condition> conditions)
     {

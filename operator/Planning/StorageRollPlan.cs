@@ -41,8 +41,7 @@ internal static class StorageRollPlan
             return;
         }
 
-        // A disk that is lost while some pods run release 33c64ee becomes a member only after the last of them is upgraded.
-        var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o))
+        var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups))
             && !BranchHostPlan.AwaitsOthers(draft, c) && PageLayoutPlan.MayRestart(draft, c));
         if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
@@ -50,13 +49,5 @@ internal static class StorageRollPlan
                 next.Pod!, $"{next.Name} is replaced to match the spec; all others are complete",
                 new PlannedEvent(false, "StorageUpgrading", $"{next.Name} is replaced to match the spec"));
         }
-    }
-
-    private static bool AwaitsConfiguration(PlanDraft draft, CopyState copy)
-    {
-        var segments = Enumerable.Range(0, draft.Groups).Select(copy.Segment).ToList();
-        int learners = segments.Count(s => s is { State: SegmentStates.Repairing, Membership: MembershipStates.Learner });
-        return copy.IsReady && learners > 0 && learners + segments.Count(s => s?.State == SegmentStates.Complete) == draft.Groups
-            && draft.Copies.Any(c => c.Segment(0) is { Membership: null });
     }
 }

@@ -142,7 +142,6 @@ public sealed record VerifyPlan(VerifyStatus? Status)
         VerifyPlan Fail(string why) => Finish(view, status, restore, why);
     }
 
-    /// <param name="view">What is observed.</param>
     /// <param name="status">Of the running test restore.</param>
     /// <param name="restore">Its recovery target; null: none was found.</param>
     /// <param name="failure">Why it failed; null: it succeeded.</param>

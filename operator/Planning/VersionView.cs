@@ -14,7 +14,6 @@ internal static class VersionView
     /// <summary>The cluster with the version of its current volume.</summary>
     /// <param name="cluster">As it is in the API.</param>
     /// <param name="claims">Those of its current volume.</param>
-    /// <param name="options">Has the default images.</param>
     public static DatabaseCluster Of(DatabaseCluster cluster, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
 
         // Without a status no image is known for retained volumes, and RetainedVolumesPlan asks for their version.

@@ -119,7 +119,6 @@ public sealed class ClusterReconciler(
                 return signer.IssueForHosts(hosts, time.GetUtcNow(), CertificateAuthority.Lifetime);
             },
             Pods = pods,
-            DependentPods = cluster.Spec.Storage.PageCopies is null ? [] : caches.DependentPods(key),
             HistoryPods = caches.Pods.OwnedBy(ObjectCaches.HistoryPartsKey(key)),
             Claims = caches.Claims.OwnedBy(key),
             Secrets = caches.Secrets.OwnedBy(key),

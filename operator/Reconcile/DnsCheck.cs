@@ -12,10 +12,7 @@ namespace Redoubt.Operator.Reconcile;
 /// Finds out whether DNS serves a name that only an EndpointSlice has, as that of a copy in a pool. kube-dns does not. It publishes such a
 /// name for the cluster that is about to enter a pool, and looks it up. One success holds for all clusters.
 /// </summary>
-/// <param name="api">Takes the EndpointSlice.</param>
 /// <param name="lookUp">Null: the operator runs outside Kubernetes, and cannot tell.</param>
-/// <param name="time">The clock.</param>
-/// <param name="stop">Ends all checks.</param>
 public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, CancellationToken stop)
 {
     /// <summary>Reserved for documentation (RFC 5737). Nothing connects to it.</summary>

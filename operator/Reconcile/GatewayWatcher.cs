@@ -13,9 +13,6 @@ namespace Redoubt.Operator.Reconcile;
 /// Keeps a long poll open at each gateway of a cluster whose primary has no pod, or is about to lose it. A gateway answers it as soon
 /// as a client waits.
 /// </summary>
-/// <param name="http">Reaches the pods.</param>
-/// <param name="time">The clock.</param>
-/// <param name="stop">Ends all polls.</param>
 public sealed class GatewayWatcher(HttpClient http, TimeProvider time, CancellationToken stop)
 {
     private const int WaitSeconds = 20;

@@ -93,19 +93,18 @@ public sealed class MembershipController(
             var shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);
             var wanted = WantedLayout(cluster, pods.Key, shape);
             bool hasLayout = new Reconfiguration(shape, []) { Layout = wanted }.HasLayout(record);
-            bool isHeld = !hasLayout && !record.IsDivided() && IsHeld(key, reports);
-            bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null) || (!hasLayout && !isHeld)
+            bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null) || !hasLayout
                 || segments.Exists(s => !IsRecorded(s, record, exactly: false));
             if (isUnsettled || segments.Exists(s => !IsRecorded(s, record, exactly: true)))
             {
                 var disks = CopyDisks.Of(key.Name, pods.Key, shape.Copies, caches.Claims.OwnedBy(key), caches.Pods.OwnedBy(key));
-                var layout = isHeld || record is null ? null : wanted;
+                var layout = record is null ? null : wanted;
                 await IssueAsync(
                     cluster, pods.Key, disks.ConvertAll(copy => EndpointsOf(copy, pods)), shape, layout, volume, record?.Generation ?? 0,
                     cancel);
             }
 
-            pauses.Add(isUnsettled ? Poll : isHeld || copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
+            pauses.Add(isUnsettled ? Poll : copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
         }
 
         return pauses.Min();
@@ -124,9 +123,6 @@ public sealed class MembershipController(
         cluster.Spec is { Paused: false, Storage: var spec } && generation == Names.StorageGeneration(cluster)
         && (shape.Groups == spec.Groups || spec.Groups > 1)
         && PageLayoutPlan.Refusal(spec, spec.Groups) is null ? PageLayoutPlan.Wanted(spec) : null;
-
-    private bool IsHeld(ObjectKey key, IReadOnlyDictionary<string, PodReport> reports) =>
-        PageLayoutPlan.Hold(caches.Pods.OwnedBy(key).Concat(caches.DependentPods(key)), reports) is not null;
 
     private async Task IssueAsync(
         DatabaseCluster cluster, int generation, List<CopyEndpoints> copies, VolumeShape shape, PageLayout? layout, string volume,

@@ -13,10 +13,7 @@ namespace Redoubt.Operator.Reconcile;
 /// The issuer's record of one volume, in a ConfigMap. It is read from the API server and never from a cache, and replaced only at the
 /// resource version that was read: of two operators that both believe they lead, one issues a generation.
 /// </summary>
-/// <param name="api">The API server.</param>
-/// <param name="cluster">Owns the ConfigMap.</param>
 /// <param name="storageGeneration">Which of the cluster's volumes.</param>
-/// <param name="volume">Its id.</param>
 public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int storageGeneration, string volume) : IConfigurationStore
 {
     private const string Key = "membership.json";

@@ -280,13 +280,6 @@ public sealed class ObjectCaches
     public IReadOnlyList<V1PersistentVolume> VolumesOf(ObjectKey cluster) =>
         [.. Claims.OwnedBy(cluster).Select(c => Volumes.Get(new ObjectKey("", c.Spec.VolumeName ?? ""))).OfType<V1PersistentVolume>()];
 
-    /// <summary>The pods of a cluster's branches and streams.</summary>
-    public IReadOnlyList<V1Pod> DependentPods(ObjectKey cluster) =>
-    [
-        .. Branches.OwnedBy(cluster).Select(branch => PartsKey(ObjectKey.Of(branch)))
-            .Concat(Streams.OwnedBy(cluster).Select(stream => StreamPartsKey(ObjectKey.Of(stream)))).SelectMany(Pods.OwnedBy),
-    ];
-
     /// <summary>The cached object of a kind that the operator applies; null when there is none or the kind is not watched.</summary>
     public IKubernetesObject<V1ObjectMeta>? Find(IKubernetesObject<V1ObjectMeta> like)
     {

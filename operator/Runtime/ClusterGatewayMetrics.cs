@@ -20,7 +20,6 @@ public sealed class ClusterGatewayMetrics(IMetricFactory factory)
 
     public IEnumerable<Gauge> Gauges => [_ready, _outdated, _sleeping];
 
-    /// <param name="cluster">The cluster.</param>
     /// <param name="status">Null when the cluster is gone.</param>
     public void Set(ObjectKey cluster, DatabaseClusterStatus? status)
     {

@@ -3,7 +3,6 @@ using Grpc.Core;
 namespace Redoubt.Operator.Runtime;
 
 /// <summary>Takes clusters from a queue and reconciles them. A failure backs off, and is logged now and then.</summary>
-/// <param name="queue">Clusters that want work.</param>
 /// <param name="repeats">Decides which failures are logged.</param>
 /// <param name="reconcile">Returns when to look again though nothing changes.</param>
 /// <param name="failed">Logs the cluster, the error, and how often it has occurred.</param>

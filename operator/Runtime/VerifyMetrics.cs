@@ -14,7 +14,6 @@ public sealed class VerifyMetrics(IMetricFactory factory)
     /// <summary>All of the above.</summary>
     public IEnumerable<Gauge> Gauges => [Failed, Deadline, LastSuccess, Duration];
 
-    /// <param name="cluster">Whose archive is verified.</param>
     /// <param name="status">Null removes its series.</param>
     /// <param name="timeout">How long a test restore may take.</param>
     public void Set(ObjectKey cluster, VerifyStatus? status, TimeSpan timeout)

@@ -9,7 +9,6 @@ namespace Redoubt.Archive;
 /// </summary>
 /// <remarks>All methods throw <see cref="Stores.ObjectStoreException"/> when the store is away, and <see cref="ArchiveException"/>
 /// when the key does not fit.</remarks>
-/// <param name="archive">Of the volume.</param>
 public sealed class ArchiveAudit(VolumeArchive archive)
 {
     private const int NamesPerRequest = 1000;
@@ -25,7 +24,6 @@ public sealed class ArchiveAudit(VolumeArchive archive)
     /// <summary>Finds the window of the volume, or the window as far as one group's objects decide it.</summary>
     /// <param name="only">The group; null: all.</param>
     /// <param name="archived">That group's log is known to have been archived up to here; 0: not known.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task<AuditResult> RunAsync(int? only, ulong archived, CancellationToken cancellation)
     {
         var (bases, groupCount) = await CompleteBasesAsync(cancellation).ConfigureAwait(false);

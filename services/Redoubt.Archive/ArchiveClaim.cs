@@ -6,7 +6,6 @@ namespace Redoubt.Archive;
 /// An empty object that a writer stores before it adds anything under an epoch. It ties the archive to one history of the volume, because
 /// only the disks of that history have its token (docs/decisions/0225).
 /// </summary>
-/// <param name="Group">Protection group.</param>
 /// <param name="Sequence">Above those of all claims that its writer has seen.</param>
 /// <param name="Epoch">Of the newest truncation that its writer knew.</param>
 /// <param name="Token">Random.</param>

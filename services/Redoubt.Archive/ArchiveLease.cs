@@ -9,8 +9,6 @@ namespace Redoubt.Archive;
 /// released, as its holder may only be restarting; it expires. A holder with read-only credentials has none, and relies on
 /// <see cref="ArchiveRetention.Grace"/>. A renewal that fails, or comes too late, is reported (docs/decisions/0273).
 /// </summary>
-/// <param name="archive">Of the volume.</param>
-/// <param name="time">The clock.</param>
 public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
 {
     /// <summary>A lease expires this long after it was last renewed.</summary>

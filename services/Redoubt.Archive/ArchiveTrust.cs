@@ -7,8 +7,6 @@ namespace Redoubt.Archive;
 /// a gap may be of another history, and every base backup of theirs after it may have packs of both (docs/decisions/0225).
 /// </summary>
 /// <remarks>A pack's LSN does not show where it came from: a base backup that finds no newer page for it gives it its own.</remarks>
-/// <param name="archive">Of the volume.</param>
-/// <param name="audit">Has the listings.</param>
 internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
 {
     private readonly Dictionary<int, ulong?> _unbrokenTo = [];

@@ -9,10 +9,7 @@ namespace Redoubt.Archive;
 /// A merged object is what the writer would have stored had it waited: every release reads it. The small ones are deleted after a
 /// grace period, once the merged one has been read back.
 /// </summary>
-/// <param name="archive">Of the volume.</param>
-/// <param name="group">Protection group.</param>
 /// <param name="from">LSN from which on log is merged.</param>
-/// <param name="time">Measures the grace period.</param>
 public sealed class LogMerger(VolumeArchive archive, int group, ulong from, TimeProvider time)
 {
     /// <summary>Default of <see cref="RunLength"/>.</summary>

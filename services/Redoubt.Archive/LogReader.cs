@@ -7,12 +7,9 @@ namespace Redoubt.Archive;
 public static class LogReader
 {
     /// <summary>The objects that continue the log, with their frames. The first may begin earlier, and they may overlap.</summary>
-    /// <param name="archive">Of the volume.</param>
-    /// <param name="group">Protection group.</param>
     /// <param name="from">LSN up to which the caller has the log.</param>
     /// <param name="until">The last object is the first one that is complete at this volume LSN.</param>
     /// <param name="ahead">Bounds on the reads in flight.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="ArchiveException">Log is missing or damaged.</exception>
     /// <exception cref="ObjectStoreException">The store fails.</exception>
     public static async IAsyncEnumerable<(LogObject Piece, ReadOnlyMemory<byte> Frames)> ReadAsync(

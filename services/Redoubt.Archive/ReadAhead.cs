@@ -18,10 +18,7 @@ public sealed record ReadAhead(int Requests, long Bytes)
     /// Each item with its read, which may still run or have failed. An error of <paramref name="items"/> is thrown after the items
     /// before it. Reads that were not handed out are cancelled when the enumeration ends.
     /// </summary>
-    /// <param name="items">What to read.</param>
     /// <param name="bytesOf">Memory that the result for an item takes.</param>
-    /// <param name="read">Starts a read.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async IAsyncEnumerable<(TItem Item, Task<TResult> Read)> ReadAsync<TItem, TResult>(
         IAsyncEnumerable<TItem> items,
         Func<TItem, long> bytesOf,

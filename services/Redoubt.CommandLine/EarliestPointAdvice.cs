@@ -6,22 +6,24 @@ namespace Redoubt.CommandLine;
 /// <summary>Completes the refusal of a branch or a replica at a point that is too old.</summary>
 internal static partial class EarliestPointAdvice
 {
-    /// <summary>Adds the user's own command, with the earliest point that the refusal names. Any other message stays as it is.</summary>
+    /// <summary>Adds the user's own command, with the earliest point that the refusal names. Any other failure stays as it is.</summary>
     /// <param name="refusal">What the command failed with.</param>
     /// <param name="program">As the user types it.</param>
     /// <param name="arguments">All are repeated: without its script, for example, a branch would not be masked.</param>
-    public static string AddTo(string refusal, string program, IEnumerable<string> arguments)
+    public static CliException AddTo(CliException refusal, string program, IEnumerable<string> arguments)
     {
         List<string> words = [.. arguments];
         int at = words.FindIndex(word => word.Split('=')[0] is "--at" or "--as-of");
-        if (at < 0 || !words.Exists(word => word is "branch" or "replica") || Earliest().Match(refusal) is not { Success: true } found)
+        var found = Earliest().Match(refusal.Message);
+        if (at < 0 || !words.Exists(word => word is "branch" or "replica") || !found.Success)
         {
             return refusal;
         }
 
         string option = words[at].Split('=')[0];
         string[] again = [.. words.Take(at), option, found.Groups[1].Value, .. words.Skip(at + (words[at] == option ? 2 : 1))];
-        return $"{refusal.TrimEnd('.')}. To use the earliest point: {program} {string.Join(' ', again.Select(UserText.ShellWord))}";
+        string line = $"{program} {string.Join(' ', again.Select(UserText.ShellWord))}";
+        return new CliException($"{refusal.Message.TrimEnd('.')}. To use the earliest point: {line}", refusal.ExitCode);
     }
 
     [GeneratedRegex("the earliest point for a (?:branch|replica) is ([0-9A-F]+/[0-9A-F]+)")]

@@ -20,12 +20,11 @@ internal static class Typo
     public static string NoCommand(string word, string parent, IEnumerable<string> known) =>
         $"There is no command {$"{parent} {Shown(word)}".TrimStart()}{Suggestion(word, known)}";
 
-    public static string NoOption(string word, string command, IEnumerable<Option> known)
+    public static string NoOption(string word, Command command)
     {
         string name = word.Split('=')[0];
-        var names = known.Where(option => !option.Hidden).SelectMany(option => option.Aliases.Prepend(option.Name));
-        return $"There is no option {Shown(name)}{(command.Length > 0 ? $" for {command}" : "")}"
-            + Suggestion(name, names.Where(other => other is ['-', '-', ..]));
+        string place = command.Path() is [_, ..] path ? $" for {path}" : "";
+        return $"There is no option {Shown(name)}{place}{Suggestion(name, command.OptionNames())}";
     }
 
     /// <summary>Such as " (did you mean status?)"; empty when nothing is close.</summary>

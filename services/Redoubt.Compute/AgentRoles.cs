@@ -22,7 +22,6 @@ internal sealed class AgentRoles(
 
     /// <param name="storage">The connections of a process that starts as a replica.</param>
     /// <param name="promoted">Completes with a port when such a process shall become the primary.</param>
-    /// <param name="stop">Ends the present agent.</param>
     /// <returns>The exit status.</returns>
     public async Task<int> RunAsync(IReadOnlyList<StorageProcess> storage, Task<int> promoted, CancellationToken stop)
     {

@@ -27,8 +27,6 @@ internal interface ISessions : IAsyncDisposable
     Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query);
 
     /// <summary>Drains the sessions of a route, which is not ready any more.</summary>
-    /// <param name="route">The route.</param>
-    /// <param name="request">What its primary asks for.</param>
     /// <param name="cancellation">Signalled when the primary gives the drain up or its link is lost.</param>
     /// <returns>How many sessions keep their backend or wait for one.</returns>
     Task<int> DrainAsync(Route route, DrainRequest request, CancellationToken cancellation);

@@ -16,10 +16,12 @@ internal sealed class LogLimit
         {
             if (Environment.TickCount64 >= _windowEnd)
             {
-                (_windowEnd, _used) = (Environment.TickCount64 + WindowMs, 0);
+                _windowEnd = Environment.TickCount64 + WindowMs;
+                _used = 0;
             }
 
-            return _used < Messages && ++_used > 0;
+            _used = Math.Min(_used + 1, Messages + 1);
+            return _used <= Messages;
         }
     }
 }

@@ -4,7 +4,6 @@ using Redoubt.Control.Status;
 namespace Redoubt.Gateway;
 
 /// <summary>The pools of all routes at one time, without a bound on their number.</summary>
-/// <param name="IsOn">Whether any route pools.</param>
 /// <param name="Pools">One for each route, database and role.</param>
 /// <param name="Pinned">In no order.</param>
 internal sealed record PoolStatus(bool IsOn, List<PoolReport> Pools, List<PinnedSession> Pinned)

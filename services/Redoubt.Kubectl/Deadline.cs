@@ -25,8 +25,9 @@ internal sealed class Deadline : IDisposable
     /// <summary>The same length of time from now, for one piece of work of a verb that runs until it is ended.</summary>
     public Deadline Anew(CancellationToken interrupt) => new(_limit, interrupt);
 
-    /// <summary>The beginning of the sentence that reports a timeout, without a full stop.</summary>
-    public string Missed(string awaited) => $"Timed out after {Duration.Format(_limit)} (--timeout) waiting for {awaited}";
+    /// <summary>The failure of a wait that has reached the deadline.</summary>
+    public CliException Missed(string awaited, string? advice = null) =>
+        new($"Timed out after {Duration.Format(_limit)} (--timeout) waiting for {awaited}", advice, FailureCode.Timeout);
 
     public void Dispose() => _source.Dispose();
 }

@@ -6,8 +6,6 @@ namespace Redoubt.Processes;
 public static class Plural
 {
     /// <summary>A number with its noun: <c>1 copy</c>, <c>6 copies</c>.</summary>
-    /// <param name="count">The number.</param>
-    /// <param name="one">The noun's singular.</param>
     /// <param name="many">Its plural; null when that only adds an s.</param>
     public static string Of(long count, string one, string? many = null) =>
         string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? one : many ?? one + "s")}");

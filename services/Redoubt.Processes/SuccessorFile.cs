@@ -36,7 +36,7 @@ internal sealed record SuccessorFile(string Volume, DateTimeOffset? Since)
         {
             if (Read(folder)?.Volume != Volume)
             {
-                DurableFile.Replace(PathIn(folder), Encoding.UTF8.GetBytes(FormattableString.Invariant($"{Volume}\n{Since:O}\n")));
+                WholeFile.Replace(PathIn(folder), FormattableString.Invariant($"{Volume}\n{Since:O}\n"), isDurable: true);
             }
         }
     }

@@ -7,14 +7,12 @@ namespace Redoubt.Protocol;
 public static class Counters
 {
     /// <summary>True when the counters have seen a record of group 0. Older ones would give out transaction ids again.</summary>
-    /// <param name="control">The counters.</param>
     /// <param name="recordEnd">End of that record. The positions of an import are no LSNs.</param>
     public static bool Cover(ControlState control, ulong recordEnd) =>
         recordEnd < VdlRecovery.FirstRecord || control.Lsn.Value >= recordEnd;
 
     /// <summary>True inside the import of a major upgrade: after its first item, and before the LSN of its counters.</summary>
     /// <param name="control">The counters at an LSN.</param>
-    /// <param name="version">The volume's.</param>
     /// <param name="lsn">That LSN.</param>
     /// <param name="groupEnd">End of the last entry of group 0 there.</param>
     public static bool AreInsideUpgrade(ControlState control, PgVersion version, ulong lsn, ulong groupEnd) =>

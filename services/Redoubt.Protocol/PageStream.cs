@@ -12,7 +12,7 @@ namespace Redoubt.Protocol;
 /// Little-endian. Request: u32 length of what follows, u32 number, u64 epoch, u64 read point, u64 complete at, u8 flags (1: the next 24 bytes are
 /// a trace id and a span id; 2: the reply may be packed; 4: it may report the disk wait), 24 bytes, n × <see cref="PageKey.EncodedLength"/> bytes of keys. Reply: u32 length of what follows, u32 number of the request,
 /// u16 status, u16 disk wait (<see cref="WriteDiskWait"/>; 0 unless asked for, and up to release 0.4.0), then n × 8192 bytes (status 0; zeros for a page without a version) or a sentence (status 1), or for each page a u16 length and
-/// so many bytes as <see cref="PackedPage"/> has them (status 2; no bytes for a page without a version). Segments of release 0.1.0 never pack.
+/// so many bytes as <see cref="PackedPage"/> has them (status 2; no bytes for a page without a version).
 /// </remarks>
 public static class PageStream
 {

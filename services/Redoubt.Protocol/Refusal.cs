@@ -66,7 +66,7 @@ public enum Refusal
     /// <summary>Too few copies answer. What was asked may have happened or not.</summary>
     NoQuorum,
 
-    /// <summary>A copy runs a release that cannot do it.</summary>
+    /// <summary>The caller or the copy runs a release before <see cref="Releases.Oldest"/>.</summary>
     OlderRelease,
 
     /// <summary>It does not hold the page's partition.</summary>

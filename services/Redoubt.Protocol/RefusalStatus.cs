@@ -19,7 +19,7 @@ public static class RefusalStatus
         return Enum.GetValues<Refusal>().FirstOrDefault(r => r != Protocol.Refusal.Unknown && NameOf(r) == name);
     }
 
-    /// <summary>If a branch was refused because its point is too old: the earliest LSN for one. Release 0.3.0 sends none.</summary>
+    /// <summary>If a branch was refused because its point is too old: the earliest LSN for one.</summary>
     public static ulong? Earliest(this RpcException error) =>
         ulong.TryParse(error.Trailers.GetValue(EarliestTrailer), CultureInfo.InvariantCulture, out ulong lsn) ? lsn : null;
 

@@ -3,7 +3,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol;
 
 /// <summary>Where a node of a pool has its tenants. A folder's name says whose it is, so no damaged file can hide that.</summary>
-/// <param name="node">The node's data directory.</param>
 internal sealed class TenantFolders(string node)
 {
     public string Tenants => Path.Combine(node, "tenants");

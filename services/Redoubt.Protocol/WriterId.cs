@@ -6,7 +6,6 @@ namespace Redoubt.Protocol;
 /// Who opens a volume, as segments store it with the epoch: <c>NAME</c>, or <c>NAME#TURN@CLUSTER</c> under the operator, which numbers
 /// the primaries of a cluster. A writer that finds a later turn there has been replaced, and opens no epoch.
 /// </summary>
-/// <param name="Name">Name of the process.</param>
 /// <param name="Turn">Its number among the primaries of the cluster; 0: it has none.</param>
 /// <param name="Cluster">UID of the cluster. A cluster that takes up retained volumes counts from 1 again.</param>
 public sealed record WriterId(string Name, long Turn = 0, string Cluster = "")

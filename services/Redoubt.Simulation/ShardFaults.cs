@@ -7,10 +7,7 @@ namespace Redoubt.Simulation;
 /// <summary>A user who keeps changing the layout of pages, and the loss of a zone and one more disk.</summary>
 /// <param name="processes">Of the schedule, as the next three.</param>
 /// <param name="issuer">Gets the layout.</param>
-/// <param name="time">The clock.</param>
-/// <param name="random">Chance.</param>
 /// <param name="mayStrike">True while faults are injected, and no copy moves.</param>
-/// <param name="start">Starts a process.</param>
 internal sealed class ShardFaults(
     StorageNodes processes, Issuer issuer, SimulatedTime time, Random random, Func<bool> mayStrike, Action<StorageNode> start)
 {

@@ -5,7 +5,6 @@ namespace Redoubt.Streaming;
 /// <summary>The stream cannot go on now. It starts over from the destination's position.</summary>
 /// <param name="reason">One of <see cref="StreamReasons"/>.</param>
 /// <param name="message">One sentence that says what is wrong and what to do.</param>
-/// <param name="inner">The cause.</param>
 internal sealed class StreamException(string reason, string message, Exception? inner = null) : Exception(message, inner)
 {
     public string Reason => reason;

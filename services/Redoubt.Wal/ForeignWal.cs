@@ -24,7 +24,6 @@ public static class ForeignWal
     private const int TimelinesAt = 8;
 
     /// <summary>The counters at the redo point of a running server's last checkpoint. Its files must be copied afterwards.</summary>
-    /// <param name="version">The server's.</param>
     /// <param name="pgControl">Its <c>global/pg_control</c>, read during a backup.</param>
     /// <exception cref="WalFormatException">The file is torn, or of another version or build.</exception>
     public static ControlState Begin(PgVersion version, ReadOnlySpan<byte> pgControl)

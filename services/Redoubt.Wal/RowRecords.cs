@@ -57,7 +57,6 @@ public static class RowRecords
     /// <summary>The content of a transactional message (<c>xl_logical_message</c>); empty unless it has a prefix.</summary>
     /// <param name="record">Of <see cref="RmgrId.LogicalMessage"/>.</param>
     /// <param name="prefix">With its closing zero.</param>
-    /// <param name="database">Where it was emitted.</param>
     /// <exception cref="WalFormatException">The record's inside contradicts itself.</exception>
     public static ReadOnlySpan<byte> MessageOf(in WalRecord record, ReadOnlySpan<byte> prefix, out uint database)
     {

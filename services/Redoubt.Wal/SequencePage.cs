@@ -56,7 +56,6 @@ public static class SequencePage
 
     /// <summary>The record that <c>setval</c> would write for a tuple.</summary>
     /// <param name="control">State at the end of the WAL, which it continues.</param>
-    /// <param name="rel">The sequence's file.</param>
     /// <param name="tuple">From <see cref="ExactTuple"/>.</param>
     public static MadeRecord Record(ControlState control, in RelFileLocator rel, byte[] tuple)
     {

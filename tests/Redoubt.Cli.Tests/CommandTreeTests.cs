@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Shell;
-using Redoubt.Local;
+using Redoubt.CommandLine;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cli.Tests;
 
@@ -19,10 +20,11 @@ public sealed partial class CommandTreeTests : IDisposable
     [Fact]
     public void Help_names_the_program_has_an_example_and_gives_a_default_once()
     {
-        foreach (var (words, _) in CommandTree.Walk(CommandTree.Create()))
+        foreach (var words in CommandTree.Create(ToolCommands.Create).Walk().Select(command => command.Words()))
         {
             using var output = new StringWriter();
-            Assert.Equal(0, CommandTree.Parse([.. words, "--help"]).Invoke(new InvocationConfiguration { Output = output }));
+            var parsed = CommandTree.Parse([.. words, "--help"], ToolCommands.Create);
+            Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = output }));
             string help = output.ToString();
             Assert.Contains(string.Join(' ', ["Usage: ./redoubt", .. words]), help, StringComparison.Ordinal);
             Assert.Contains(string.Join(' ', ["Example: ./redoubt", .. words]), help, StringComparison.Ordinal);
@@ -42,8 +44,10 @@ public sealed partial class CommandTreeTests : IDisposable
         ];
         var unguarded = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         var unforeseen = new List<string>();
-        foreach (var (words, command) in CommandTree.Walk(CommandTree.Create()).Where(node => node.Command.Subcommands.Count == 0))
+        var commands = CommandTree.Create(ToolCommands.Create).Walk().Where(command => command.Subcommands.Count == 0);
+        foreach (var command in commands)
         {
+            string[] words = command.Words();
             bool runs = !LongRunning.Any(name => $"{string.Join(' ', words)} ".StartsWith(name + ' ', StringComparison.Ordinal));
             Symbol[] symbols = [.. command.Arguments, .. command.Options.Where(option => option.Arity.MinimumNumberOfValues > 0)];
             foreach (var (symbol, value) in symbols.SelectMany(symbol => values.Select(value => (symbol, value))))
@@ -52,11 +56,11 @@ public sealed partial class CommandTreeTests : IDisposable
                 using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
                 var thrown = await Record.ExceptionAsync(async () =>
                 {
-                    var parsed = CommandTree.Parse(arguments);
+                    var parsed = CommandTree.Parse(arguments, ToolCommands.Create);
                     _ = runs ? await parsed.InvokeAsync(unguarded, deadline.Token) : 0;
                 });
                 Assert.False(deadline.IsCancellationRequested, $"{string.Join(' ', words)} did not end; is it {nameof(LongRunning)}?");
-                if (thrown is not null && Failure.Foreseen(thrown) is null)
+                if (thrown is not null && CliException.Foreseen(thrown) is null)
                 {
                     unforeseen.Add($"{string.Join(' ', words)} {symbol.Name} {value[..Math.Min(value.Length, 40)]}: {thrown}");
                 }
@@ -69,9 +73,9 @@ public sealed partial class CommandTreeTests : IDisposable
     [Fact]
     public void An_unforeseen_exception_is_one_sentence_and_its_trace_is_in_a_file()
     {
-        using var error = new StringWriter();
-        Assert.Equal(1, Failure.Report(Assert.Throws<InvalidOperationException>(() => Array.Empty<int>().Max()), error));
-        string trace = Assert.Single(error.ToString().TrimEnd().Split('\n')).Split("the trace in ")[1];
+        var failure = Failure.Of(Assert.Throws<InvalidOperationException>(() => Array.Empty<int>().Max()));
+        Assert.Equal((1, FailureCode.Internal), (failure.ExitCode, failure.Code));
+        string trace = Assert.Single(Failure.Sentence(failure).Split('\n')).Split("the trace in ")[1];
         Assert.Contains(nameof(CommandTreeTests), File.ReadAllText(trace), StringComparison.Ordinal);
         File.Delete(trace);
     }

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Redoubt.Cli.Shell;
 using Redoubt.Local.Clusters;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cli.Tests;
 
@@ -46,7 +48,7 @@ public sealed class UsageTests : IDisposable
     public void Every_command_has_help_with_an_example(string command)
     {
         using StringWriter output = new(), error = new();
-        int status = CommandTree.Parse([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"])
+        int status = CommandTree.Parse([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"], ToolCommands.Create)
             .Invoke(new InvocationConfiguration { Output = output, Error = error });
         Assert.Equal((0, ""), (status, error.ToString()));
         Assert.Contains("Example: ./redoubt " + command, output.ToString(), StringComparison.Ordinal);
@@ -68,7 +70,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("up --postgres 16", "17, 18 or 19")]
     [InlineData("bindir --postgres 16", "17, 18 or 19")]
     [InlineData("up --port 99999", "1 to 65535")]
-    [InlineData("up --port abc", "'abc' for option '--port'. See ./redoubt up --help")]
+    [InlineData("up --port abc", "'abc' for option '--port'; see ./redoubt up --help")]
     [InlineData("up --groups 0", "1 to 64")]
     [InlineData("up --name Not/Good", "lower-case letters")]
     [InlineData("up -f /nowhere/cluster.yaml", "'/nowhere/cluster.yaml' cannot be read")]
@@ -172,6 +174,33 @@ public sealed class UsageTests : IDisposable
         var run = await CommandLine.RunAsync(_home, command.Split(' '));
         Assert.Equal((1, ""), (run.ExitCode, run.Output));
         Assert.Contains("./redoubt up", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("status -o json", 1, "NotFound", "There is no cluster in", "make one with ./redoubt up")]
+    [InlineData("branch list --output=json --name stopped", 1, "NotRunning", "is not running", "./redoubt up --name stopped")]
+    [InlineData("history -ojson", 1, "NotFound", "There is no cluster in", "make one with ./redoubt up")]
+    [InlineData("branch craete dev -o json", 2, "WrongUsage", "did you mean create?", "see ./redoubt branch --help")]
+    public async Task A_failure_under_o_json_is_one_document(string line, int exitCode, string code, string message, string advice)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_home, "stopped")).FullName;
+        new ClusterSpec { Name = "stopped", Volume = Guid.NewGuid() }.Save(Path.Combine(folder, "cluster.json"));
+
+        var run = await CommandLine.RunAsync(_home, line.Split(' '));
+
+        var error = Assert.Single(JsonNode.Parse(run.Output)!.AsObject(), member => member.Key == "error").Value!;
+        Assert.Equal((exitCode, code), (run.ExitCode, (string?)error["code"]));
+        Assert.Contains(message, (string?)error["message"], StringComparison.Ordinal);
+        Assert.EndsWith(advice, (string?)error["advice"], StringComparison.Ordinal);
+        Assert.Equal($"{error["message"]}; {error["advice"]}\n", run.Error);
+    }
+
+    [Fact]
+    public void A_report_keeps_its_members_beside_the_error()
+    {
+        var failure = new CliException("Source and target differ", "start again.") { Report = """{"differences": ["orders"]}""" };
+        var document = JsonNode.Parse(Redoubt.CommandLine.Failure.Json(failure, text => text))!;
+        Assert.Equal(("orders", "Failed"), ((string?)document["differences"]![0], (string?)document["error"]!["code"]));
     }
 
     [Fact]

@@ -19,6 +19,6 @@ public sealed class SpellingCommandTests
         await clusters.OnAsync("source", "branch", "create", "dev");
         Assert.Contains(clusters.Archive, await clusters.OnAsync("source", "branch", "backup", "dev"), StringComparison.Ordinal);
         await clusters.OnAsync("source", "branch", "backup", "dev", "--off");
-        Assert.DoesNotContain("backup", await clusters.OnAsync("source", "branch", "list"), StringComparison.Ordinal);
+        Assert.DoesNotContain("backup", await clusters.OnAsync("source", "branch", "list"), StringComparison.OrdinalIgnoreCase);
     }
 }

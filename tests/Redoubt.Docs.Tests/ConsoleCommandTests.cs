@@ -20,12 +20,10 @@ public sealed class ConsoleCommandTests
     [Fact]
     public void The_plugin_parses_every_command_of_its_own()
     {
-        var grammar = Programs.Plugin;
         var all = CommandTemplates.Of(new("kubectl redoubt", "shop", ["-n", "prod"], IsKubernetes: true)).Values;
         foreach (string[] words in all.Where(words => words[1] == "redoubt"))
         {
-            var (parsed, verb, others) = grammar.Parse([.. words[2..].Select(Filled)]);
-            Assert.True(verb is not null && parsed.Errors.Count == 0 && !others.Any(word => word[0] == '-'), string.Join(' ', words));
+            Assert.Empty(Programs.Plugin.Accept([.. words[2..].Select(Filled)]).Errors);
         }
     }
 

@@ -61,6 +61,7 @@ public sealed partial class ReleaseTests
     [InlineData("Redoubt.Operator")]
     [InlineData("Redoubt.Storage")]
     [InlineData("Redoubt.Stream")]
+    [InlineData("Redoubt.Tools")]
     [InlineData("kubectl-redoubt")]
     public void The_third_party_notices_name_every_package_that_is_shipped(string program)
     {

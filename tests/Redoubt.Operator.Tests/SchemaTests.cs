@@ -69,13 +69,6 @@ public sealed class SchemaTests
         Assert.All(messages, m => Assert.Matches("write|remove|choose|make", m));
     }
 
-    [Fact]
-    public void The_chart_installs_the_same_custom_resources()
-    {
-        string[] Files(params string[] folder) => [.. Directory.GetFiles(Repository.PathOf(folder)).Order(StringComparer.Ordinal).Select(f => $"{Path.GetFileName(f)}: {File.ReadAllText(f)}")];
-        Assert.Equal(Files("crds"), Files("charts", "redoubt", "crds"));
-    }
-
     private static void Compare(string path, JsonObject schema, Type type, List<string> differences)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;

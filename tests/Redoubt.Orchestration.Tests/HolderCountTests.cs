@@ -41,11 +41,6 @@ public sealed class HolderCountTests
         Assert.Empty(Of(copy => copy < 2 ? Report(copy, Snapshot) : Report(copy)).Others);
 
     [Fact]
-    public void An_older_release_counts_by_the_number_of_branches_that_it_lacks() => Assert.Equal(
-        "a branch has 2 current holders (incomplete on s4)",
-        Of(copy => Report(copy) with { Holdings = null, Branches = new(1, 0, copy == 4 ? 1 : 0, 0) }).Shortage);
-
-    [Fact]
     public void The_last_copies_of_unarchived_WAL_cannot_be_spared()
     {
         var archive = new ArchiveReport { End = "0/200", LagMs = 60_000 };

@@ -15,7 +15,6 @@ public sealed class StorageClientTests
     [Theory]
     [InlineData(StatusCode.Unavailable)]
     [InlineData(StatusCode.Internal)]
-    [InlineData(StatusCode.Unimplemented)]
     public async Task A_call_goes_to_the_next_process_and_stays_with_the_one_that_answers(StatusCode first)
     {
         List<int> asked = [];
@@ -30,10 +29,8 @@ public sealed class StorageClientTests
     [Theory]
     [InlineData(StatusCode.OutOfRange, StatusCode.OK, StatusCode.OutOfRange, false, false)]
     [InlineData(StatusCode.Unavailable, StatusCode.OutOfRange, StatusCode.OutOfRange, false, true)]
-    [InlineData(StatusCode.Unavailable, StatusCode.Unimplemented, StatusCode.Unavailable, true, true)]
     [InlineData(StatusCode.DeadlineExceeded, StatusCode.Unavailable, StatusCode.DeadlineExceeded, true, true)]
     [InlineData(StatusCode.Internal, StatusCode.DataLoss, StatusCode.Internal, true, true)]
-    [InlineData(StatusCode.Unimplemented, StatusCode.Unimplemented, StatusCode.Unimplemented, false, false)]
     public async Task A_failure_tells_whether_the_call_may_have_taken_effect(
         StatusCode first, StatusCode second, StatusCode code, bool isOpen, bool isInDoubt)
     {

@@ -40,14 +40,13 @@ public sealed class LayoutChangeTests
     }
 
     [Fact]
-    public void A_step_waits_for_every_copy_its_pages_its_branches_and_its_release()
+    public void A_step_waits_for_every_copy_its_pages_and_its_branches()
     {
         var shards = Steps(Full(Zones), PageLayout.TwoShards).Single();
         var widened = Next(shards, PageLayout.Full)!;
         Assert.NotNull(Next(widened, PageLayout.Full));
         Assert.Null(Next(widened, PageLayout.Full, copy => copy.Segments[0].AbsentPartitions = shards.AssignedTo(0).Absent));
         Assert.Null(Next(widened, PageLayout.Full, copy => copy.IncompleteBranches = 1));
-        Assert.Null(Next(Full(Zones), PageLayout.TwoShards, copy => copy.CanDividePages = false));
         Assert.Null(Next(Full(Zones), PageLayout.TwoShards, copy => copy.Segments[0].State = "failed"));
         Assert.Null(Next(shards, layout: null));
 
@@ -127,7 +126,6 @@ public sealed class LayoutChangeTests
         {
             Index = m.Copy,
             Zone = m.Zone,
-            CanDividePages = true,
             Segments =
             {
                 new SegmentState

@@ -47,12 +47,11 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public void A_volume_of_the_last_release_keeps_its_members_once_none_of_its_programs_answers()
+    public void A_volume_that_33c64ee_stored_keeps_its_members()
     {
         var moved = Released("first-1");
         moved.Members.Add(new Member { Copy = 2, Epoch = 1, Id = "moved" });
-        moved.Members.Add(new Member { Copy = 0, Epoch = 9, Id = ConfigurationRules.NoDisk });
-        Assert.Null(Next(null, false, Released("first-0"), moved, Released("")));
+        moved.Members.Add(new Member { Copy = 0, Epoch = 9, Id = "none" });
         Assert.Null(Next(null, false, Released("first-0"), null, null));
         var adopted = Next(null, true, Released("first-0"), moved, null);
         Assert.Equal(["first-0", "first-1", "moved"], adopted!.Members.Select(m => m.Disks.Single()));

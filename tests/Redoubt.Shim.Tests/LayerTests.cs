@@ -31,6 +31,11 @@ public sealed class LayerTests : IDisposable
                     problems.Add($"{file.Key} uses {used.Name} of {used.File}, which is not in a lower folder.");
                 }
 
+                if (!used.IsExported && JobOf(file.Key) is { } job && JobOf(used.File) is { } other && job != other)
+                {
+                    problems.Add($"{file.Key} uses {used.Name} of {used.File}, which belongs to another job.");
+                }
+
                 if (Reaches(used.File, file.Key, []))
                 {
                     problems.Add($"{file.Key} uses {used.Name} of {used.File}, which leads back to it.");
@@ -44,15 +49,33 @@ public sealed class LayerTests : IDisposable
             from == to || (seen.Add(from) && uses[from].Any(next => Reaches(next.File, to, seen)));
     }
 
+    [Fact]
+    public void Files_of_sessions_include_only_headers_of_their_own_or_a_lower_folder()
+    {
+        var includes = (
+            from path in Directory.GetFiles(Path.Combine(Source, "sessions"), "*", SearchOption.AllDirectories)
+            from line in File.ReadLines(path)
+            where line.StartsWith("#include \"", StringComparison.Ordinal)
+            let header = Path.GetFullPath(line.Split('"')[1], Path.GetDirectoryName(path)!)
+            select (File: Path.GetRelativePath(Source, path), Header: Path.GetRelativePath(Source, header))).ToList();
+        Assert.Contains(("sessions/state/state.h", "sessions/api/api.h"), includes);
+        Assert.DoesNotContain(includes, use => FolderOf(use.Header) != FolderOf(use.File) && LayerOf(use.Header) >= LayerOf(use.File));
+    }
+
     private static string? FolderOf(string file) => Path.GetDirectoryName(file);
+
+    private static string? JobOf(string file) => file.Split('/') is [("pages" or "wal" or "sessions") and var job, ..] ? job : null;
 
     private static int LayerOf(string file) => FolderOf(file) switch
     {
         "base" => 0,
         "files" => 1,
-        "pages" or "wal" or "sessions" => 2,
-        "libc" => 3,
-        "" => 4,
+        "sessions/api" => 2,
+        "sessions/identity" or "sessions/statements" or "sessions/state" => 3,
+        "sessions/pool" => 4,
+        "pages" or "wal" or "sessions" => 5,
+        "libc" => 6,
+        "" => 7,
         _ => throw new InvalidOperationException($"The folder of {file} has no layer."),
     };
 

@@ -331,18 +331,18 @@ IS(set_config_option_ext, int (const char *, const char *, GucContext, GucSource
 IS(XactLastCommitEnd, uint64); IS(XLogFlush, void (uint64)); IS(GetTopTransactionIdIfAny, uint32 (void)); VALUE(XACT_EVENT_COMMIT);
 IS(InLocalUserIdChange, bool (void)); IS(InSecurityRestrictedOperation, bool (void)); IS(get_backup_status, SessionBackupState (void));
 
-/* session_api.c */
+/* api/api.c */
 SIZE(abi_builtin, FmgrBuiltin); FIELD(abi_builtin, FmgrBuiltin, foid); FIELD(abi_builtin, FmgrBuiltin, funcName);
 FIELD(abi_builtin, FmgrBuiltin, func); CHECK(ABI_ERROR == ERROR && ABI_FATAL == FATAL && sizeof (Datum) == sizeof (uintptr_t));
 IS(errstart, bool (int, const char *)); IS(errfinish, void (const char *, int, const char *)); IS(fmgr_nbuiltins, const int);
 
-/* session_checks.c */
+/* api/checks.c */
 VALUE(PGC_S_OVERRIDE); IS(work_mem, int); IS(fmgr_builtin_oid_index[0], uint16); IS(raw_parser, List *(const char *, RawParseMode));
 IS(make_parsestate, ParseState *(ParseState *)); IS(GetMemoryChunkContext, MemoryContext (void *));
 IS(setup_parse_variable_parameters, void (ParseState *, uint32 **, int *)); IS(SaveCachedPlan, void (CachedPlanSource *));
 IS(DropCachedPlan, void (CachedPlanSource *)); IS(TupleDescInitBuiltinEntry, void (TupleDesc, int16, const char *, uint32, int32, int));
 
-/* session_statements.c */
+/* statements/prepared.c */
 #define AT(name, type, field) CHECK(ABI_##name##_AT(EXPECTED_MAJOR) == offsetof(type, field))
 AT(PARAM_TYPES, CachedPlanSource, param_types); AT(NUM_PARAMS, CachedPlanSource, num_params); AT(NODE, CachedPlanSource, node);
 AT(FIXED_RESULT, CachedPlanSource, fixed_result); AT(RESULT_DESC, CachedPlanSource, resultDesc); AT(CONTEXT, CachedPlanSource, context);
@@ -361,7 +361,7 @@ IS(StorePreparedStatement, void (const char *, CachedPlanSource *, bool)); IS(Cr
 IS(TupleDescInitEntry, void (TupleDesc, int16, const char *, uint32, int32, int)); IS(get_typisdefined, bool (uint32));
 IS(TupleDescInitEntryCollation, void (TupleDesc, int16, uint32));
 
-/* session_ids.c */
+/* identity/ids.c */
 FIELD(abi_call, FunctionCallInfoBaseData, flinfo); FIELD(abi_call, FunctionCallInfoBaseData, resultinfo);
 FIELD(abi_call, FunctionCallInfoBaseData, isnull); FIELD(abi_call, FunctionCallInfoBaseData, args[0].value);
 FIELD(abi_call, FunctionCallInfoBaseData, args[0].isnull); FIELD(abi_function_info, FmgrInfo, fn_extra);
@@ -385,7 +385,7 @@ IS(MakeSingleTupleTableSlot, TupleTableSlot *(TupleDesc, const TupleTableSlotOps
 IS(tuplestore_gettupleslot, bool (Tuplestorestate *, bool, bool, TupleTableSlot *));
 IS(tuplestore_putvalues, void (Tuplestorestate *, TupleDesc, const Datum *, const bool *));
 
-/* session_unlogged.c */
+/* state/unlogged.c */
 FIELD(abi_control_file, ControlFileData, state); VALUE(DB_SHUTDOWNED); VALUE(XACT_EVENT_PRE_COMMIT); VALUE(XACT_EVENT_PRE_PREPARE);
 CHECK(ABI_AccessShareLock == AccessShareLock); IS(CheckRelationOidLockedByMe, bool (uint32, int, bool));
 IS(RegisterXactCallback, void (void (*)(XactEvent, void *), void *)); IS(IsTransactionState, bool (void));
@@ -398,7 +398,7 @@ IS(ExecutorRun_hook, void (*)(QueryDesc *, ScanDirection, uint64, bool));
 IS(ExecutorRun_hook, void (*)(QueryDesc *, ScanDirection, uint64));
 #endif
 
-/* session_memory.c */
+/* state/memory.c */
 CHECK(ABI_PROCOID(EXPECTED_MAJOR) == PROCOID);
 VALUE(Anum_pg_proc_prolang); VALUE(Anum_pg_proc_provolatile); VALUE(Anum_pg_proc_prorettype); VALUE(Anum_pg_proc_probin);
 VALUE(INTERNALlanguageId); VALUE(ClanguageId); VALUE(SQLlanguageId); VALUE(INTERNALOID); VALUE(TABLE_AM_HANDLEROID);
@@ -407,7 +407,7 @@ IS(SysCacheGetAttrNotNull, Datum (int, HeapTuple, int16)); IS(get_language_name,
 VALUE(Anum_pg_proc_proparallel); VALUE(FHET_START); FIELD(abi_function_info, FmgrInfo, fn_oid);
 IS(fmgr_hook, void (*)(FmgrHookEventType, FmgrInfo *, Datum *));
 
-/* session_pool*.c */
+/* pool/ */
 FIELD(abi_comm_methods, PQcommMethods, flush); SIZE(abi_callback, MemoryContextCallback); FIELD(abi_callback, MemoryContextCallback, arg);
 FIELD(abi_callback, MemoryContextCallback, next); FIELD(abi_context, MemoryContextData, firstchild);
 FIELD(abi_context, MemoryContextData, nextchild); FIELD(abi_context, MemoryContextData, name); FIELD(abi_context, MemoryContextData, ident);
@@ -444,17 +444,17 @@ AT(FN_XMIN, CachedFunction, fn_xmin);
 #define CACHE(name, in_17, in_18) CHECK(EXPECTED_MAJOR > ABI_NEWEST_WITH_CACHES || name == (EXPECTED_MAJOR == 17 ? in_17 : in_18));
 ABI_CACHES(CACHE)
 
-/* session_commits.c, session_activity.c, session_databases.c */
+/* state/commits.c, identity/activity.c, identity/databases.c */
 FIELD(abi_drop_database, DropdbStmt, options); VALUE(DatabaseRelationId); VALUE(OAT_DROP); VALUE(OAT_POST_ALTER);
 CHECK(ABI_WARNING == WARNING); IS(pg_detoast_datum_copy, struct varlena *(struct varlena *));
 VALUE(XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK); VALUE(RESOURCE_RELEASE_LOCKS); VALUE(ROLE_PG_READ_ALL_STATS); IS(MyXactFlags, int);
 IS(XactLastRecEnd, uint64); IS(RegisterResourceReleaseCallback, void (void (*)(ResourceReleasePhase, bool, bool, void *), void *));
 
-/* session_signals.c */
+/* identity/signals.c */
 VALUE(ROLE_PG_SIGNAL_BACKEND); IS(GetUserId, uint32 (void)); IS(get_role_oid, uint32 (const char *, bool));
 IS(superuser_arg, bool (uint32)); IS(has_privs_of_role, bool (uint32, uint32));
 
-/* session_basis.c, session_literals.c */
+/* statements/basis.c, statements/literals.c */
 #define ANALYSIS(field) CHECK(ABI_QUERY_LIST_AT(EXPECTED_MAJOR) + offsetof(struct abi_analysis, field) == offsetof(CachedPlanSource, field))
 ANALYSIS(relationOids); ANALYSIS(invalItems); ANALYSIS(search_path); ANALYSIS(rewriteRoleId); ANALYSIS(rewriteRowSecurity);
 ANALYSIS(dependsOnRLS); FIELD(abi_inval_item, PlanInvalItem, cacheId); FIELD(abi_inval_item, PlanInvalItem, hashValue);

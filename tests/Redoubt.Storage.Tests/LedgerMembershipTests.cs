@@ -81,18 +81,6 @@ public sealed class LedgerMembershipTests
         Assert.Equal(test.Configuration, test.Ledger.Members.Configuration);
     }
 
-    [Fact]
-    public void A_compute_of_the_last_release_counts_neither_disk_of_a_copy_that_is_being_replaced()
-    {
-        using var test = new TestLedger();
-        var member = test.Ledger.State();
-        Assert.Equal(member.Members[0].Epoch, member.Place);
-        test.Ledger.Members.Configure(test.Configuration.Joint(0, "new"));
-        var leaving = test.Ledger.State();
-        Assert.True(leaving.Place < leaving.Members[0].Epoch);
-        Assert.True(leaving.Members[1].Epoch > member.Members[1].Epoch && leaving.Membership != member.Membership);
-    }
-
     [Theory]
     [InlineData(true, "", "", "first-0")]
     [InlineData(true, "mine", "mine", "mine")]
@@ -112,9 +100,7 @@ public sealed class LedgerMembershipTests
         test.Restart(() => File.WriteAllText(file, $"redoubt-segment 5 {Crc32C.Compute(Encoding.UTF8.GetBytes(json)):x8}\n{json}"));
 
         string id = test.Ledger.Members.DiskId;
-        var state = test.Ledger.State();
         Assert.Equal(member is not null, test.Ledger.Members.Counts);
-        Assert.Equal(member is not null, state.Place >= (state.Members.SingleOrDefault()?.Epoch ?? 0)); // as the release's compute decides
         Assert.Equal(member, id == placeId || id == ConfigurationRules.FirstDisk(0) ? id : null);
         test.Restart();
         Assert.Equal(id, test.Ledger.Members.DiskId);

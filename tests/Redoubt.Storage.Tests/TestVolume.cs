@@ -208,6 +208,7 @@ internal sealed class TestVolume : IAsyncDisposable
 
     public OpenEpochRequest EpochRequest(ulong epoch, int group = 0) => new()
     {
+        KnowsTerms = true,
         Segment = Id(group),
         Epoch = epoch,
         Writer = "test",

@@ -52,26 +52,6 @@ public sealed class WriterContactTests
             new AttendRequest { Segment = volume.Id(), Replica = "r", DurableEpoch = Epoch, DurableEnd = Durable, Run = run })).State.Vdl;
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_a_writer_of_the_last_release_has_to_greet_again_when_a_member_has_moved(bool isOld)
-    {
-        await using var volume = await TestVolume.StartAsync(3);
-        await using var writer = new TestWriter(volume, Epoch);
-        await writer.GrantAsync(0);
-        var state = await volume.StateAsync(0);
-        using var socket = Open(volume, state.Vote, isOld ? 0 : state.Run);
-        RawStream.Acked(socket, 0);
-
-        // The same process, by another name.
-        string address = $"http://localhost:{volume.Server(1).GrpcEndpoint.Port}";
-        var moved = state.Configuration.WithAddresses(member => member.Copy == 1 ? address : "");
-        await volume.Client(0).ConfigureAsync(new ConfigureRequest { Volume = volume.Volume, Configuration = moved });
-        socket.Send(RawStream.Batch(writer.Frame([1])));
-        Assert.True(isOld ? RawStream.IsClosed(socket) : RawStream.Acked(socket, writer.End) == writer.End);
-    }
-
     private static Socket Open(TestVolume volume, Vote vote, ulong run)
     {
         var socket = RawStream.Connect(volume);

@@ -16,6 +16,11 @@ if [ ! -x "$home/redoubt" ]; then
   mkdir -p "$home/source"
   git -C "$root" archive "$commit" | tar -x -C "$home/source"
 
+  # The release named the .NET of its time, and is built for today's.
+  cp "$root/global.json" "$home/source"
+  sed -i "s|<TargetFramework>.*</TargetFramework>|$(grep -o '<TargetFramework>.*</TargetFramework>' "$root/Directory.Build.props")|" \
+    "$home/source/Directory.Build.props"
+
   # These two files keep this checkout's settings from reaching a build below it.
   echo 'root = true' >"$home/.editorconfig"
   echo '<Project />' >"$home/Directory.Build.targets"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # images.sh COMMIT: makes the images of a release from the history of this repository, once, with the release's own images/rootfs.sh.
-# They hold its development build and PostgreSQL 17. It prints the folder of build.sh, which then has images/*.tar for "kube load".
+# They hold its development build and PostgreSQL 17, and the commit is their tag.
+# It prints the folder of build.sh, which then has images/*.tar for "kube load".
 set -euo pipefail
 # shellcheck source=tests/kubernetes/common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../kubernetes/common.sh"
@@ -14,9 +15,8 @@ if [ ! -d "$release/images" ]; then
   env -u REDOUBT_ROOT -u REDOUBT_PUBLISHED REDOUBT_HOME="$work" REDOUBT_IMAGE_BUILD=development DOTNET_TieredPGO=0 \
     "$release/source/images/rootfs.sh" "$work/folders" 17 >"$release/images.log" 2>&1 ||
     fail "The images of release $1 cannot be made; see $release/images.log"
-  tag=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' "$release/source/charts/redoubt/Chart.yaml")
-  image_archive "$work" "$work/folders/redoubt" "redoubt:$tag" >"$work/archives/redoubt.tar"
-  image_archive "$work" "$work/folders/redoubt-compute-pg17" "redoubt-compute:$tag-pg17" >"$work/archives/redoubt-compute.tar"
+  image_archive "$work" "$work/folders/redoubt" "redoubt:$1" >"$work/archives/redoubt.tar"
+  image_archive "$work" "$work/folders/redoubt-compute-pg17" "redoubt-compute:$1-pg17" >"$work/archives/redoubt-compute.tar"
   mv "$work/archives" "$release/images"
   rm -rf "$work"
 fi

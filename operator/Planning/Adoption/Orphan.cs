@@ -6,7 +6,6 @@ namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>Data that no object stands for and no order names. It is reported, and stays.</summary>
 /// <param name="What">For example <c>branch pr-1</c>.</param>
-/// <param name="Command">Deletes it.</param>
 internal sealed record Orphan(string What, string Command)
 {
     public static Orphan Of(VolumeLedger volume, StoredSnapshot snapshot) =>

@@ -8,9 +8,7 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// <param name="Refusal">The status that says why it is neither adopted nor taken.</param>
 internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)? Found = null, DatabaseSnapshotStatus? Refusal = null)
 {
-    /// <param name="snapshot">The object.</param>
     /// <param name="cluster">Its cluster, which has a volume.</param>
-    /// <param name="volumes">All of that cluster's.</param>
     /// <param name="stored">The snapshots of the volumes that have been listed, among them the present one.</param>
     /// <param name="objects">All DatabaseSnapshots of the cluster.</param>
     /// <param name="now">UTC.</param>

@@ -4,8 +4,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>A snapshot that storage holds for a DatabaseSnapshot.</summary>
-/// <param name="Pin">Its id.</param>
-/// <param name="Name">Its name in storage.</param>
 /// <param name="ObjectName">Name of the DatabaseSnapshot that it was taken for.</param>
 /// <param name="Lsn">Everything that ends at or below it is in the snapshot.</param>
 /// <param name="CreatedUnixMs">When it was taken.</param>

@@ -10,7 +10,6 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// What the claims of one volume say about its contents: the orders to delete a part of it, and the snapshots of a volume that is kept.
 /// Claims last as long as the data, so an order needs neither its object nor running storage (docs/decisions/0230).
 /// </summary>
-/// <param name="Id">The volume's.</param>
 /// <param name="Generation">Which of the cluster's volumes it is.</param>
 /// <param name="Claims">An annotation on any of them counts.</param>
 public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1PersistentVolumeClaim> Claims)

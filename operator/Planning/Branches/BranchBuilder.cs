@@ -96,7 +96,6 @@ public static class BranchBuilder
     }
 
     /// <summary>The files that a cluster has in its ConfigMap.</summary>
-    /// <param name="branch">The branch.</param>
     /// <param name="cluster">From <see cref="AsCluster"/>.</param>
     public static Dictionary<string, string> Config(DatabaseBranch branch, DatabaseCluster cluster) =>
         new(PostgresConfigBuilder.Build(cluster).Data)
@@ -111,11 +110,8 @@ public static class BranchBuilder
     /// <summary>A field that may be <see cref="GatewaySpec.Never"/>, which is null.</summary>
     public static TimeSpan? Delay(string text) => text == GatewaySpec.Never ? null : Duration.Parse(text).Length;
 
-    /// <param name="branch">The branch.</param>
     /// <param name="cluster">From <see cref="AsCluster"/>.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="generation">Number of the pod.</param>
-    /// <param name="volume">The branch's volume.</param>
     /// <param name="images">What the cluster's computes run.</param>
     public static V1Pod Pod(
         DatabaseBranch branch, DatabaseCluster cluster, long? userId, long generation, string volume, ComputeImages images)

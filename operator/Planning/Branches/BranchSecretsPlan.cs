@@ -33,8 +33,6 @@ internal static class BranchSecretsPlan
         : new BranchScripts([]);
 
     /// <summary>Brings the Secret that a pod mounts up to date.</summary>
-    /// <param name="draft">The plan.</param>
-    /// <param name="volume">The branch's volume.</param>
     /// <param name="cluster">From <see cref="BranchBuilder.AsCluster"/>.</param>
     /// <returns>Its files; null when something is missing, and no step was added.</returns>
     public static IReadOnlyDictionary<string, string>? PutFiles(BranchDraft draft, string volume, DatabaseCluster cluster)

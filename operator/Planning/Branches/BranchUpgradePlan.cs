@@ -76,9 +76,7 @@ internal static class BranchUpgradePlan
     }
 
     /// <summary>Notes how far the upgrade is. A branch whose upgrade has failed gets no pod until it is reset.</summary>
-    /// <param name="draft">The plan.</param>
     /// <param name="pod">The newest of its volume; null: there is none.</param>
-    /// <param name="said">That pod's report.</param>
     public static void Observe(BranchDraft draft, V1Pod? pod, ComputeReport? said)
     {
         if (IsPending(draft))

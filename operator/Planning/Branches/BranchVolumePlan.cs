@@ -69,8 +69,7 @@ internal static class BranchVolumePlan
             Scripts = next.Scripts,
             PostgresVersion = next.PostgresVersion,
             PostgresImage = next.PostgresImage,
-            Upgrade = next.Upgrades is null ? null : made.PgVersion == next.PostgresVersion ? new() { Stage = UpgradeStages.Preparing }
-                : new() { Stage = UpgradeStages.Failed, Failure = "storage runs a release without major upgrades" },
+            Upgrade = next.Upgrades is null ? null : new() { Stage = UpgradeStages.Preparing },
         };
     }
 

@@ -32,10 +32,7 @@ public static class HistoryPodBuilder
         Variables.AppPasswordFile, Variables.RolePasswordsDir, Variables.DeclaredFile, Variables.LogFormat,
     ];
 
-    /// <param name="cluster">The cluster.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="volumeId">Its volume.</param>
-    /// <param name="images">What its computes run.</param>
     /// <param name="knowsAuthority">Whether the superuser's Secret has the CA of the server's certificate.</param>
     public static V1Pod Build(DatabaseCluster cluster, long? userId, string volumeId, ComputeImages images, bool knowsAuthority)
     {

@@ -21,8 +21,6 @@ internal static class OldPrograms
     public static string Bin(int version) => string.Create(CultureInfo.InvariantCulture, $"/usr/lib/postgresql/{version}/bin");
 
     /// <param name="pod">A pod of the new version.</param>
-    /// <param name="cluster">Its cluster.</param>
-    /// <param name="version">The old version.</param>
     /// <param name="image">The image that PostgreSQL ran in with that version.</param>
     /// <param name="environment">With <see cref="Bin"/>.</param>
     public static void AddTo(V1Pod pod, DatabaseCluster cluster, int version, string image, UpgradeEnvironment environment)

@@ -13,9 +13,7 @@ internal static class ReachabilityPlan
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>Labels the pods, and applies their Service.</summary>
-    /// <param name="draft">The plan.</param>
     /// <param name="service">Its selector finds <paramref name="pods"/>.</param>
-    /// <param name="pods">Those that are living.</param>
     public static void Apply(PlanDraft draft, V1Service service, IReadOnlyList<V1Pod> pods)
     {
         // The pods of an earlier release get the label first, or the Service would be empty.

@@ -12,7 +12,6 @@ internal static class SuccessorParts
 
     /// <summary>Tells the agent its number among the primaries, by which it yields to a later one.</summary>
     /// <param name="scope">Within which the numbers count: a cluster's uid or a branch's volume.</param>
-    /// <param name="pod">The new pod.</param>
     /// <param name="turn">Null for a replica, which gets it with its promotion.</param>
     public static void AddTurn(string scope, V1Pod pod, long? turn)
     {

@@ -7,7 +7,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning.Failover;
 
-/// <summary>What storage says about a primary. Copies that do not answer, and those of release 33c64ee, say nothing.</summary>
+/// <summary>What storage says about a primary. Copies that do not answer say nothing.</summary>
 /// <param name="IsWriter">The newest epoch is this pod's.</param>
 /// <param name="Silence">How long a write quorum of some group has heard no writer; null when too few copies say.</param>
 /// <param name="Lease">How long the pod answers clients after storage last heard it.</param>

@@ -19,9 +19,7 @@ public static class GatewayBuilder
 
     /// <param name="cluster">A cluster with gateways.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="name">Name of the pod.</param>
     /// <param name="volumeId">Id of the gateway volume.</param>
-    /// <param name="image">The image of storage.</param>
     /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
     public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
     {

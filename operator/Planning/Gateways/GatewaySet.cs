@@ -9,8 +9,6 @@ namespace Redoubt.Operator.Planning.Gateways;
 /// The gateway pods of a cluster or a pool. One that stops takes its sessions along, so a gateway that serves is not replaced for a new
 /// image or pod spec: only on request, for its own resources, and for another certificate.
 /// </summary>
-/// <param name="pods">All that exist.</param>
-/// <param name="instances">How many shall serve.</param>
 internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
 {
     /// <summary>The pod of a number, as it would be made now.</summary>

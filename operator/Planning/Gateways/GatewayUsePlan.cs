@@ -28,24 +28,11 @@ internal static class GatewayUsePlan
         {
             draft.Event(NoReplica, reads.Message!, warning: true);
         }
-        else if (reads is not null && remedy is null && Lacking(report => report.Reads is null, "spec.gateway.reads") is { } notice)
-        {
-            reads = reads with { Message = $"{reads.Message}; {notice}" };
-        }
 
-        string? unpooled = Lacking(report => report.Pools is null, "spec.gateway.pool");
         return status with
         {
-            Pooling = spec.Pool is null ? null
-                : GatewayTotals.Pooling(spec.Pool.Size, reports, MaxListed) with { Message = unpooled },
+            Pooling = spec.Pool is null ? null : GatewayTotals.Pooling(spec.Pool.Size, reports, MaxListed),
             Reads = reads,
         };
-
-        // A gateway outlives an upgrade, and one of an earlier release ignores both settings.
-        string? Lacking(Func<GatewayReport, bool> lacks, string what) =>
-            reports.Count(report => report.Primary is not null && lacks(report)) is > 0 and var count
-                ? $"{what} is not in force yet at {Plural.Of(count, "gateway")}"
-                    + (status.OutdatedInstances > 0 ? $": run kubectl redoubt restart-gateways {draft.Name} {draft.Place}" : "")
-                : null;
     }
 }

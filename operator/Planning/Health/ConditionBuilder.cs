@@ -4,7 +4,6 @@ namespace Redoubt.Operator.Planning.Health;
 
 /// <summary>Builds the conditions of one object. A condition that has not turned keeps its time.</summary>
 /// <param name="old">The conditions of its last status.</param>
-/// <param name="generation">Of its spec.</param>
 /// <param name="now">UTC.</param>
 internal sealed class ConditionBuilder(IList<V1Condition>? old, long? generation, DateTime now)
 {

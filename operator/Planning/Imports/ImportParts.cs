@@ -16,7 +16,6 @@ internal static class ImportParts
 
     private const string Volume = "redoubt-import", Folder = ImportSpec.SecretFolder;
 
-    /// <param name="pod">A compute pod.</param>
     /// <param name="secret">Null: any.</param>
     public static bool IsMounted(V1Pod pod, string? secret = null) =>
         pod.Spec.Volumes?.Any(v => v.Name == Volume && (secret is null || v.Secret?.SecretName == secret)) == true;

@@ -101,10 +101,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         }
     }
 
-    /// <param name="Volume">Its volume.</param>
-    /// <param name="Claim">Its holder.</param>
     /// <param name="Successor">Null: its cluster has not begun a move.</param>
-    /// <param name="Move">What that would be.</param>
     /// <param name="Reason">Null: it may stay.</param>
     private sealed record Candidate(PoolVolume Volume, PoolClaim Claim, PoolClaim? Successor, WantedMove Move, string? Reason)
     {

@@ -6,8 +6,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>All that the plan of a pool looks at.</summary>
-/// <param name="Pool">The object.</param>
-/// <param name="Options">The operator's.</param>
 /// <param name="Now">UTC.</param>
 internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateTime Now)
 {

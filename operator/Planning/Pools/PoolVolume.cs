@@ -10,8 +10,6 @@ using Redoubt.Protocol;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>The health of a volume that has a claim in a pool, as its cluster sees it.</summary>
-/// <param name="Cluster">Whose it is.</param>
-/// <param name="Id">Its id.</param>
 /// <param name="Disks">By copy.</param>
 /// <param name="Complete">The holders that vote, and have all WAL, pages, branches and snapshots.</param>
 internal sealed record PoolVolume(DatabaseCluster Cluster, string Id, IReadOnlyList<CopyDisks> Disks, IReadOnlySet<string> Complete)

@@ -31,7 +31,6 @@ internal sealed class SharedGatewayBuilder
         Service(GatewayBuilder.Links(_cluster), PoolNames.GatewayLinks(Pool)),
     ];
 
-    /// <param name="number">Part of its name.</param>
     /// <param name="poolId">What its certificate is for.</param>
     /// <param name="owner">kubectl drain refuses a pod without a controller.</param>
     public V1Pod Pod(int number, string poolId, V1Service owner)

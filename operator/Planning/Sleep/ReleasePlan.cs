@@ -37,8 +37,6 @@ internal static class ReleasePlan
     }
 
     /// <summary>Takes the next step towards the deletion of a pod that sleeps.</summary>
-    /// <param name="draft">The plan.</param>
-    /// <param name="pod">The primary.</param>
     /// <param name="status">With the time since when it sleeps.</param>
     public static SleepStatus Plan(PlanDraft draft, V1Pod pod, SleepStatus status)
     {

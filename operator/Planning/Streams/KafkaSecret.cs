@@ -5,7 +5,6 @@ namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>A user's Secret that a stream's pod mounts.</summary>
 /// <param name="Field">The field that names it.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="Files">What it must have.</param>
 public sealed record KafkaSecret(string Field, string Name, IReadOnlyList<KafkaSecretFile> Files)
 {

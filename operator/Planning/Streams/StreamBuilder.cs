@@ -101,7 +101,6 @@ internal sealed class StreamBuilder
     };
 
     /// <summary>The pod that publishes, or, for a stream that is being deleted, the one that drops its slot.</summary>
-    /// <param name="generation">Number of the pod.</param>
     /// <param name="attempt">How many pods before it have ended soon after their start.</param>
     public V1Pod Pod(long generation, int attempt = 0)
     {

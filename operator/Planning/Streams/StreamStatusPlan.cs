@@ -50,18 +50,6 @@ public static class StreamStatusPlan
         bool isStuck = phase is StreamStates.Waiting or StreamStates.Stopped;
         bool holdsTable = Publishes(phase) && !draft.IsDeleted && report?.Tables?.Any(t => t.State == StreamTableStates.Held) == true;
         reason = holdsTable ? "TableHeld" : reason;
-        if (draft.Pod is not null && old.Position is null && (report is null || reason == StreamReasons.DatabaseUnavailable)
-            && draft.View.Cluster?.Spec.Images is { Storage: not null } or { Compute: not null })
-        {
-            message += ". The cluster's spec.images must be of a release that has change streams";
-        }
-
-        if (draft.Pod is not null && report is null && draft.View.Cluster?.Spec.Images.Storage is not null
-            && StreamFormats.Of(new StreamBuilder(draft.View).Definition()) > StreamFormats.First)
-        {
-            message += ". The stream's options need a spec.images.storage that is later than 0.2.0";
-        }
-
         string slot = draft.AdoptedSlot ?? StreamIdentity.Slot(draft.Stream);
         if (draft.IsDeleted)
         {

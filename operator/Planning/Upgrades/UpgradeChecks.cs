@@ -28,8 +28,6 @@ internal static class UpgradeChecks
         // A gateway of an earlier release would refuse the new volume's primary.
         : draft.Gateways.Any(p => p.IsLiving() && p.Spec.Containers.First(c => c.Name == Names.Gateway).Image != draft.StorageImage)
             ? $"its gateways run an earlier image; replace them: kubectl redoubt restart-gateways {draft.Name} {draft.Place}"
-        : Report(draft) is { State: ProcessStates.Ready, Slots: null } && draft.LastGoodComputeImages == draft.ComputeImages
-            ? "its compute image is of an earlier release; set spec.postgres.version back, update spec.images.compute, and raise it again"
         : null;
 
     /// <summary>The same for what passes by itself. It completes "waiting until".</summary>

@@ -166,7 +166,6 @@ internal sealed class UpgradePlan(PlanDraft draft)
         ((StorageCall[])[Creation, Pinning]).Select(ResultOf)
             .FirstOrDefault(r => r is { Error: not null, IsOpen: false, IsTransient: false }) is { } refused
             ? $"storage refuses its temporary branch: {refused.Error}"
-        : ResultOf(Creation)?.Branch is { } made && made.PgVersion != Status.To ? "storage runs a release without major upgrades"
         : Namesake is not null && Kept is null ? $"somebody else has created DatabaseSnapshot {Status.Snapshot}"
         : null;
 

@@ -9,10 +9,8 @@ namespace Redoubt.Operator.Planning.Upgrades;
 /// <summary>The write that gives a cluster its upgraded volume, and the end of the old volume's storage.</summary>
 internal static class UpgradeSwitch
 {
-    /// <param name="draft">The plan.</param>
     /// <param name="kept">The old version's last state.</param>
     /// <param name="upgraded">The snapshot of the branch.</param>
-    /// <param name="report">The job's.</param>
     public static ClusterPlan Plan(PlanDraft draft, DatabaseSnapshotStatus kept, Snapshot upgraded, UpgradeReport report)
     {
         var upgrade = draft.Upgrade!;

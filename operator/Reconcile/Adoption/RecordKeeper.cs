@@ -16,9 +16,7 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
     private readonly Refusals _refusals = new(time);
 
     /// <param name="value">As the cache has it.</param>
-    /// <param name="cache">That cache.</param>
     /// <param name="planned">Whose next plan waits until the cache shows the write.</param>
-    /// <param name="cancel">Cancels the request.</param>
     /// <returns>The object as it is now.</returns>
     /// <exception cref="KubeApiException">An object without data has not got its record, on which its plan depends.</exception>
     public async Task<T> KeepAsync<T>(T value, Informer<T> cache, ObjectKey planned, CancellationToken cancel)

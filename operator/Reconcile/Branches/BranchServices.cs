@@ -7,15 +7,8 @@ namespace Redoubt.Operator.Reconcile.Branches;
 /// What the loops of branches take from the operator. They run apart from that of the clusters, which are looked after also where the
 /// kind is not installed.
 /// </summary>
-/// <param name="Options">Configuration.</param>
-/// <param name="Api">The API server.</param>
 /// <param name="Caches">Filled, but for the branches.</param>
-/// <param name="Http">Reaches the pods.</param>
 /// <param name="Clusters">Has the reports of the clusters' pods.</param>
-/// <param name="Events">Records events.</param>
-/// <param name="Metrics">Metrics.</param>
-/// <param name="Time">The clock.</param>
-/// <param name="Log">Logs.</param>
 public sealed record BranchServices(
     OperatorOptions Options, KubeApi Api, ObjectCaches Caches, HttpClient Http, DataPlaneMonitor Clusters, EventRecorder Events,
     OperatorMetrics Metrics, TimeProvider Time, ILogger Log)

@@ -10,11 +10,7 @@ using Redoubt.Orchestration.Branches;
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>Runs one <see cref="GatewayRoutes"/> for each gateway pod.</summary>
-/// <param name="http">Reaches the pods.</param>
 /// <param name="sign">Signs with a cluster's CA.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where failures are told.</param>
-/// <param name="stop">Ends all polls.</param>
 public sealed class RouteKeeper(
     HttpClient http, Func<ObjectKey, byte[], byte[]> sign, TimeProvider time, ILogger log, CancellationToken stop)
 {

@@ -10,9 +10,6 @@ namespace Redoubt.Operator.Reconcile.Branches;
 /// Makes the calls of major upgrades, one at a time for a cluster, and keeps their results. They run beside the cluster's plans, so slow
 /// storage delays neither a failover nor the deadline of a pause.
 /// </summary>
-/// <param name="storage">Takes the calls.</param>
-/// <param name="time">The clock.</param>
-/// <param name="stop">Ends all calls.</param>
 public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);

@@ -26,10 +26,8 @@ internal sealed class SnapshotKeeper(
 
     public void Forget(ObjectKey cluster) => _compared.TryRemove(cluster, out _);
 
-    /// <param name="cluster">Has a database.</param>
     /// <param name="objects">Its snapshots that are not being deleted.</param>
     /// <param name="now">UTC.</param>
-    /// <param name="cancel">Cancels the requests.</param>
     /// <exception cref="RpcException">The storage of a volume does not answer; try again.</exception>
     public async Task KeepAsync(DatabaseCluster cluster, List<DatabaseSnapshot> objects, DateTime now, CancellationToken cancel)
     {

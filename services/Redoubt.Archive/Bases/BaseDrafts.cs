@@ -11,10 +11,8 @@ namespace Redoubt.Archive.Bases;
 internal static class BaseDrafts
 {
     /// <summary>Makes a base backup visible.</summary>
-    /// <param name="archive">Has all its objects.</param>
     /// <param name="manifest">In format 4.</param>
     /// <param name="parent">The only base backup whose objects it may share; null: there is none.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>The manifest that the archive has now.</returns>
     /// <exception cref="ArchiveException">The parent is retired, so the shared objects may be deleted at any time.</exception>
     public static async Task<BaseManifest> PublishAsync(

@@ -7,7 +7,6 @@ internal sealed class PackSweep(VolumeArchive archive, int group)
 {
     /// <param name="below">The base backups below this LSN were retired before this call, and no reader holds them.</param>
     /// <param name="unfinished">A younger object of format 3 stays: an older release may be writing its base backup.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>Objects deleted.</returns>
     /// <exception cref="ArchiveException">A manifest or a section cannot be read. It may name any pack, so none is deleted.</exception>
     public async Task<long> RunAsync(ulong below, DateTimeOffset unfinished, CancellationToken cancellation)

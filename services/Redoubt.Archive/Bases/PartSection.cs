@@ -2,9 +2,6 @@ namespace Redoubt.Archive.Bases;
 
 /// <summary>An object that lists neighbouring packs. Base backups share it while none of them changes.</summary>
 /// <param name="First">Key of the first pack.</param>
-/// <param name="Id">Of the object.</param>
-/// <param name="Count">Packs.</param>
-/// <param name="Pages">In those packs.</param>
 /// <param name="Oldest">The lowest <see cref="PagePart.At"/> among them.</param>
 internal sealed record PartSection(string First, string Id, int Count, int Pages, ulong Oldest)
 {

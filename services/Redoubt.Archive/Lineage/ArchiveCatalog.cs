@@ -169,8 +169,6 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     /// </summary>
     /// <param name="volume">The volume that seems to cover the time.</param>
     /// <param name="newest">Its last transaction up to the time.</param>
-    /// <param name="time">The time.</param>
-    /// <param name="cancellation">Ends it.</param>
     internal async Task<string?> AlternativeAsync(string volume, DateTimeOffset newest, DateTimeOffset time, CancellationToken cancellation)
     {
         var switches = new List<(string From, string To, DateTimeOffset Began)>();

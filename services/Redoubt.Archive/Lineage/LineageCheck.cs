@@ -3,7 +3,6 @@ using Redoubt.Wal;
 namespace Redoubt.Archive.Lineage;
 
 /// <summary>Checks the archives of a volume's earlier volumes, from which the times before it are restored.</summary>
-/// <param name="catalog">The store, listed.</param>
 /// <param name="progress">As for <see cref="ArchiveCheck"/>, of one volume after the other.</param>
 internal sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> progress)
 {

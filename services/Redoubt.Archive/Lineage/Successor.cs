@@ -1,7 +1,6 @@
 namespace Redoubt.Archive.Lineage;
 
 /// <summary>The volume with which a cluster has gone on after an in-place restore or a major upgrade.</summary>
-/// <param name="Volume">Its id.</param>
 /// <param name="Record">What its archive says of it.</param>
 public sealed record Successor(string Volume, VolumeRecord Record)
 {

@@ -6,7 +6,6 @@ using Redoubt.Wal;
 namespace Redoubt.Archive.Targets;
 
 /// <summary>Finds the points before the cutover of a physical import, at which no server starts (docs/decisions/0197).</summary>
-/// <param name="archive">Of the volume.</param>
 internal sealed class ImportedWal(VolumeArchive archive)
 {
     /// <summary>As <c>StoreRows</c> and <c>StoreKeys</c> of storage write them: two lengths, the key, the value.</summary>
@@ -14,7 +13,6 @@ internal sealed class ImportedWal(VolumeArchive archive)
 
     /// <param name="start">Group 0's part of a base backup.</param>
     /// <param name="target">An LSN from there on.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task<bool> IsBeforeCutoverAsync(BaseManifest start, ulong target, CancellationToken cancellation)
     {
         if (start.Rows is not [var first, ..]

@@ -7,7 +7,6 @@ namespace Redoubt.Archive.Targets;
 /// Finds a recovery target for the command line and for the operator: under the volume that is named, or under an earlier volume of the
 /// same cluster. It returns what was asked for or refuses.
 /// </summary>
-/// <param name="catalog">The store.</param>
 /// <param name="notice">Takes sentences for the user.</param>
 public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
 {

@@ -5,7 +5,6 @@ using Redoubt.Wal;
 namespace Redoubt.Archive.Targets;
 
 /// <summary>Reads what a step that cannot be taken back will need of an archive (docs/decisions/0232).</summary>
-/// <param name="archive">Of the volume.</param>
 internal sealed class TargetProof(VolumeArchive archive)
 {
     private const int UsualPartBytes = 2 << 20;
@@ -13,7 +12,6 @@ internal sealed class TargetProof(VolumeArchive archive)
     /// <summary>Reads every object of a base backup, and the WAL from there to a recovery target.</summary>
     /// <param name="baseAt">LSN of the base backup.</param>
     /// <param name="target">LSN of the recovery target.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="ArchiveException">An object is missing or damaged, the WAL has a gap, or no server starts there.</exception>
     /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
     public async Task RequireRestorableAsync(ulong baseAt, ulong target, CancellationToken cancellation)
@@ -56,7 +54,6 @@ internal sealed class TargetProof(VolumeArchive archive)
 
     /// <summary>Reads the WAL that a standby cluster has yet to replay. It must reach the heartbeat and the newest base backup.</summary>
     /// <param name="replayed">The standby's LSN; 0: not known, and the WAL is read from the newest base backup on.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="ArchiveException">That WAL is damaged or has a gap, or its last objects are missing.</exception>
     /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
     public async Task RequireEndAsync(ulong replayed, CancellationToken cancellation)

@@ -12,7 +12,6 @@ namespace Redoubt.Archive.Targets;
 /// PostgreSQL stops before that later transaction's last record instead. That keeps what it changed in place, such as the mark with which
 /// <c>DROP DATABASE</c> makes a database invalid.
 /// </remarks>
-/// <param name="target">The time.</param>
 public sealed class TimeSearch(DateTimeOffset target)
 {
     private readonly RecordAssembler _records = new();

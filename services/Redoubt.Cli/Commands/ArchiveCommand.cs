@@ -1,13 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.Json;
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
-using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
-using Redoubt.Local;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -21,7 +19,7 @@ internal static class ArchiveCommand
 {
     private static readonly TimeSpan LineEvery = TimeSpan.FromSeconds(5);
 
-    public static Command Create() => new("archive", "Inspect the backup and WAL archive that ./redoubt up --archive URL writes.\n\nExample: ./redoubt archive status") { Status(), Check() };
+    public static Command Create() => new Verb("archive", "Inspect the backup and WAL archive that ./redoubt up --archive URL writes.", "status", Status(), Check());
 
     /// <summary>What an archive holds, as JSON says it.</summary>
     /// <param name="LagMs">Since when there is log that is not in it; null: the cluster does not run.</param>
@@ -46,12 +44,15 @@ internal static class ArchiveCommand
 
     private static Command Status()
     {
-        var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
+        var to = To();
+        var key = ArchiveOptions.Key();
         var branch = Branch();
-        var command = new Command("status", "Show the point-in-time recovery window and the archive lag.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, branch, output };
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new Verb("status", "Show the point-in-time recovery window and the archive lag.", "-o json", to, key, branch, SharedOptions.Output());
+        command.Runs<LocalCall>(async call =>
         {
-            var paths = Paths(parsed, name, dir, to);
+            var parsed = call.Parsed;
+            var cancellation = call.Cancellation;
+            var paths = Paths(call, to);
             var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
             var live = parsed.GetValue(to) is null && ofBranch is null ? await LiveArchive.AskAsync(paths, cancellation) : [];
             string? problem = ofBranch?.Backup?.Message ?? live.Select(s => s.Archive!.Problem).FirstOrDefault(p => p is not null);
@@ -74,9 +75,9 @@ internal static class ArchiveCommand
                     Branches = await archive.BranchesAsync(cancellation) is [_, ..] names ? names : null,
                 };
             });
-            if (parsed.GetValue(output) == "json")
+            if (call.IsJson)
             {
-                Console.WriteLine(JsonSerializer.Serialize(shown, ClusterSpec.Json));
+                call.Print(new Report(shown));
                 return 0;
             }
 
@@ -136,16 +137,19 @@ internal static class ArchiveCommand
 
     private static Command Check()
     {
-        var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
+        var to = To();
+        var key = ArchiveOptions.Key();
         var restore = new Option<bool>("--restore") { Description = "If the check passes, also restore into a scratch cluster, start PostgreSQL, copy all pages, and remove that cluster." };
         var branch = Branch();
-        var command = new Command("check", "Read the whole archive and verify that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, branch, restore, output };
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new Verb("check", "Read the whole archive and verify that it can be restored.", "--to s3://backups/demo", to, key, branch, restore, SharedOptions.Output());
+        command.Runs<LocalCall>(async call =>
         {
-            var paths = Paths(parsed, name, dir, to);
+            var parsed = call.Parsed;
+            var cancellation = call.Cancellation;
+            var paths = Paths(call, to);
             var ofBranch = await BranchAsync(parsed, paths, to, branch, cancellation);
             using var archive = await OpenAsync(parsed, paths, to, key, ofBranch, ofBranch?.Backup?.Message, cancellation);
-            bool json = parsed.GetValue(output) == "json";
+            bool json = call.IsJson;
             var (own, report) = await archive.AskAsync(found => ShowAsync(json, async progress =>
             {
                 var first = await new ArchiveCheck(found, progress).RunAsync(cancellation);
@@ -160,8 +164,8 @@ internal static class ArchiveCommand
                 : await TestRestore.RunAsync(archive, parsed.GetValue(to) is null ? paths.TryLoad() : null, cancellation);
             if (json)
             {
-                Console.WriteLine(JsonSerializer.Serialize(
-                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, report.Warnings, BaseConfirmed = report.IsConfirmed, Restore = restored }, ClusterSpec.Json));
+                call.Print(new Report(
+                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, report.Warnings, BaseConfirmed = report.IsConfirmed, Restore = restored }));
             }
             else
             {
@@ -181,14 +185,14 @@ internal static class ArchiveCommand
         ? "The newest base backup was confirmed when it was written."
         : "The newest base backup is not confirmed: it was not compared with a storage copy.";
 
-    private static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir, Option<string?> to)
+    private static ClusterPaths Paths(LocalCall call, Option<string?> to)
     {
-        if (parsed.IsGiven(to))
+        if (call.Has(to))
         {
-            parsed.WarnNoEffect("with --to, which names the archive", name, dir);
+            call.Parsed.WarnNoEffect("with --to, which names the archive", call.Name, call.Dir);
         }
 
-        return ClusterOptions.Paths(parsed, name, dir);
+        return call.Paths();
     }
 
     private static Option<string?> To() => new("--to", "--archive") { Description = "Archive URL (default: the cluster's archive)." };
@@ -204,7 +208,7 @@ internal static class ArchiveCommand
             return null;
         }
 
-        string name = BranchOptions.RequireName(given);
+        string name = SharedOptions.RequireBranchName(given);
         bool runs = parsed.GetValue(to) is null && await ControlClient.TryAskAsync(paths, new("status"), cancellation) is not null;
         var listed = runs ? (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).Branches : [];
         return new NamedBranch(name, listed.FirstOrDefault(b => b.Name == name)?.Backup);
@@ -223,9 +227,9 @@ internal static class ArchiveCommand
             return ArchiveLocator.OpenAsync(url, parsed.GetValue(key), null, cancellation);
         }
 
-        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; name the archive with --to URL.", CliException.WrongUsage);
+        var spec = ClusterSpec.Load(paths.Spec) ?? throw CliException.Usage($"There is no cluster in {paths.Folder}", "name the archive with --to URL.");
         string own = spec.Archive
-            ?? throw new CliException($"{spec.Name} has no archive; start it with ./redoubt up --archive URL, or name one with --to URL.", CliException.WrongUsage);
+            ?? throw CliException.Usage($"{spec.Name} has no archive", "start it with ./redoubt up --archive URL, or name one with --to URL.");
         (own, var volume) = branch is null ? (own, spec.Volume)
             : (BranchArchive.UrlOf(own, branch.Name), branch.Backup?.VolumeId is { } id ? Guid.Parse(id) : (Guid?)null);
         return ArchiveLocator.OpenAsync(own, parsed.GetValue(key) ?? spec.ArchiveKey, volume, cancellation, problem);

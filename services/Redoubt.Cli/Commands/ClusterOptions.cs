@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Redoubt.CommandLine;
-using Redoubt.Local;
-using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Commands;
@@ -32,26 +30,8 @@ internal static class ClusterOptions
         return option;
     }
 
-    public static Option<string> Output() => SharedOptions.Output();
+    public static Option<bool> Detach() => SharedOptions.Flag("--detach", "Leave the cluster running in the background.");
 
-    /// <summary>The cluster that the options name. Where <c>--name</c> contradicts <c>--dir</c>, the folder counts, with a warning.</summary>
-    /// <param name="destructive">The command deletes or replaces data, so a contradiction is refused.</param>
-    public static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir, bool destructive = false)
-    {
-        string wanted = parsed.GetValue(name)!;
-        var paths = ClusterPaths.Of(wanted, parsed.GetValue(dir));
-        if (parsed.IsGiven(name) && parsed.IsGiven(dir) && paths != ClusterPaths.Of(wanted, null) && File.Exists(paths.Spec)
-            && paths.TryLoad()?.Name is var there && there != wanted && (there is not null || (destructive && Path.GetFileName(paths.Folder) != wanted)))
-        {
-            string contradiction = $"The cluster in {paths.Folder} {(there is null ? "cannot be read, and may not be" : $"is {there}, not")} {wanted}";
-            if (destructive)
-            {
-                throw new CliException($"{contradiction}; correct --name or --dir, or leave one out.", CliException.WrongUsage);
-            }
-
-            Console.Error.WriteLine($"{contradiction}: --name has no effect beside --dir.");
-        }
-
-        return paths;
-    }
+    public static Option<int?> NewPort(string usual) =>
+        SharedOptions.Value<int?>("--port", "PORT", $"PostgreSQL port. If it is in use, the next free one is taken (default: {usual}).");
 }

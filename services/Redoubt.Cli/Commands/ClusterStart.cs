@@ -117,7 +117,7 @@ internal static class ClusterStart
                 await HydrationProgress.ShowAsync(() => supervisor.StatusAsync(), end.Token);
             }
 
-            await StatusCommand.FollowAsync(() => supervisor.StatusAsync(), end.Token);
+            await StatusPage.FollowAsync(() => supervisor.StatusAsync(), end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -142,7 +142,7 @@ internal static class ClusterStart
 
             if (status is { Phase: ClusterPhases.Failed })
             {
-                throw new CliException($"The cluster did not start: {status.Message?.TrimEnd('.')}; {remedy}");
+                throw new CliException($"The cluster did not start: {status.Message?.TrimEnd('.')}", $"{remedy}");
             }
 
             if (status is null && complaint() is { } words)
@@ -164,7 +164,8 @@ internal static class ClusterStart
         }
 
         throw new CliException(
-            $"The cluster was not ready within {StartWatch.Deadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}; {remedy}");
+            $"The cluster was not ready within {StartWatch.Deadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}",
+            $"{remedy}");
     }
 
     private static string ReadFrom(string file, long offset)
@@ -244,7 +245,7 @@ internal static class ClusterStart
     {
         if (status.Phase == ClusterPhases.Failed && Refused(status) == 0)
         {
-            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}; fix that, then run down and up for it.");
+            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}", "fix that, then run down and up for it.");
         }
 
         bool isReady = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping;
@@ -278,7 +279,7 @@ internal static class ClusterStart
         }
 
         PrintWarnings(status, Console.Error);
-        Streams.StreamText.PrintWarnings(status.Streams ?? [], Console.Error);
+        Streams.StreamText.Warnings(status.Streams ?? []).ToList().ForEach(Console.Error.WriteLine);
         foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())
         {
             Console.Error.WriteLine($"Not applied: {parameter}");

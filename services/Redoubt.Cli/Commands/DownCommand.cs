@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Redoubt.CommandLine;
 using Redoubt.Local.Supervision;
 using Redoubt.Processes;
 
@@ -10,21 +11,17 @@ internal static class DownCommand
 {
     public static Command Create()
     {
-        var name = ClusterOptions.Name();
-        var dir = ClusterOptions.Dir();
         var destroy = new Option<bool>("--destroy") { Description = "Also delete all of the cluster's data, and cancel an import." };
         var force = new Option<bool>("--force") { Description = "Destroy the cluster even if its archive lacks WAL, if a disk is missing, if its cluster.json is unreadable, or if another cluster is still copying from it. That cluster stays incomplete." };
-        var command = new Command("down", "Stop a cluster cleanly.\n\nExample: ./redoubt down --name demo --destroy") { name, dir, destroy, force };
-        command.SetAction((parsed, cancellation) =>
+        return new Verb("down", "Stop a cluster cleanly.", "--name demo --destroy", destroy, force).Runs<LocalCall>(call =>
         {
-            if (!parsed.GetValue(destroy))
+            if (!call.Value(destroy))
             {
-                parsed.WarnNoEffect("without --destroy", force);
+                call.Parsed.WarnNoEffect("without --destroy", force);
             }
 
-            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: parsed.GetValue(destroy));
-            return ClusterStop.RunAsync(paths, parsed.GetValue(destroy), parsed.GetValue(force), cancellation);
+            var paths = call.Paths(destructive: call.Value(destroy));
+            return ClusterStop.RunAsync(paths, call.Value(destroy), call.Value(force), call.Cancellation);
         });
-        return command;
     }
 }

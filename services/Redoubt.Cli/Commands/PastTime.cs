@@ -23,8 +23,7 @@ internal static class PastTime
             throw new CliException($"{option} {e.Message}", CliException.WrongUsage);
         }
 
-        return moment <= now ? moment : throw new CliException(
-            $"{option} '{text}' is {moment.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which is in the future: it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC; append your time zone, such as +01.",
-            CliException.WrongUsage);
+        return moment <= now ? moment : throw CliException.Usage(
+            $"{option} '{text}' is {moment.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which is in the future: it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC", "append your time zone, such as +01.");
     }
 }

@@ -1,39 +1,27 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
-using Redoubt.Local;
+using Redoubt.CommandLine;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Wal;
-using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
 
 /// <summary><c>./redoubt replica</c>: read-only PostgreSQLs on the same storage.</summary>
 internal static class ReplicaCommand
 {
-    public static Command Create() => new("replica", "Manage read replicas.\n\nExample: ./redoubt replica add")
-    {
-        Add(),
-        Remove(),
-        List(),
-    };
+    public static Command Create() => new Verb("replica", "Manage read replicas.", "add", Add(), Remove(), List());
 
     private static Command Add()
     {
-        var name = ClusterOptions.Name();
-        var dir = ClusterOptions.Dir();
         var asOf = new Option<string?>("--as-of") { Description = "Start a point-in-time replica at a snapshot's name, an LSN, or a time such as '10 seconds ago' or '2026-01-31 12:00 CET' (UTC without a zone)." };
-        var command = new Command("add", "Start a replica and wait until it answers queries. No data is copied.\n\nExample: ./redoubt replica add") { asOf, name, dir };
-        command.SetAction(async (parsed, cancellation) =>
+        return new Verb("add", "Start a replica and wait until it answers queries. No data is copied.", "", asOf).Runs<LocalCall>(async call =>
         {
-            var paths = ClusterOptions.Paths(parsed, name, dir);
-            var request = new ControlRequest("replica add", parsed.GetValue(asOf) is { } moment ? await ReadMomentAsync(moment, paths, cancellation) : null);
-            Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
-            return 0;
+            var paths = call.Paths();
+            var request = new ControlRequest("replica add", call.Value(asOf) is { } moment ? await ReadMomentAsync(moment, paths, call.Cancellation) : null);
+            Console.WriteLine((await ControlClient.AskAsync(paths, request, call.Cancellation)).Done);
         });
-        return command;
     }
 
     /// <returns>The moment, so that it means the same whenever the replica starts.</returns>
@@ -69,48 +57,20 @@ internal static class ReplicaCommand
 
     private static Command Remove()
     {
-        var name = ClusterOptions.Name();
-        var dir = ClusterOptions.Dir();
         var which = new Argument<string>("NAME") { Description = "Replica name, such as replica-0." };
-        var command = new Command("remove", "Let a replica's transactions finish for up to 30 s, then stop it and delete its files.\n\nExample: ./redoubt replica remove replica-0") { which, name, dir };
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var request = new ControlRequest("replica remove", parsed.GetValue(which));
-            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
-            return 0;
-        });
-        return command;
+        return new Verb("remove", "Let a replica's transactions finish for up to 30 s, then stop it and delete its files.", "replica-0", which)
+            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest("replica remove", call.Value(which))));
     }
 
-    private static Command List()
+    private static Command List() => new Verb("list", "List the replicas with their lag.", "", SharedOptions.Output()).Runs<LocalCall>(async call =>
     {
-        var name = ClusterOptions.Name();
-        var dir = ClusterOptions.Dir();
-        var output = ClusterOptions.Output();
-        var command = new Command("list", "List the replicas with their lag.\n\nExample: ./redoubt replica list") { name, dir, output };
-        command.SetAction(async (parsed, cancellation) =>
+        var status = await ControlClient.StatusAsync(call.Paths(), call.Cancellation);
+        var replicas = status.Processes.Where(p => p.Role == "replica").ToList();
+        call.Print(new Report(replicas, Table.Format(["replica", "state", "replayed", "behind", "URI"], replicas.Select(replica => new[]
         {
-            var status = await ControlClient.StatusAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);
-            var replicas = status.Processes.Where(p => p.Role == "replica").ToList();
-            if (parsed.GetValue(output) == "json")
-            {
-                Console.WriteLine(JsonSerializer.Serialize(replicas, ClusterSpec.Json));
-                return 0;
-            }
-
-            var table = new Table().RoundedBorder();
-            table.AddColumns("replica", "state", "replayed", "behind", "URI");
-            foreach (var replica in replicas)
-            {
-                table.AddRow(
-                    replica.Name, Markup.Escape(replica.Message is { } message ? $"{replica.State}: {message}" : replica.State), replica.ReplayLsn ?? "-",
-                    replica.AsOf is { } moment ? $"stays at {moment}" : replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-",
-                    Markup.Escape(replica.Uri is { } uri ? LocalDatabase.InDatabase(uri, null, status.Endpoints?.PassFile) : ""));
-            }
-
-            AnsiConsole.Write(table);
-            return 0;
-        });
-        return command;
-    }
+            replica.Name, replica.Message is { } message ? $"{replica.State}: {message}" : replica.State, replica.ReplayLsn ?? "-",
+            replica.AsOf is { } moment ? $"stays at {moment}" : replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-",
+            replica.Uri is { } uri ? LocalDatabase.InDatabase(uri, null, status.Endpoints?.PassFile) : "",
+        }))));
+    });
 }

@@ -62,52 +62,52 @@ internal static class UpCommand
             "Its limit on each copy (default: 6GiB for all; with --history, a quarter of the disk).");
         var loadHistory = SharedOptions.Text(
             "--load-history", "DURATION", "Keep load samples: 1h to 7d, or off (default: 7d).");
-        var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
-        var command = new SectionedCommand(
+        var detach = ClusterOptions.Detach();
+        var command = new Verb(
             "up",
-            "Start a cluster, and create it if it does not exist. The defaults are for a new cluster; one that exists keeps its settings.\n\n"
-            + "Example: ./redoubt up --copies 3 --port 5433 --detach")
+            "Start a cluster, and create it if it does not exist. The defaults are for a new cluster; one that exists keeps its settings.",
+            "--copies 3 --port 5433 --detach")
+            .Under("Cluster", name, dir, manifest, postgres, port, replicas, auth, tls, detach)
+            .Under("Storage", copies, pageCopies, pageShards, groups, storagePool, storageSize)
+            .Under("History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey, startOver, peer, peerKey)
+            .Under("Gateway", gateway, gatewayPort, sleepAfter, pool, reads);
+        command.NamesCluster = false;
+        command.Runs<LocalCall>(async call =>
         {
-            { "Cluster", name, dir, manifest, postgres, port, replicas, auth, tls, detach },
-            { "Storage", copies, pageCopies, pageShards, groups, storagePool, storageSize },
-            { "History and backup", history, historyMaxSize, loadHistory, archive, retention, key, restoreKey, startOver, peer, peerKey },
-            { "Gateway", gateway, gatewayPort, sleepAfter, pool, reads },
-        };
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var read = parsed.GetValue(manifest) is { } file ? await ManifestReader.ReadAsync(file, parsed.GetValue(name), cancellation) : null;
-            string? named = parsed.GetValue(name) ?? read?.Cluster.Metadata.Name;
+            var cancellation = call.Cancellation;
+            var read = call.Value(manifest) is { } file ? await ManifestReader.ReadAsync(file, call.Value(name), cancellation) : null;
+            string? named = call.Value(name) ?? read?.Cluster.Metadata.Name;
             var request = new UpRequest(named ?? ClusterOptions.DefaultName)
             {
-                Postgres = parsed.GetValue(postgres),
-                Copies = parsed.GetValue(copies),
-                Groups = parsed.GetValue(groups),
-                PageCopies = parsed.GetValue(pageCopies),
-                PageShards = parsed.GetValue(pageShards),
-                StoragePool = parsed.GetValue(storagePool),
-                StorageSizeBytes = parsed.GetValue(storageSize) == "none" ? 0 : BranchOptions.ReadSize(parsed.GetValue(storageSize), storageSize.Name),
-                Replicas = parsed.GetValue(replicas),
-                Port = parsed.GetValue(port),
-                Tls = parsed.GetValue(tls) is { } word ? word == "on" : null,
-                Auth = parsed.GetValue(auth),
-                Gateway = parsed.IsGiven(gateway) ? parsed.GetValue(gateway) != "off" : null,
-                GatewayPort = parsed.GetValue(gatewayPort),
-                SleepAfter = parsed.GetValue(sleepAfter),
-                Pool = parsed.GetValue(pool),
-                Reads = parsed.GetValue(reads),
-                History = parsed.GetValue(history),
-                HistoryMaxBytes = BranchOptions.ReadSize(parsed.GetValue(historyMaxSize), historyMaxSize.Name),
-                LoadHistory = parsed.GetValue(loadHistory),
-                Archive = parsed.GetValue(archive),
-                ArchiveKey = parsed.GetValue(key),
-                RestoreKey = parsed.GetValue(restoreKey),
-                StartsOver = parsed.GetValue(startOver),
-                RetentionHours = parsed.GetValue(retention),
-                Peer = parsed.GetValue(peer),
-                PeerKey = parsed.GetValue(peerKey),
+                Postgres = call.Value(postgres),
+                Copies = call.Value(copies),
+                Groups = call.Value(groups),
+                PageCopies = call.Value(pageCopies),
+                PageShards = call.Value(pageShards),
+                StoragePool = call.Value(storagePool),
+                StorageSizeBytes = call.Value(storageSize) == "none" ? 0 : BranchOptions.ReadSize(call.Value(storageSize), storageSize.Name),
+                Replicas = call.Value(replicas),
+                Port = call.Value(port),
+                Tls = call.Value(tls) is { } word ? word == "on" : null,
+                Auth = call.Value(auth),
+                Gateway = call.Has(gateway) ? call.Value(gateway) != "off" : null,
+                GatewayPort = call.Value(gatewayPort),
+                SleepAfter = call.Value(sleepAfter),
+                Pool = call.Value(pool),
+                Reads = call.Value(reads),
+                History = call.Value(history),
+                HistoryMaxBytes = BranchOptions.ReadSize(call.Value(historyMaxSize), historyMaxSize.Name),
+                LoadHistory = call.Value(loadHistory),
+                Archive = call.Value(archive),
+                ArchiveKey = call.Value(key),
+                RestoreKey = call.Value(restoreKey),
+                StartsOver = call.Value(startOver),
+                RetentionHours = call.Value(retention),
+                Peer = call.Value(peer),
+                PeerKey = call.Value(peerKey),
                 Manifest = read,
             };
-            return await RunAsync(request, named is not null, ClusterPaths.Of(request.Name, parsed.GetValue(dir)), parsed.GetValue(detach), cancellation);
+            return await RunAsync(request, named is not null, ClusterPaths.Of(request.Name, call.Value(dir)), call.Value(detach), cancellation);
         });
         return command;
     }
@@ -161,7 +161,7 @@ internal static class UpCommand
         {
             if (running.Upgrade?.To is { } major)
             {
-                throw new CliException($"{spec.Name} is being upgraded to PostgreSQL {major}; run this again when that has ended.");
+                throw new CliException($"{spec.Name} is being upgraded to PostgreSQL {major}", "run this again when that has ended.");
             }
 
             var status = await RunningCluster.ApplyAsync(existing, spec, request.Manifest, secrets, paths, cancellation);

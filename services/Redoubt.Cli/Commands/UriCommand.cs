@@ -1,8 +1,6 @@
 using System.CommandLine;
-using Redoubt.Cli.Commands.Branches;
 using Redoubt.CommandLine;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 
@@ -13,17 +11,13 @@ internal static class UriCommand
 {
     public static Command Create()
     {
-        var (name, dir, replica, branch) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica(), SharedOptions.Branch());
+        var replica = Replica();
+        var branch = SharedOptions.Branch();
         var user = SharedOptions.Text(
             "--user", "ROLE", "With its password, if known (default: postgres; in a masked branch, an ordinary role).");
-        var command = new Command("uri", "Print a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
-        {
-            name, dir, replica, branch, user,
-        };
-        command.SetAction(async (parsed, cancellation) => Console.WriteLine(await FindAsync(
-            ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), parsed.GetValue(branch), parsed.GetValue(user),
-            cancellation)));
-        return command;
+        return new Verb("uri", "Print a cluster's connection URI and nothing else.", "--replica 0", replica, branch, user)
+            .Runs<LocalCall>(async call => Console.WriteLine(
+                await FindAsync(call.Paths(), call.Value(replica), call.Value(branch), call.Value(user), call.Cancellation)));
     }
 
     public static Option<int?> Replica() =>
@@ -36,13 +30,13 @@ internal static class UriCommand
     {
         if (user is "")
         {
-            throw new CliException("--user is empty; name a role, or leave it out.", CliException.WrongUsage);
+            throw CliException.Usage("--user is empty", "name a role, or leave it out.");
         }
 
         if (branch is not null)
         {
-            var request = replica is null ? new BranchRequest(BranchVerb.Show, BranchOptions.RequireName(branch)) { User = user }
-                : throw new CliException("A branch has no replicas; give --branch or --replica.", CliException.WrongUsage);
+            var request = replica is null ? new BranchRequest(BranchVerb.Show, SharedOptions.RequireBranchName(branch)) { User = user }
+                : throw CliException.Usage("A branch has no replicas", "give --branch or --replica.");
             return (await BranchCalls.AskAsync(paths, request, cancellation)).Branches[0].Uri;
         }
 
@@ -50,8 +44,8 @@ internal static class UriCommand
         string uri = replica is not { } number ? status.DefaultUri!
             : status.Processes.FirstOrDefault(p => p.Role == ProcessRoles.Replica && p.Name == $"replica-{number}")?.Uri
                 ?? status.Endpoints!.Replicas.ElementAtOrDefault(number) // after a failover the former primary stands in its place
-                ?? throw new CliException(
-                    $"There is no replica-{number}; ./redoubt replica list lists them.", CliException.WrongUsage);
+                ?? throw CliException.Usage(
+                    $"There is no replica-{number}", "./redoubt replica list lists them.");
         var spec = ClusterSpec.Load(paths.Spec)!;
         user ??= ClusterLogins.Superuser;
         return LocalDatabase.InDatabase(LocalDatabase.As(uri, user, new ClusterLogins(paths).PasswordOf(user, spec)), spec.AppDatabase);

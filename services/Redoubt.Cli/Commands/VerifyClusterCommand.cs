@@ -1,10 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Grpc.Core;
 using Npgsql;
-using Redoubt.Cli.Commands.Branches;
 using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
 using Redoubt.Local.Requests;
@@ -18,32 +15,22 @@ internal static class VerifyClusterCommand
 {
     public static Command Create()
     {
-        var name = ClusterOptions.Name();
-        var dir = ClusterOptions.Dir();
-        var output = ClusterOptions.Output();
         var branch = SharedOptions.Branch();
-        var command = new Command(
-            "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and check tables, indexes and sequences.\n\nExample: ./redoubt verify cluster -o json")
-        {
-            name, dir, branch, output,
-        };
-        command.SetAction((parsed, cancellation) =>
-        {
-            var (paths, json) = (ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(output) == "json");
-            return parsed.GetValue(branch) is { } named
-                ? RunOnBranchAsync(paths, BranchOptions.RequireName(named), json, cancellation)
-                : RunAsync(paths, json, cancellation);
-        });
-        return command;
+        return new Verb(
+            "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and check tables, indexes and sequences.",
+            "-o json", branch, SharedOptions.Output())
+            .Runs<LocalCall>(call => call.Value(branch) is { } named
+                ? RunOnBranchAsync(call.Paths(), SharedOptions.RequireBranchName(named), call, call.Cancellation)
+                : RunAsync(call.Paths(), call, call.Cancellation));
     }
 
-    private static async Task<int> RunOnBranchAsync(ClusterPaths paths, string name, bool json, CancellationToken cancellation)
+    private static async Task<int> RunOnBranchAsync(ClusterPaths paths, string name, Call call, CancellationToken cancellation)
     {
         await using var branch = await VerifiedBranch.OpenAsync(paths, name, cancellation);
-        return await CompareAsync(paths, branch.Status, branch.Volume, json, cancellation);
+        return await CompareAsync(paths, branch.Status, branch.Volume, call, cancellation);
     }
 
-    private static async Task<int> RunAsync(ClusterPaths paths, bool json, CancellationToken cancellation)
+    private static async Task<int> RunAsync(ClusterPaths paths, Call call, CancellationToken cancellation)
     {
         var status = await ControlClient.StatusAsync(paths, cancellation);
         await using var awake = status.Processes is [{ State: "ready" or "sleeping" or "starting" }, ..] ? await AwakeHold.OpenAsync(paths, status, cancellation) : null;
@@ -53,15 +40,15 @@ internal static class VerifyClusterCommand
             throw new CliException($"{status.Name} is {status.Phase} ({status.Message}); it can be verified when it serves.");
         }
 
-        return await CompareAsync(paths, status, volume: null, json, cancellation);
+        return await CompareAsync(paths, status, volume: null, call, cancellation);
     }
 
-    private static async Task<int> CompareAsync(ClusterPaths paths, ClusterStatus status, Guid? volume, bool json, CancellationToken cancellation)
+    private static async Task<int> CompareAsync(ClusterPaths paths, ClusterStatus status, Guid? volume, Call call, CancellationToken cancellation)
     {
         var spec = ClusterSpec.Load(paths.Spec)!;
         using var verifier = new ClusterVerifier(status, spec with { Volume = volume ?? spec.Volume }, paths.Identity(spec), line =>
         {
-            if (!json)
+            if (!call.IsJson)
             {
                 Console.WriteLine(line);
             }
@@ -74,18 +61,18 @@ internal static class VerifyClusterCommand
             && !cancellation.IsCancellationRequested)
         {
             string reason = e is RpcException refusal ? refusal.Reason() : e.Message;
-            throw new CliException($"The verification did not finish ({reason.TrimEnd('.')}); see ./redoubt status, and try again.");
+            throw new CliException($"The verification did not finish ({reason.TrimEnd('.')})", "see ./redoubt status, and try again.");
         }
 
         var report = verifier.Report;
-        if (json)
+        if (call.IsJson)
         {
             var result = new
             {
                 report.PagesCompared, report.Mismatches, report.AmcheckErrors, report.BrinErrors, report.Warnings,
                 Lsn = verifier.At.ToString(), report.Messages, report.Fixes, NotChecked = report.NotChecked.Entries,
             };
-            Console.WriteLine(JsonSerializer.Serialize(result, ClusterSpec.Json));
+            call.Print(new Report(result));
         }
         else
         {

@@ -1,5 +1,5 @@
+using System.Globalization;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 
@@ -18,6 +18,10 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
 
     /// <summary>How many branches it has; null: none.</summary>
     public int? Branches { get; init; }
+
+    public static string Size(long bytes) => bytes >= 1 << 30
+        ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 30):0.0} GiB")
+        : string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / (double)(1 << 20))} MiB");
 
     /// <summary>Looks at one cluster. What is wrong with it goes into the row.</summary>
     public static async Task<ListedCluster> ReadAsync(ClusterPaths paths, CancellationToken cancellation)

@@ -1,125 +1,112 @@
 using System.CommandLine;
-using System.CommandLine.Help;
 using Redoubt.Cli.Commands;
-using Redoubt.Cli.Commands.Branches;
-using Redoubt.Cli.Commands.Gateway;
-using Redoubt.Cli.Commands.History;
-using Redoubt.Cli.Commands.Imports;
-using Redoubt.Cli.Commands.Peers;
 using Redoubt.Cli.Commands.Pools;
-using Redoubt.Cli.Commands.Streams;
-using Redoubt.Cli.Commands.Upgrades;
-using Redoubt.Cli.Commands.WebConsole;
 using Redoubt.Cli.Inspect;
+using Redoubt.Cli.Verbs;
 using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Shell;
 
-/// <summary>All commands of the program.</summary>
-internal static class CommandTree
+/// <summary><c>./redoubt</c>: the command tree with its local back end, and the commands that exist only on one machine.</summary>
+internal sealed class CommandTree : CommandProgram
 {
+    private const string Purpose = "Stock PostgreSQL over a log-only, quorum-replicated storage service.";
+
     /// <summary>The commands that need the sources.</summary>
     private static readonly string[] CloneOnly = ["kind", "test", "simulate", "pack", "bench failover"];
+
+    private readonly Option<string> _name = ClusterOptions.Name();
+    private readonly Option<string?> _dir = ClusterOptions.Dir();
+    private readonly bool _isInstalled;
+
+    private CommandTree(bool isInstalled, ToolsProgram.CreateCommand createTool)
+        : base(isInstalled ? "redoubt" : "./redoubt", Purpose, "up", All(createTool))
+    {
+        _isInstalled = isInstalled;
+        Add(SuperviseCommand.Create());
+        this.ClusterVerbs().ForEach(verb => verb.With(_name, _dir));
+        this.Walk().Where(NeedsClone).ToList().ForEach(command => command.Hidden = isInstalled);
+    }
+
+    /// <summary>Decides whether a word that may be something else names a cluster.</summary>
+    public Func<string, bool> ClusterExists { get; set; } = name => File.Exists(ClusterPaths.Of(name, null).Spec);
 
     /// <summary>Tells <see cref="CommandName"/> of the commands.</summary>
     public static void Announce() => CommandName.Commands = new(() => [.. Create().Subcommands.Select(c => c.Name), "--help"]);
 
-    public static RootCommand Create() => Create(Installation.IsPresent);
+    public static CommandTree Create(ToolsProgram.CreateCommand? createTool = null) => Create(Installation.IsPresent, createTool);
 
-    public static RootCommand Create(bool isInstalled)
-    {
-        var help = new CommandHelp(isInstalled);
-        var root = new RootCommand("Stock PostgreSQL over a log-only, quorum-replicated storage service.")
-        {
-            UpCommand.Create(),
-            DownCommand.Create(),
-            SleepCommand.Create(),
-            WakeCommand.Create(),
-            StatusCommand.Create(),
-            ListCommand.Create(),
-            LogsCommand.Create(),
-            ConsoleCommand.Create(),
-            LoadCommand.Create(),
-            UriCommand.Create(),
-            PsqlCommand.Create(),
-            BinDirCommand.Create(),
-            DrillCommand.Create(),
-            ReplicaCommand.Create(),
-            FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
-            FailoverCommand.Create("switchover", SharedVerbs.Summary("switchover")),
-            BranchCommand.Create(),
-            HistoryCommands.List(),
-            HistoryCommands.Diff(),
-            HistoryCommands.Undo(),
-            HistoryCommands.Recover(),
-            StreamCommand.Create(),
-            ImportCommand.Create(),
-            ImportStart.Export(),
-            SnapshotCommand.Create(),
-            ArchiveCommand.Create(),
-            RestoreCommand.Create(),
-            PromoteCommand.Create(),
-            PeerCommands.Demote(),
-            PeerCommands.Rejoin(),
-            UpgradeCommand.Create(),
-            StorageCommand.Create(),
-            StoragePoolCommand.Create(),
-            KindCommand.Create(),
-            TestCommand.Create(),
-            SimulateCommand.Create(),
-            new Command("verify", "Verify stored data and the redo engine.\n\nExample: ./redoubt verify cluster")
-            {
-                VerifyClusterCommand.Create(),
-                VerifyRedoCommand.Create(),
-            },
-            BenchCommand.Create(),
-            PackCommand.Create(),
-            CompletionCommand.Create(),
-            HelpCommands.Help(help),
-            HelpCommands.Version(),
-            SuperviseCommand.Create(),
-        };
-        root.Options.OfType<HelpOption>().Single().Action = help;
-        foreach (var command in Walk(root).Select(node => node.Command).Where(NeedsClone).ToList())
-        {
-            command.Hidden = isInstalled;
-        }
-
-        return root;
-    }
-
-    /// <summary>The command and all below it that help shows, each with the words that lead to it.</summary>
-    public static IEnumerable<(string[] Words, Command Command)> Walk(Command command) =>
-        command.Subcommands.Where(below => !below.Hidden).SelectMany(Walk).Prepend((WordsOf(command), command));
+    /// <summary>Without <paramref name="createTool"/>, the tools' commands are only names, for the list of commands.</summary>
+    public static CommandTree Create(bool isInstalled, ToolsProgram.CreateCommand? createTool = null) =>
+        new(isInstalled, createTool ?? (name => new Command(name)));
 
     /// <exception cref="CliException">The arguments fit no command.</exception>
-    public static ParseResult Parse(IReadOnlyList<string> arguments) =>
-        Parse(Create(), arguments, name => File.Exists(ClusterPaths.Of(name, null).Spec));
+    public static ParseResult Parse(IReadOnlyList<string> arguments, ToolsProgram.CreateCommand? createTool = null) =>
+        Create(createTool).Accept(arguments);
 
-    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> arguments, Func<string, bool> clusterExists)
+    public static bool NeedsClone(Command command) => CloneOnly.Contains(command.Path());
+
+    public override Call Begin(ParseResult parsed, CancellationToken cancellation) => new LocalCall(parsed, _name, _dir, cancellation);
+
+    public override bool TakesClusterName(Command command) => PluginSpelling.TakesClusterName(command);
+
+    public override string AsTyped(string text) => _isInstalled ? CommandName.AsInstalled(text) : text;
+
+    public override void RequireAvailable(Command command)
     {
-        // Without response files: a value that begins with @ is a value.
-        ParseResult Read(string[] line) => root.Parse(line, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        var parsed = Read(arguments.Count == 0 ? ["--help"] : new PluginSpelling(Read, clusterExists).Translate([.. arguments]));
-        _ = Available(parsed.CommandResult.Command);
-        UsageErrors.Check(parsed);
-        return parsed;
+        if (command.Hidden && NeedsClone(command))
+        {
+            throw new CliException(
+                $"{command.Path()} needs Redoubt's sources, which an installation lacks", "run it in a clone of the repository.");
+        }
     }
 
-    /// <summary>Such as <c>branch create</c>; empty for the root.</summary>
-    public static string PathOf(Command command) => string.Join(' ', WordsOf(command));
+    protected override string[] Translate(string[] line) => new PluginSpelling(Read, ClusterExists).Translate(line);
 
-    public static bool NeedsClone(Command command) => CloneOnly.Contains(PathOf(command));
+    protected override async Task<int> ExecuteAsync(string[] arguments, InvocationConfiguration configuration)
+    {
+        configuration.ProcessTerminationTimeout = TimeSpan.FromMinutes(2);
+        try
+        {
+            return await base.ExecuteAsync(arguments, configuration);
+        }
+        catch (OperationCanceledException e) when (e.InnerException is not TimeoutException)
+        {
+            return CliException.Failed;
+        }
+    }
 
-    /// <exception cref="CliException">An installation cannot run it.</exception>
-    public static Command Available(Command command) => command.Hidden && NeedsClone(command)
-        ? throw new CliException(
-            $"{PathOf(command)} needs Redoubt's sources, which an installation lacks; run it in a clone of the repository.")
-        : command;
-
-    private static string[] WordsOf(Command command) =>
-        command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? [.. WordsOf(parent), command.Name] : [];
+    private static IEnumerable<Listing> All(ToolsProgram.CreateCommand createTool)
+    {
+        VerbSet[] sets =
+        [
+            new LocalStatusVerbs(), new LocalSleepVerbs(), new LocalUpgradeVerbs(), new LocalAccessVerbs(), new LocalLoadVerbs(),
+            new LocalBranchVerbs(), new LocalHistoryVerbs(), new LocalSnapshotVerbs(), new LocalRestoreVerbs(), new LocalStreamVerbs(),
+            new LocalImportVerbs(), new LocalRoleVerbs(),
+        ];
+        var verify = new Verb(
+            "verify", "Verify stored data and the redo engine.", "cluster", VerifyClusterCommand.Create(), createTool("redo"));
+        return
+        [
+            new(Listing.Clusters, "Start a cluster, and create it if it does not exist", UpCommand.Create()),
+            new(Listing.Clusters, "Stop a cluster, or delete it", DownCommand.Create()),
+            .. sets.SelectMany(set => set.Listings),
+            new(Listing.Clusters, "Print the connection URI", UriCommand.Create()),
+            new(Listing.Clusters, "Run a database on Kubernetes in Docker", KindCommand.Create()),
+            new(Listing.Backup, "Inspect and verify the backup", ArchiveCommand.Create()),
+            new(Listing.Availability, "Add, list and remove read replicas", ReplicaCommand.Create()),
+            new(Listing.Availability, "Replace a storage copy", StorageCommand.Create()),
+            new(Listing.Availability, "Run storage that many clusters share", StoragePoolCommand.Create()),
+            new(Listing.Availability, "Inject a fault", DrillCommand.Create()),
+            new(Listing.Tools, "Verify stored data and the redo engine", verify),
+            new(Listing.Tools, "Run a benchmark", createTool("bench")),
+            new(Listing.Tools, "Print the directory of PostgreSQL's programs", BinDirCommand.Create()),
+            new(Listing.Tools, "Print a shell completion script", CompletionCommand.Create()),
+            new(Listing.Tools, "Run the tests", createTool("test")),
+            new(Listing.Tools, "Run the storage protocol's simulator", createTool("simulate")),
+            new(Listing.Tools, "Build a release's files; packaging/release.sh also publishes", createTool("pack")),
+        ];
+    }
 }

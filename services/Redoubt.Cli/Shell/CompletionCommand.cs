@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.CommandLine.Completions;
+using Redoubt.CommandLine;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Shell;
@@ -76,12 +76,12 @@ internal static class CompletionCommand
     /// <summary>A function that prints what may follow its arguments, and fails where a path follows.</summary>
     private static string Candidates(Command root)
     {
-        var commands = CommandTree.Walk(root).Select(node => (At: string.Concat(node.Words.Select(w => $" {w}")), node.Command)).ToList();
+        var commands = root.Walk().Select(command => (At: string.Concat(command.Words().Select(w => $" {w}")), Command: command)).ToList();
         var values =
             from node in commands
             from option in node.Command.Options
             where option.Arity.MinimumNumberOfValues > 0
-            let patterns = option.Aliases.Prepend(option.Name).Select(name => Quote($"{node.At} {name}"))
+            let patterns = option.Names().Select(name => Quote($"{node.At} {name}"))
             select $"    {string.Join('|', patterns)}) {ValuesOf(option)}; return ;;";
         return $$"""
             _redoubt_clusters() {
@@ -110,15 +110,10 @@ internal static class CompletionCommand
 
     private static string ValuesOf(Option option) => option.Name == "--name" ? "_redoubt_clusters"
         : PathOptions.Contains(option.Name) ? "false"
-        : Echo(ChoicesOf(option));
+        : Echo(option.Choices());
 
-    private static IEnumerable<string> WordsOf(Command command) => command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name)
-        .Concat(command.Arguments.SelectMany(ChoicesOf))
-        .Concat(command.Options.Where(o => !o.Hidden).SelectMany(o => o.Aliases.Prepend(o.Name)).Where(name => name is ['-', '-', ..]))
-        .Append("--help")
-        .Distinct();
-
-    private static IEnumerable<string> ChoicesOf(Symbol symbol) => symbol.GetCompletions(CompletionContext.Empty).Select(c => c.Label);
+    private static IEnumerable<string> WordsOf(Command command) => command.Offered()
+        .Concat(command.Arguments.SelectMany(argument => argument.Choices())).Concat(command.OptionNames()).Append("--help").Distinct();
 
     private static string Echo(IEnumerable<string> words) => $"echo {Quote(string.Join(' ', words))}";
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Redoubt.Local;
+using Redoubt.CommandLine;
 
 namespace Redoubt.Cli.Shell;
 
@@ -12,7 +12,7 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
     /// <summary>Not where a word could be taken for another name, as in <c>replica add NAME</c>.</summary>
     public static bool TakesClusterName(Command command) => command.Arguments.Count == 0
         && command.Options.Any(option => option.Aliases.Contains("--cluster"))
-        && CommandTree.PathOf(command).Split(' ') is [_] or ["import" or "archive" or "verify", _];
+        && command.Words() is [_] or ["import" or "archive" or "verify", _];
 
     /// <summary>The line in this program's own spelling.</summary>
     /// <exception cref="CliException">It is ambiguous.</exception>
@@ -26,26 +26,13 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
         }
 
         return line.Contains("--in-place")
-            ? throw Wrong("On one machine a snapshot is restored into a new cluster; write --as NEW in place of --in-place.")
+            ? throw CliException.Usage("On one machine a snapshot is restored into a new cluster", "write --as NEW in place of --in-place.")
             : ["snapshot", .. line[..snapshot], .. line[snapshot].Split('=', 2)[1..], .. line[(snapshot + 1)..]];
     }
-
-    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
 
     /// <summary>The parser gives a flag the next word, if that is <c>true</c> or <c>false</c>.</summary>
     private static IEnumerable<string> FlagValues(ParseResult parsed) => parsed.CommandResult.Command.Options.OfType<Option<bool>>()
         .SelectMany(flag => parsed.GetResult(flag)?.Tokens ?? []).Select(token => token.Value);
-
-    private static string[] Named(string[] before, string cluster, string[] after)
-    {
-        string[] words = [.. before.Concat(after).SelectMany(word => word.Split('=', 2))];
-        return words.SkipWhile(word => word is not ("--name" or "--cluster")).ElementAtOrDefault(1) switch
-        {
-            null => [.. before, "--name", cluster, .. after],
-            var given when given == cluster => [.. before, .. after],
-            _ => throw Wrong($"The argument {cluster} and --name name different clusters; give one."),
-        };
-    }
 
     /// <summary>A number is more likely a version, a port or a transaction; <c>up help</c> must not create a cluster.</summary>
     [GeneratedRegex(@"^(?!help\z|[0-9]+\z)[a-z0-9][a-z0-9-]{0,39}\z")]
@@ -65,22 +52,24 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
         switch (line)
         {
             case ["logs", var name, .. var rest] when !ProcessName().IsMatch(name) && IsCluster(name):
-                return Named(["logs"], name, rest);
+                return UsageErrors.WithCluster(["logs"], name, rest);
             case var _ when TakesClusterName(command) && FlagValues(parsed).FirstOrDefault(IsCluster) is { } word:
-                throw Wrong($"{word} may be a cluster or the value of a flag; name the cluster with --name, and give the flag no value.");
+                throw CliException.Usage(
+                    $"{word} may be a cluster or the value of a flag", "name the cluster with --name, and give the flag no value.");
             case ["undo", var name, .. var rest] when ClusterName().IsMatch(name)
                 && (parsed.GetResult("XID")?.Tokens.Count > 1 || parsed.Tokens.Any(token => token.Value == "--since")):
-                return Named(["undo"], name, rest);
+                return UsageErrors.WithCluster(["undo"], name, rest);
             case var _ when parsed.Errors.Count == 0:
                 return line;
             case ["recover", var name, var kind, .. var rest] when !IsAction(name) && IsAction(kind) && ClusterName().IsMatch(name):
-                return Named(["recover", kind], name, rest);
+                return UsageErrors.WithCluster(["recover", kind], name, rest);
 
             // The cluster must exist, or a mistyped subcommand would pass for one.
             case ["snapshot", var name, .. var rest] when !IsAction(name) && IsCluster(name):
                 return rest.FirstOrDefault(IsAction) is { } action
-                    ? throw Wrong($"{action} may be a command or a snapshot's name; write ./redoubt snapshot COMMAND --name {name}")
-                    : Named(["snapshot", "create"], name, rest);
+                    ? throw CliException.Usage(
+                        $"{action} may be a command or a snapshot's name", $"write ./redoubt snapshot COMMAND --name {name}")
+                    : UsageErrors.WithCluster(["snapshot", "create"], name, rest);
         }
 
         if (!TakesClusterName(command) || parsed.UnmatchedTokens is not [var stray, ..] || !ClusterName().IsMatch(stray))
@@ -89,10 +78,10 @@ internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, 
         }
 
         // The word may be an option without its dashes, or the rest of a value without its quotes. Then the cluster must exist.
-        int first = CommandTree.PathOf(command).Split(' ').Length;
+        int first = command.Words().Length;
         int at = Array.IndexOf(line, stray, first);
         bool isPlain = at == first && command.Options.All(option => option.Name != $"--{stray}");
         bool isName = isPlain || (at >= first && at == Array.LastIndexOf(line, stray) && IsCluster(stray));
-        return isName ? Named(line[..at], stray, line[(at + 1)..]) : line;
+        return isName ? UsageErrors.WithCluster(line[..at], stray, line[(at + 1)..]) : line;
     }
 }

@@ -1,8 +1,6 @@
 namespace Redoubt.Compute.Access;
 
 /// <summary>Names one thing that a manifest or a Secret asks for.</summary>
-/// <param name="Kind">One of the constants.</param>
-/// <param name="Subject">The role or database.</param>
 /// <param name="Part">The group of a membership, or the extension.</param>
 internal sealed record Fact(string Kind, string Subject, string Part = "")
 {

@@ -6,7 +6,6 @@ namespace Redoubt.Compute.Access;
 /// </summary>
 /// <param name="applied">Has them as lines of a volume and a SCRAM verifier, oldest first.</param>
 /// <param name="fact">Of the password that was set last.</param>
-/// <param name="volume">The agent's.</param>
 internal sealed class PasswordHistory(AppliedFacts applied, Fact fact, string volume)
 {
     private const int Longest = 100;

@@ -5,8 +5,6 @@ namespace Redoubt.Compute.Access;
 
 /// <summary>A volume's record of the last settings that its primary accepted whole. It is a <see cref="KeptFile"/> with JSON.</summary>
 /// <param name="Volume">Copies inherit the record. It holds only for this volume, because a copy may have stricter rules.</param>
-/// <param name="Parameters">The parameters file.</param>
-/// <param name="Hba">The rules of pg_hba.conf.</param>
 /// <param name="Running">A parameters file with what was in force: without the changes that wait for a restart.</param>
 internal sealed record SettingsRecord(string Volume, string Parameters, string Hba, string Running) : IAccessRecord
 {

@@ -44,9 +44,7 @@ internal sealed class ScriptSession : IDisposable
         }, cancellation);
 
     /// <summary>Runs one statement. After an exception the session is useless.</summary>
-    /// <param name="sql">The statement.</param>
     /// <param name="copyData">For <c>COPY … FROM stdin</c>.</param>
-    /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="Npgsql.PostgresException">It fails.</exception>
     public Task RunAsync(string sql, string? copyData, CancellationToken cancellation) =>
         ExchangeAsync([.. Frame('P', [0, .. Encoding.UTF8.GetBytes(sql), 0, 0, 0]), .. BindAndExecute, .. Sync], copyData, cancellation);

@@ -7,7 +7,6 @@ namespace Redoubt.Compute.Cache;
 /// Decides which missed pages enter a cache that is full: those that were missed before, not long ago (as in the 2Q policy). A page that is
 /// read only once then costs no write and no eviction, and displaces nothing. Thread-safe: a race changes one decision.
 /// </summary>
-/// <param name="cacheBytes">The cache's size.</param>
 /// <param name="hasSpareRoom">True while more pages evict nothing.</param>
 internal sealed class Admission(long cacheBytes, Func<bool> hasSpareRoom)
 {

@@ -7,10 +7,7 @@ namespace Redoubt.Compute.Cache;
 /// What all who put pages into the data directory share. They use it only between <see cref="TryEnter"/> and <see cref="Exit"/>, and never
 /// wait for storage in between, so that PostgreSQL's end need not wait for storage either.
 /// </summary>
-/// <param name="root">The data directory.</param>
-/// <param name="version">PostgreSQL's version.</param>
 /// <param name="page">Free space, and the limits of dirty pages.</param>
-/// <param name="locks">The files' locks.</param>
 /// <param name="map">Which pages are local.</param>
 internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, PageMap map)
 {

@@ -9,7 +9,6 @@ namespace Redoubt.Compute.Cache;
 /// <param name="Map">It outlives the cache.</param>
 /// <param name="Budget">What the data directory may take of the disk.</param>
 /// <param name="IsDecoded">Logical decoders get their WAL from the agent.</param>
-/// <param name="Owner">Owns PostgreSQL's files.</param>
 internal sealed record CacheSetup(string CachePage, string Locks, PageMap Map, DiskBudget Budget, bool IsDecoded, OsAccount Owner)
 {
     /// <summary>Measures the bytes of memory that the kernel can use for files.</summary>

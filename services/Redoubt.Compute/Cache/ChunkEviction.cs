@@ -6,7 +6,6 @@ using Redoubt.Processes.PageMaps;
 namespace Redoubt.Compute.Cache;
 
 /// <summary>Takes pages out of one open file, first in the map and then on the disk. Each call returns freed bytes.</summary>
-/// <param name="cache">Has the file.</param>
 /// <param name="file">It, as it was listed.</param>
 /// <param name="handle">Belongs to this.</param>
 /// <param name="serial">Of its entry in the map, from before the open.</param>

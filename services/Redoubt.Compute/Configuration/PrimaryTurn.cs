@@ -5,7 +5,6 @@ namespace Redoubt.Compute.Configuration;
 
 /// <summary>The number of this process among the primaries of its cluster: from the operator's order, or from a file of the pod.</summary>
 /// <param name="file">Holds the number, or nothing while the pod is a replica; null: nobody numbers the primaries.</param>
-/// <param name="cluster">UID of the cluster.</param>
 public sealed class PrimaryTurn(string? file, string? cluster)
 {
     private long _ordered;

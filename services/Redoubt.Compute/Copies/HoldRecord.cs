@@ -59,7 +59,6 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
         new($"The volume's {Path} has a format that this release does not know; use the release that wrote it.");
 
     /// <summary>One copy's hold.</summary>
-    /// <param name="Copy">Id of the copy.</param>
     /// <param name="First">The first full transaction id that it could use.</param>
     /// <param name="End">The first one after it; 0 while it is unfinished.</param>
     internal sealed record Hold(Guid Copy, ulong First, ulong End)

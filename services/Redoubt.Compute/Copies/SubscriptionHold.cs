@@ -54,7 +54,6 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     public string? Failure { get; private set; }
 
     /// <summary>Begins a start.</summary>
-    /// <param name="data">What storage holds.</param>
     /// <param name="control">State at the end of the log.</param>
     /// <returns>The record that must continue the log before PostgreSQL starts; null when there is none.</returns>
     public MadeRecord? Advance(BootstrapData data, ControlState control)

@@ -22,7 +22,16 @@ internal sealed class GatewayConnection : IDisposable
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _lastId;
 
-    private GatewayConnection(Stream stream) => _link = new GatewayLink(stream);
+    private GatewayConnection(Stream stream, IPEndPoint address)
+    {
+        _link = new GatewayLink(stream);
+        Address = address;
+    }
+
+    public IPEndPoint Address { get; }
+
+    /// <summary>Why this gateway must refuse all clients; null if it may serve them.</summary>
+    public string? Refusal { get; set; }
 
     /// <exception cref="OperationCanceledException">Cancelled, or the gateway does not answer in time.</exception>
     public static async Task<GatewayConnection> OpenAsync(IPEndPoint address, TlsIdentity? identity, CancellationToken cancellation)
@@ -42,7 +51,7 @@ internal sealed class GatewayConnection : IDisposable
                 await identity.Current.AuthenticateGatewayAsync((SslStream)stream, timeout.Token).ConfigureAwait(false);
             }
 
-            return new GatewayConnection(stream);
+            return new GatewayConnection(stream, address);
         }
         catch
         {
@@ -78,7 +87,6 @@ internal sealed class GatewayConnection : IDisposable
 
     /// <summary>Runs until the link ends.</summary>
     /// <param name="take">Gets every message that is no answer.</param>
-    /// <param name="cancellation">Ends the link.</param>
     /// <exception cref="IOException">It broke.</exception>
     public async Task RunAsync(Action<LinkMessage> take, CancellationToken cancellation)
     {

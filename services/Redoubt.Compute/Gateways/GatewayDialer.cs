@@ -24,8 +24,6 @@ internal sealed class GatewayDialer(TlsIdentity? identity, Func<GatewayConnectio
     public Task Ended => Task.WhenAll(_dials.Values.Select(dial => dial.Running));
 
     /// <summary>Resolves the names, and starts and ends connections. A name that does not resolve keeps its last addresses.</summary>
-    /// <param name="gateways">All of them.</param>
-    /// <param name="timeout">For a lookup.</param>
     /// <param name="stop">Ends the lookups, and keeps the connections from being made again.</param>
     public async Task UpdateAsync(IReadOnlyList<DnsEndPoint> gateways, TimeSpan timeout, CancellationToken stop)
     {

@@ -4,6 +4,7 @@ using Redoubt.Compute.Life;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Gateways;
 
@@ -120,7 +121,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
         {
             if (await answer.ConfigureAwait(false) is { Role: { } role })
             {
-                // A gateway of release 0.2.0 never answers.
+                // The other gateways need not answer any more.
                 await timeout.CancelAsync().ConfigureAwait(false);
                 return role;
             }
@@ -153,7 +154,6 @@ internal sealed class GatewayLinks : IAsyncDisposable
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
     /// <param name="deadlineMs">For open transactions.</param>
     /// <param name="force">See <see cref="DrainRequest"/>.</param>
-    /// <param name="timeoutMs">For the answers.</param>
     /// <param name="cancellation">Ends the wait as the timeout does.</param>
     public async Task<DrainAnswer?[]> DrainAsync(int deadlineMs, bool force, int timeoutMs, CancellationToken cancellation)
     {
@@ -281,7 +281,31 @@ internal sealed class GatewayLinks : IAsyncDisposable
             connection.Post(logins);
         }
 
-        connection.Post(state);
+        connection.Post(state with { Refusal = connection.Refusal ?? state.Refusal });
+    }
+
+    private void PostLastState(GatewayConnection connection) =>
+        Post(connection, _isDraining ? _told with { State = ProcessStates.Stopping } : _told);
+
+    /// <summary>
+    /// A gateway tells no version, but lists sessions only since release 0.4.0. An older one keeps its link, so that it can tell its
+    /// clients why they are refused.
+    /// </summary>
+    private async Task CheckReleaseAsync(GatewayConnection connection, CancellationToken cancellation)
+    {
+        const int NoSession = -1;
+        var answer = await connection.AskAsync<ActivityAnswer>(id => new ActivityQuery(id) { Lists = NoSession }, cancellation)
+            .ConfigureAwait(false);
+        if (answer is { Sessions: null })
+        {
+            string refusal = Releases.TooOld($"the gateway at {connection.Address}");
+            _logger.Warn(refusal);
+            lock (_gate)
+            {
+                connection.Refusal = refusal;
+                PostLastState(connection);
+            }
+        }
     }
 
     private async Task ServeAsync(GatewayConnection connection, CancellationToken cancellation)
@@ -289,9 +313,10 @@ internal sealed class GatewayLinks : IAsyncDisposable
         lock (_gate)
         {
             _linked.Add(connection);
-            Post(connection, _isDraining ? _told with { State = ProcessStates.Stopping } : _told);
+            PostLastState(connection);
         }
 
+        _ = CheckReleaseAsync(connection, cancellation);
         _status.Sleep.Changed.Set();
         try
         {

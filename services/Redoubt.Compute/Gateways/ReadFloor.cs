@@ -6,8 +6,6 @@ namespace Redoubt.Compute.Gateways;
 
 /// <summary>Tells the gateways how far a replica must have replayed (docs/internals/replica-reads.md).</summary>
 /// <param name="writer">Of this run of PostgreSQL.</param>
-/// <param name="page">Of the same run.</param>
-/// <param name="session">For flushing asynchronous commits.</param>
 internal sealed class ReadFloor(VolumeWriter writer, LogPage page, KeptSession session)
 {
     /// <summary>The gateway has given up by then.</summary>

@@ -18,9 +18,7 @@ internal sealed class ReplicaLinks : IAsyncDisposable
     private volatile GatewaySettings _settings = GatewayFile.None;
     private bool _isWithdrawn;
 
-    /// <param name="options">The process's.</param>
     /// <param name="canServe">Whether PostgreSQL answers, and follows the volume.</param>
-    /// <param name="logger">The agent's.</param>
     public ReplicaLinks(ComputeOptions options, Func<bool> canServe, ILogger logger)
     {
         (_options, _canServe) = (options, canServe);

@@ -3,7 +3,7 @@ using Redoubt.Control.Gateway;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>The gateways' sessions, as pgshim's session_activity.c reads them.</summary>
+/// <summary>The gateways' sessions, as pgshim's identity/activity.c reads them.</summary>
 internal static class SessionList
 {
     /// <summary>Stands in the place of a <see cref="SessionSignal"/>.</summary>

@@ -7,7 +7,7 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Gateways;
 
 /// <summary>
-/// Passes <c>pg_cancel_backend</c> and <c>pg_terminate_backend</c> on to the gateways (pgshim's session_signals.c). A connection brings a
+/// Passes <c>pg_cancel_backend</c> and <c>pg_terminate_backend</c> on to the gateways (pgshim's identity/signals.c). A connection brings a
 /// little-endian 32-bit process ID and a <see cref="SessionSignal"/> in one byte, and gets the session's role, or nothing. It may
 /// ask for a <see cref="SessionList"/> instead.
 /// </summary>
@@ -18,9 +18,7 @@ internal sealed class SignalServer : IDisposable
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly GatewayLinks _links;
 
-    /// <param name="path">Of the socket.</param>
     /// <param name="owner">The user that PostgreSQL runs as.</param>
-    /// <param name="links">To the gateways.</param>
     public SignalServer(string path, OsAccount owner, GatewayLinks links)
     {
         _links = links;

@@ -14,10 +14,8 @@ namespace Redoubt.Compute.Imports;
 /// <summary>Gives a logical import one run of the primary's PostgreSQL.</summary>
 /// <param name="options">Names the order's files.</param>
 /// <param name="login">Its own: the import drops and creates the databases that a login remembers.</param>
-/// <param name="directory">PostgreSQL's.</param>
 /// <param name="account">Runs <c>pg_dump</c> and the scratch server.</param>
 /// <param name="parameters">The user's that are in force.</param>
-/// <param name="output">Knows why workers fail.</param>
 /// <param name="publish">Puts a report into the status.</param>
 /// <param name="logger">Gets each phase and problem.</param>
 internal sealed partial class ImportHost(

@@ -49,8 +49,6 @@ internal sealed class Inspector : IBranchServer
 
     /// <param name="root">The cluster's settings. Its certificate opens every branch.</param>
     /// <param name="account">Whom PostgreSQL runs as.</param>
-    /// <param name="branch">A temporary one.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="HistoryException">PostgreSQL does not start there.</exception>
     public static async Task<IBranchServer> StartAsync(
         ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)

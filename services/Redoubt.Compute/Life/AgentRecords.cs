@@ -13,11 +13,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Life;
 
 /// <summary>Continues the log with records of the agent's own, while no PostgreSQL runs.</summary>
-/// <param name="options">The process's.</param>
-/// <param name="writer">Ships them.</param>
 /// <param name="router">Follows <paramref name="control"/>.</param>
 /// <param name="control">State at the end of the log; it moves with the records.</param>
-/// <param name="logger">The agent's.</param>
 internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
 {
     private Lsn _shipped;
@@ -95,7 +92,6 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
     /// <summary>Appends records and a shutdown checkpoint to storage, and then to a directory that was shut down cleanly.</summary>
     /// <param name="directory">Its log ends where storage's does, before and after.</param>
     /// <param name="records">Each is made when the one before has been applied.</param>
-    /// <param name="timeout">For a write quorum.</param>
     /// <param name="stop">Gives up; the directory is unchanged then.</param>
     public async Task AppendAsync(DataDirectory directory, IEnumerable<MadeRecord> records, TimeSpan timeout, CancellationToken stop)
     {

@@ -13,7 +13,6 @@ internal interface IReplicaPurpose
     void Complete(BootstrapData data, DataDirectory directory, ServerFiles files);
 
     /// <summary>Further arguments of PostgreSQL.</summary>
-    /// <param name="files">Around its data directory.</param>
     /// <param name="ofReplica">The parameters that any replica has.</param>
     IEnumerable<string> Switches(ServerFiles files, IEnumerable<(string Name, string Value)> ofReplica);
 

@@ -127,7 +127,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             $"{why}; the earliest point for a replica is {point}, or a snapshot, and spec.history (--history) keeps more from now on");
     }
 
-    /// <returns>Null when the copy cannot tell: the volume is a branch or has no history window, or the copy runs release 0.2.0.</returns>
+    /// <returns>Null when the copy cannot tell: the volume is a branch or has no history window.</returns>
     private async Task<FindTimeReply?> FindInSummariesAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
     {
         FindTimeReply? found = null;

@@ -16,7 +16,6 @@ internal sealed class PromotedVolume : IAsyncDisposable
     private readonly TaskCompletionSource<Action> _failure = new();
 
     /// <param name="writer">Not started yet.</param>
-    /// <param name="segments">The writer's.</param>
     /// <param name="owner">As whom the volume was opened.</param>
     public PromotedVolume(VolumeWriter writer, GrpcSegment[] segments, WriterId owner)
     {

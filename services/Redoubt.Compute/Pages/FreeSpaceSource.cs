@@ -77,15 +77,7 @@ public sealed class FreeSpaceSource(SegmentReads reads, int groups)
                 First = number * FreeSpaceMap.SlotsPerPage,
                 Count = FreeSpaceMap.SlotsPerPage,
             };
-            try
-            {
-                return await segment.Process.Client.GetFreeSpaceAsync(request, cancellationToken: token).ConfigureAwait(false);
-            }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-            {
-                // Storage of an older release, in the middle of an upgrade: it knows nothing of free space.
-                return new GetFreeSpaceReply();
-            }
+            return await segment.Process.Client.GetFreeSpaceAsync(request, cancellationToken: token).ConfigureAwait(false);
         }, cancellationToken);
     }
 }

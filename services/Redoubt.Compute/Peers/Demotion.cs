@@ -33,7 +33,6 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
 
     /// <param name="notes">By volume.</param>
     /// <param name="problem">Why notes cannot be exchanged.</param>
-    /// <param name="stop">Gives up.</param>
     public async Task AdvanceAsync(Dictionary<string, PeerNote> notes, string? problem, CancellationToken stop)
     {
         if (Refusal is not null || (_isApproved && (status.Epoch == _asked?.Epoch || status.State != ProcessStates.Ready)))

@@ -74,9 +74,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
 
     /// <summary>Takes a base backup into the empty volume. Nothing is written to the local disk.</summary>
     /// <param name="backup">Not begun.</param>
-    /// <param name="slot">Keeps the WAL meanwhile.</param>
     /// <param name="goesOn">Gets the bytes copied and their total; false gives up.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task CopyAsync(BaseBackup backup, string slot, Func<long, long, bool> goesOn, CancellationToken cancellation)
     {
         var control = await backup.StartAsync(slot, cancellation);

@@ -126,7 +126,6 @@ internal sealed class PhysicalOrders(
 
     /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
     /// <param name="isStart">The copy comes next. If an earlier agent has begun it, obstacles only refuse the cutover.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
         if (isStart && !HasText(options.Import.UriFile))

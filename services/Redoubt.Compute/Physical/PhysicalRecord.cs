@@ -8,7 +8,6 @@ namespace Redoubt.Compute.Physical;
 /// <summary>What a volume records of the physical import that has filled it. It is a <see cref="KeptFile"/> with JSON.</summary>
 /// <param name="Format">1.</param>
 /// <param name="Volume">The one that imports. A branch or a restored copy has another id, and never goes on with the import.</param>
-/// <param name="Stage">How far it is.</param>
 /// <param name="BackupEnd">The pages are consistent from this LSN on.</param>
 internal sealed partial record PhysicalRecord(int Format, string Volume, Stage Stage, ulong BackupEnd)
 {

@@ -36,7 +36,6 @@ internal static class CopyParameters
     }
 
     /// <summary>What a copy's primary sets, each with its warning; a null value sets nothing.</summary>
-    /// <param name="user">The user's parameters.</param>
     /// <param name="holdFailure">Why the subscriptions could not be disabled; null when they were.</param>
     public static IEnumerable<(string Name, string? Value, string Warning)> Of(
         IReadOnlyDictionary<string, string> user, string? holdFailure)

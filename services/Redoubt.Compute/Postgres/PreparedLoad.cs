@@ -3,9 +3,7 @@ using System.Buffers.Binary;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>The shared memory that PostgreSQL needs to recover a volume's prepared transactions.</summary>
-/// <param name="Transactions">How many there are.</param>
 /// <param name="Locks">The locks that they hold together.</param>
-/// <param name="PredicateLocks">Their predicate locks.</param>
 public readonly record struct PreparedLoad(int Transactions, int Locks, int PredicateLocks)
 {
     // TwoPhaseRecordOnDisk (twophase.c) is 8 bytes and 8-aligned: u32 length, u8 resource manager (twophase_rmgr.h), u16 info.

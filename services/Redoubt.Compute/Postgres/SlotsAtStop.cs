@@ -14,7 +14,6 @@ internal static class SlotsAtStop
 
     /// <summary>Records that continue the log one after the other.</summary>
     /// <param name="control">State at the end of the log; the taker of each record applies it.</param>
-    /// <param name="root">The data directory.</param>
     public static IEnumerable<MadeRecord> Records(ControlState control, string root)
     {
         foreach (var (name, state) in Intact(root))

@@ -13,7 +13,6 @@ internal static class UnmappedDirectory
     /// </summary>
     /// <param name="directory">No PostgreSQL runs in it.</param>
     /// <param name="map">Empty, and the directory's.</param>
-    /// <param name="forks">Has the init forks.</param>
     public static void Migrate(DataDirectory directory, PageMap map, ForkSizes forks)
     {
         byte[] page = new byte[PageRedo.PageSize];

@@ -24,9 +24,7 @@ internal static class VolumeMinimums
     private const int OriginLength = 16;
 
     /// <summary>What must be set instead of the user's values, each with its warning.</summary>
-    /// <param name="user">The user's parameters.</param>
     /// <param name="data">The data directory; PostgreSQL may be running on it.</param>
-    /// <param name="version">PostgreSQL's.</param>
     /// <param name="prepared">The prepared transactions that the volume holds.</param>
     public static IEnumerable<(string Name, string Value, string Warning)> Of(
         IReadOnlyDictionary<string, string> user, string data, PgVersion version, PreparedLoad prepared)

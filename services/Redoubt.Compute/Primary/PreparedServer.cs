@@ -4,7 +4,6 @@ using Redoubt.Compute.Shipping;
 namespace Redoubt.Compute.Primary;
 
 /// <summary>The parts of a run after its bootstrap. Every kind of start begins with them.</summary>
-/// <param name="Volume">Its writer is running.</param>
 /// <param name="Start">The state that PostgreSQL starts from.</param>
 /// <param name="Commits">Already waits for PostgreSQL's first record.</param>
 /// <param name="Postmaster">Not launched at first.</param>

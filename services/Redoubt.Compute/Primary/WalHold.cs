@@ -9,7 +9,6 @@ namespace Redoubt.Compute.Primary;
 /// <summary>What the copies have answered when they were asked to hold WAL.</summary>
 /// <param name="QuorumFrom">A write quorum of every group keeps its WAL from here on.</param>
 /// <param name="AnyFrom">Some copy of every group does. Of earlier WAL, no copy that has answered has all.</param>
-/// <param name="IsOfAll">Every copy has answered.</param>
 internal sealed record WalHold(Lsn QuorumFrom, Lsn AnyFrom, bool IsOfAll)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);

@@ -9,9 +9,7 @@ namespace Redoubt.Compute.Reader;
 /// Finds where a decoder's replay begins (docs/decisions/0147). It can always begin at the slot's restart LSN, without a primary: the
 /// transactions that ran there have ended, and all later ones are replayed whole. If that is far back, it begins as any replica does.
 /// </summary>
-/// <param name="volume">Knows storage.</param>
 /// <param name="status">Told what it waits for.</param>
-/// <param name="logger">For who reads WAL.</param>
 internal sealed class DecoderStart(VolumeWatch volume, AgentStatus status, ILogger logger)
 {
     /// <summary>So much WAL is replayed sooner than the primary is troubled.</summary>

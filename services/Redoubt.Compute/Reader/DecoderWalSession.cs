@@ -4,7 +4,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>Answers a backend's requests for the volume's WAL (pgshim's decoder.c) from storage. Ascending ones are fast.</summary>
-/// <param name="control">Version, timeline and system.</param>
 /// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>
 /// <param name="follow">Storage's durable WAL from a position on.</param>
 /// <param name="timeoutMs">How long a request waits for storage.</param>

@@ -8,8 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>What both servers of a reader have in common: where they listen, and parameters that the user cannot change.</summary>
-/// <param name="socketFolder">Where the stream connects.</param>
-/// <param name="settings">The user's.</param>
 internal abstract class ReaderPurpose(string socketFolder, ServerSettings settings) : IReplicaPurpose, IAsyncDisposable
 {
     private static readonly (string Name, string Value)[] Fixed =

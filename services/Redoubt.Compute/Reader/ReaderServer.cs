@@ -45,10 +45,8 @@ internal sealed class ReaderServer : IDisposable
     }
 
     /// <summary>Ends the server that runs, starts another, and returns when that has ended.</summary>
-    /// <param name="slot">The stream's.</param>
     /// <param name="pin">Where a snapshot is read; null: it decodes.</param>
     /// <param name="answer">Called once, when it takes connections.</param>
-    /// <param name="cancellationToken">Ends it.</param>
     /// <returns>Why it has ended.</returns>
     /// <exception cref="GoneException">The slot, its WAL or the pin does not exist.</exception>
     public async Task<string> RunAsync(string slot, Lsn? pin, Func<ReaderAnswer, Task> answer, CancellationToken cancellationToken)

@@ -9,7 +9,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>A replication slot of the primary as storage has it.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="End">End of the durable WAL, at which it was read.</param>
 /// <param name="State">Its file; empty: there is no such slot.</param>
 /// <param name="LimitBytes">The most WAL that storage keeps for slots.</param>
@@ -79,10 +78,6 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
                 var reply = await copy.Process.Client.GetSlotAsync(
                     request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
                 return new StoredSlot(name, new Lsn(vdl), reply.State.Memory, (long)reply.LimitBytes);
-            }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-            {
-                throw new OrderFailedException($"{copy.Name} runs a release without change streams; upgrade storage first");
             }
             catch (RpcException)
             {

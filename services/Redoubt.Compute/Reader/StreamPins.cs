@@ -8,8 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>The pins at which change streams read their snapshots. Any storage process makes, finds or deletes one for all.</summary>
-/// <param name="storage">The volume's processes.</param>
-/// <param name="volume">Its id.</param>
 internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string volume) : IDisposable
 {
     /// <summary>Storage gives up after 10 s.</summary>
@@ -51,9 +49,8 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
     public Task<Lsn?> FindAsync(string slot, CancellationToken cancellationToken) => AskAsync<Lsn?>(
         async (client, call) =>
         {
-            // An older release ignores the slot, and answers with the snapshots, whose names have no colon.
             var reply = await client.ListAsync(new ListSnapshotsRequest { Volume = volume, Stream = slot }, call()).ConfigureAwait(false);
-            var pin = reply.Snapshots.LastOrDefault(s => s.Name.EndsWith($":{slot}", StringComparison.Ordinal));
+            var pin = reply.Snapshots.LastOrDefault();
             return pin is null ? null : new Lsn(pin.Lsn);
         },
         cancellationToken);

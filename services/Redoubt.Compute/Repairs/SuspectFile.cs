@@ -9,7 +9,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Repairs;
 
 /// <summary>A sequence or a BRIN index that storage may have built from stock PostgreSQL's incomplete WAL.</summary>
-/// <param name="Rel">Its file.</param>
 /// <param name="Sequence">The stored <c>last_value</c> and <c>log_cnt</c>; null for an index.</param>
 internal sealed record SuspectFile(RelFileLocator Rel, (long LastValue, long Unlogged)? Sequence)
 {

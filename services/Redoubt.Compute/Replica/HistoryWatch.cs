@@ -9,10 +9,8 @@ namespace Redoubt.Compute.Replica;
 /// Keeps one life of a replica on one history of its volume (docs/decisions/0157). A disk is put back only between two runs of its
 /// process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
 /// </summary>
-/// <param name="shape">Of the volume.</param>
 /// <param name="copies">By group and copy.</param>
 /// <param name="time">The clock of its timeouts.</param>
-/// <param name="stop">Ends all calls.</param>
 internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
@@ -59,7 +57,6 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
     }
 
     /// <summary>Whether a run of a storage process may be read from. A new one is checked first.</summary>
-    /// <param name="copy">The process.</param>
     /// <param name="run">As it has just answered.</param>
     /// <param name="isBlank">The replica knows nothing of the volume yet.</param>
     public Task<bool> AdmitsAsync(int copy, ulong run, bool isBlank)
@@ -75,16 +72,6 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
             // The landmarks stay as they are now: under load, a copy that catches up would always lack the newest.
             var doubt = _doubts[copy] = _doubts[copy] is { } known && known.Run == run ? known : new Doubt(run) { Landmarks = Current };
             return doubt.Check = doubt.Check is { IsCompleted: false } running ? running : CheckAsync(copy, doubt);
-        }
-    }
-
-    /// <summary>A process did not answer. One of release 0.2.0 names no run, so this is all that tells of its restart.</summary>
-    public void NoteSilence(int copy)
-    {
-        lock (_gate)
-        {
-            _trusted[copy] = _trusted[copy] == 0 ? null : _trusted[copy];
-            _doubts[copy] = _doubts[copy] is { Run: 0 } ? null : _doubts[copy];
         }
     }
 

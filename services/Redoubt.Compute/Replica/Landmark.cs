@@ -6,8 +6,6 @@ namespace Redoubt.Compute.Replica;
 
 /// <summary>A durable WAL entry that a replica has read. A copy that has the same one has the same history up to there.</summary>
 /// <param name="Group">In whose WAL it was read.</param>
-/// <param name="Epoch">Of its writer.</param>
-/// <param name="Entry">It.</param>
 internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
 {
     /// <summary>So much WAL before an entry is searched for a commit.</summary>
@@ -39,9 +37,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
     public bool IsVoidedBy(SegmentState state) => state.Truncations.Any(t => t.Epoch > Epoch && t.Above < End);
 
     /// <summary>Compares it with a copy of its group.</summary>
-    /// <param name="segment">The copy.</param>
     /// <param name="state">As it has just answered.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
     public async Task<LandmarkMatch> CompareAsync(ILogSource segment, SegmentState state, CancellationToken cancellationToken)
     {

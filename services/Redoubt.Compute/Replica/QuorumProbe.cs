@@ -8,9 +8,7 @@ namespace Redoubt.Compute.Replica;
 /// <summary>Asks the copies of one group whether a promotion would find its quorum, and a holder of every page, now.</summary>
 internal static class QuorumProbe
 {
-    /// <param name="copies">Of the group.</param>
     /// <param name="known">The newest configuration that the caller has seen; an answer may bring a newer one.</param>
-    /// <param name="shape">Of the volume.</param>
     /// <param name="timeout">For each copy. The rest of them are not waited for once there is a quorum.</param>
     public static async Task<bool> IsMetAsync(
         IReadOnlyList<ISegment> copies, VolumeConfiguration? known, VolumeShape shape, TimeSpan timeout)

@@ -19,7 +19,6 @@ internal sealed class ShimWalServer : IAsyncDisposable
 
     /// <summary>Listens at once.</summary>
     /// <param name="path">Of the socket, in a folder that only PostgreSQL's user can enter.</param>
-    /// <param name="owner">That user.</param>
     /// <param name="open">Makes the session of one connection.</param>
     /// <param name="logger">Told of what nobody expects.</param>
     public ShimWalServer(string path, OsAccount owner, Func<IShimWalSession> open, ILogger logger)

@@ -32,9 +32,6 @@ internal sealed class StandbyMinimums(PgVersion version)
 
     /// <summary>Begins a start.</summary>
     /// <param name="control">State at the position as of which the data directory is made.</param>
-    /// <param name="prepared">Prepared transactions there.</param>
-    /// <param name="origins">Replication origins there.</param>
-    /// <param name="user">The user's parameters.</param>
     public void Begin(ControlState control, int prepared, int origins, IReadOnlyDictionary<string, string> user)
     {
         (_control, _preparedAtStart, _preparedInReplay) = (control, prepared, 0);

@@ -407,7 +407,6 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
         catch (RpcException)
         {
-            History?.NoteSilence(copy.Segment.Copy);
             copy.IsGone();
             return null;
         }

@@ -8,7 +8,6 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>Takes the <see cref="Reading"/>s of one run of PostgreSQL. No growth spans two sessions, so none spans a crash.</summary>
-/// <param name="postmaster">Its process ID.</param>
 internal sealed class CounterReader(int postmaster)
 {
     private const int MostStatements = 64, RetryStatementsMs = 60_000;
@@ -43,9 +42,7 @@ internal sealed class CounterReader(int postmaster)
 
     /// <summary>Is called after each sample, and reads after a session's first and at the end of each period.</summary>
     /// <param name="session">The sampler's. It is useless after an exception.</param>
-    /// <param name="second">Of the minute.</param>
     /// <param name="isActive">The sample has an active session.</param>
-    /// <param name="stop">Ends the sampling.</param>
     public async Task<Reading?> ReadIfDueAsync(SamplingSession session, int second, bool isActive, CancellationToken stop)
     {
         _wasActive |= isActive;

@@ -8,8 +8,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>Sends minutes to storage: a finished one to every copy, and the one under way to two. For one caller at a time.</summary>
-/// <param name="processes">All of storage.</param>
-/// <param name="volume">Its id.</param>
 /// <param name="logger">Told when storage refuses the samples.</param>
 internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string volume, ILogger logger)
 {
@@ -58,7 +56,7 @@ internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string
         while (!await PutAsync(copy, request).ConfigureAwait(false) && ++attempt < Attempts);
     }
 
-    /// <returns>False when it may succeed later. A process of an older release never takes it.</returns>
+    /// <returns>False when it may succeed later.</returns>
     private async Task<bool> PutAsync(int copy, PutLoadRequest request)
     {
         try

@@ -9,10 +9,8 @@ internal static class LockChains
     private const int MostRounds = 8;
 
     /// <summary>Waiters that are not asked about share the answers for those with the same statement and wait.</summary>
-    /// <param name="session">The sampler's.</param>
     /// <param name="rows">The sample by PID.</param>
     /// <param name="alike">The waiters, by what they do.</param>
-    /// <param name="stop">Gives up.</param>
     /// <returns>A head of 0 is a prepared transaction. A waiter that has got its lock meanwhile is left out.</returns>
     public static async Task<List<(SessionRow Waiter, int Head)>> FindAsync(
         SamplingSession session, Dictionary<int, SessionRow> rows, List<SessionRow[]> alike, CancellationToken stop)

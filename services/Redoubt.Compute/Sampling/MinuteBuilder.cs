@@ -1,10 +1,10 @@
 using Redoubt.Load.Samples;
 using Redoubt.Load.Statements;
+using Redoubt.Wal;
 
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>Collects the samples of one minute. No text of a statement gets past it with its literals.</summary>
-/// <param name="run">Who samples.</param>
 /// <param name="number">Minutes since 1970.</param>
 internal sealed class MinuteBuilder(Run run, long number)
 {
@@ -17,7 +17,7 @@ internal sealed class MinuteBuilder(Run run, long number)
     /// <summary>By the text as it was sampled: prepared and long statements are scanned once a minute.</summary>
     private readonly Dictionary<(string? Database, string Text), Term> _statements = [];
 
-    private Dictionary<string, (string Name, bool IsLatin1)> _databases = [];
+    private Dictionary<string, (string Name, uint Encoding)> _databases = [];
     private ulong _sampled;
 
     public Run Run => run;
@@ -114,9 +114,14 @@ internal sealed class MinuteBuilder(Run run, long number)
         };
         if (!_statements.TryGetValue((row.DatabaseId, text), out var term))
         {
-            var (database, isLatin1) = _databases.GetValueOrDefault(row.DatabaseId ?? "", ("", false));
-            term = new Term(Literals.Remove(text, isLatin1), Literals.Decode(database));
-            term = _terms.Add(term) || !_terms.TryGetValue(term, out var known) ? term : known;
+            var (database, encoding) = _databases.GetValueOrDefault(row.DatabaseId ?? "", ("", ServerEncoding.Undeclared));
+            term = new Term(Literals.Remove(text, encoding), Literals.Decode(database));
+            if (_terms.TryGetValue(term, out var known))
+            {
+                term = known;
+            }
+
+            _terms.Add(term);
             if (_statements.Count < MostRemembered)
             {
                 _statements[(row.DatabaseId, text)] = term;

@@ -23,7 +23,7 @@ internal sealed class SamplingSession : IDisposable
         SELECT pg_backend_pid();
         """;
 
-    private const string Databases = "SELECT oid, datname, pg_encoding_to_char(encoding) = 'LATIN1' FROM pg_database";
+    private const string Databases = "SELECT oid, datname, encoding FROM pg_database";
 
     /// <summary>DROP, RENAME and the use as a template lock a database, and then wait five seconds for its sessions to end.</summary>
     private const string Wanted = """
@@ -96,8 +96,9 @@ internal sealed class SamplingSession : IDisposable
             .ConvertAll(row => (Pid(row[0]!), Array.ConvertAll(row[1]!.Split(' ', StringSplitOptions.RemoveEmptyEntries), Pid)));
 
     /// <summary>The databases by OID.</summary>
-    public async Task<Dictionary<string, (string Name, bool IsLatin1)>> DatabasesAsync(CancellationToken stop) =>
-        (await QueryAsync(Databases, stop).ConfigureAwait(false))[0].ToDictionary(row => row[0]!, row => (row[1]!, row[2] == "t"));
+    public async Task<Dictionary<string, (string Name, uint Encoding)>> DatabasesAsync(CancellationToken stop) =>
+        (await QueryAsync(Databases, stop).ConfigureAwait(false))[0]
+            .ToDictionary(row => row[0]!, row => (row[1]!, uint.Parse(row[2]!, CultureInfo.InvariantCulture)));
 
     /// <summary>Whether somebody waits for the sessions of this one's database to end.</summary>
     public async Task<bool> IsInTheWayAsync(CancellationToken stop) =>

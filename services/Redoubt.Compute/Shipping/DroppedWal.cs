@@ -67,7 +67,6 @@ internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
 
     /// <summary>After the loss: returns when a recovery would cut off nothing that any copy has.</summary>
     /// <param name="waiting">Told what it waits for.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     public async Task WaitForCopiesAsync(Action<string> waiting, CancellationToken cancellationToken)
     {
         while (true)

@@ -15,7 +15,6 @@ internal static class EpochEnd
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns when half of each group's copies have answered, or soon. It never fails.</summary>
-    /// <param name="segments">The copies to tell.</param>
     /// <param name="epoch">The writer's. Its streams must be closed.</param>
     /// <param name="end">The highest end of any entry that it made or recovered.</param>
     /// <param name="vdl">Its last VDL.</param>
@@ -35,7 +34,7 @@ internal static class EpochEnd
             }
             catch (Exception e) when (e is RpcException or ObjectDisposedException)
             {
-                // The copy is away, or of an older release.
+                // The copy is away.
             }
         }
     }

@@ -53,7 +53,6 @@ public static class Greeting
     /// </summary>
     /// <param name="lost">Is called at its member's address from now on, if the other copy knows that.</param>
     /// <param name="other">A copy that has a log stream.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     public static async Task LocateAsync(ISegment lost, ISegment other, CancellationToken cancellationToken)
     {
         try

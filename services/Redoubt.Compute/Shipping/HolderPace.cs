@@ -17,7 +17,6 @@ internal sealed class HolderPace
     private ulong _allowed = UsualLag;
 
     /// <summary>True while it advances and falls further behind. One that has been away only must not lose ground.</summary>
-    /// <param name="vdl">Of the volume.</param>
     /// <param name="applied">By the holder; null: it is not connected, or no holder.</param>
     /// <param name="nowMs">A steady clock.</param>
     public bool HoldsBack(ulong vdl, ulong? applied, long nowMs)

@@ -16,7 +16,6 @@ public sealed class Lease
     /// <summary>Renews it, or finds it expired.</summary>
     /// <param name="confirmedMs">From <see cref="QuorumTracker.Confirmed"/>.</param>
     /// <param name="lengthMs">How long a confirmation holds.</param>
-    /// <param name="nowMs">The writer's clock.</param>
     /// <returns>True when <see cref="UntilMs"/> or <see cref="IsLost"/> has changed.</returns>
     public bool Update(ulong confirmedMs, ulong lengthMs, ulong nowMs)
     {

@@ -83,7 +83,7 @@ public sealed unsafe class LogPage : IDisposable
         }
     }
 
-    /// <summary>An LSN, at most the given durable one, up to which PostgreSQL shows every commit; 0: unknown (session_commits.c).</summary>
+    /// <summary>An LSN, at most the given durable one, up to which PostgreSQL shows every commit; 0: unknown (state/commits.c).</summary>
     internal ulong VisibleUpTo(ulong durable)
     {
         lock (_closing)

@@ -9,11 +9,7 @@ namespace Redoubt.Compute.Sleep;
 /// <summary>Decides when one run of PostgreSQL ends in a sleep.</summary>
 /// <param name="sleeper">What outlives the run.</param>
 /// <param name="gateways">The run's service to the gateways.</param>
-/// <param name="files">Refuses clients.</param>
-/// <param name="login">The way into databases.</param>
-/// <param name="postmaster">Its process id.</param>
 /// <param name="obstacle">What in the agent itself prevents a sleep; null: nothing.</param>
-/// <param name="checkpoint">Writes a checkpoint.</param>
 internal sealed class IdleWatch(
     Sleeper sleeper,
     GatewayService gateways,

@@ -31,7 +31,6 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
 
     /// <summary>What keeps PostgreSQL awake now; null: nothing.</summary>
     /// <param name="ofGateways">Backends that do not count.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task<string?> LookAsync(IReadOnlySet<int> ofGateways, CancellationToken cancellation)
     {
         var results = await session.QueryAsync(Query, cancellation).ConfigureAwait(false);

@@ -77,7 +77,6 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     }
 
     /// <summary>Sleeps until there is a reason to start PostgreSQL.</summary>
-    /// <param name="segments">All of the volume.</param>
     /// <param name="epoch">The highest that this writer has asked for.</param>
     /// <param name="stop">Ends the sleep with an exception.</param>
     /// <exception cref="FencedException">Another primary has the volume.</exception>

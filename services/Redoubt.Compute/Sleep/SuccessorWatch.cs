@@ -7,7 +7,6 @@ namespace Redoubt.Compute.Sleep;
 
 /// <summary>Takes the place of the lease while a primary sleeps: asks the first group's copies whether there is a newer epoch.</summary>
 /// <param name="options">The volume's shape and the lease's length.</param>
-/// <param name="segments">All of the volume.</param>
 /// <param name="epoch">The highest that this writer has asked for.</param>
 internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegment> segments, ulong epoch)
 {

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Unlogged;
 /// <summary>The local side of the unlogged relations: their files, and the list that stays beside a cleanly stopped directory.</summary>
 internal sealed class UnloggedFiles(string root, PgVersion version)
 {
-    /// <summary>From pgshim's session_unlogged.c, relative to the data directory.</summary>
+    /// <summary>From pgshim's state/unlogged.c, relative to the data directory.</summary>
     public const string GenerationPath = "pg_stat_tmp/redoubt.generation";
 
     private readonly string _list = root + ".unlogged";

@@ -31,7 +31,6 @@ internal static class ComparisonRepair
 
     /// <param name="upgraded">In one database of the new version.</param>
     /// <param name="askOld">Runs a query of four columns in that database of the old version.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>The names of the objects that still compare otherwise.</returns>
     public static async Task<List<string>> RunAsync(
         NpgsqlConnection upgraded, Func<string, Task<List<string[]>>> askOld, CancellationToken cancellation)

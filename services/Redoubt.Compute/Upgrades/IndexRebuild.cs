@@ -11,10 +11,6 @@ internal static class IndexRebuild
 {
     /// <summary>No server may run.</summary>
     /// <param name="rebuild">The OIDs of the indexes, by database.</param>
-    /// <param name="singleUser">Of the new version.</param>
-    /// <param name="data">The agent's data directory.</param>
-    /// <param name="environment">The shim's.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="UpgradeFailedException">One cannot be built, as with values that are now duplicates.</exception>
     public static async Task RunAsync(
         IReadOnlyDictionary<string, uint[]> rebuild,

@@ -30,7 +30,6 @@ internal sealed class OrphanGuard : IAsyncDisposable
     private readonly CancellationTokenRegistration _cancelled;
 
     /// <param name="scratch">Which exists.</param>
-    /// <param name="cancellation">Ends the processes too.</param>
     public OrphanGuard(ScratchFolder scratch, CancellationToken cancellation)
     {
         string[] arguments = ["--fork", .. scratch.Account.Prefix(), "sh", "-c", Script, "redoubt-upgrade-guard", scratch.Root];

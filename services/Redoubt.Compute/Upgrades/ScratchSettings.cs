@@ -7,7 +7,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>The configuration of the scratch servers: the user's libraries with their parameters, and no worker.</summary>
-/// <param name="user">The user's parameters.</param>
 /// <param name="relations">The most that one database has. pg_dump locks them all at once.</param>
 internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, int relations)
 {
@@ -22,8 +21,6 @@ internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, 
     ];
 
     /// <summary>Writes postgresql.conf and pg_hba.conf.</summary>
-    /// <param name="directory">Where.</param>
-    /// <param name="version">Of that directory.</param>
     /// <param name="isNew">Whether its control file goes to storage.</param>
     /// <param name="origins">Replication origins that it needs room for.</param>
     public void Write(DataDirectory directory, PgVersion version, bool isNew, int origins)

@@ -91,7 +91,6 @@ internal sealed class SharedCatalogs
     /// <summary>Changes the new cluster back. Most need no change.</summary>
     /// <param name="present">Its databases but template0, by OID.</param>
     /// <param name="holds">They know the subscriptions that they disabled by <c>xmin</c>, so those rows are written again.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>Whether there were such subscriptions.</returns>
     public async Task<bool> RestoreAsync(IReadOnlyDictionary<uint, string> present, HoldRecord holds, CancellationToken cancellation)
     {

@@ -90,11 +90,6 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
             var request = new ConfirmEpochRequest { Segment = Id, Epoch = epoch };
             return (await process.Client.ConfirmEpochAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)).Vote;
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented || e.Refusal() == Refusal.Forbidden)
-        {
-            // Release 0.2.0 lacks the call, and forbids a branch's certificate every call that it does not know.
-            return await GetStateAsync(cancellationToken).ConfigureAwait(false) is { Joined: true } state && state.Epoch == epoch ? state.Vote : null;
-        }
         catch (RpcException e)
         {
             throw Translate(e, epoch, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
@@ -119,29 +120,17 @@ public sealed class StorageProcess : IDisposable
     {
         var channel = Open(address, Identity);
         _channels.Add(channel);
-        return new Place(address, channel, new(channel), new(channel));
+        var invoker = channel.Intercept(new ReleaseCheck(Name));
+        return new Place(address, channel, new(invoker), new(invoker));
     }
 
-    private static GrpcChannel Open(Uri address, TlsIdentity? identity) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
+    private static GrpcChannel Open(Uri address, TlsIdentity? identity)
     {
-        HttpHandler = TlsIdentity.Use(
-            new SocketsHttpHandler
-            {
-                ConnectTimeout = TimeSpan.FromSeconds(2),
-                EnableMultipleHttp2Connections = false,
-                InitialHttp2StreamWindowSize = 4 << 20,
-                PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-                KeepAlivePingDelay = TimeSpan.FromSeconds(5),
-                KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-                UseProxy = false,
-            },
-            identity),
-        HttpVersion = HttpVersion.Version20,
-        MaxReceiveMessageSize = null, // a prepared transaction's state may be as long as a record
-        InitialReconnectBackoff = TimeSpan.FromMilliseconds(50),
-        MaxReconnectBackoff = TimeSpan.FromMilliseconds(250),
-        DisposeHttpClient = true,
-    });
+        var handler = StorageChannel.Handler(identity, pingAfter: TimeSpan.FromSeconds(5));
+        handler.InitialHttp2StreamWindowSize = 4 << 20;
+        handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
+        return StorageChannel.Open(address, handler);
+    }
 
     private sealed record Place(
         Uri Address, GrpcChannel Channel, SegmentService.SegmentServiceClient Client, SnapshotService.SnapshotServiceClient Snapshots)

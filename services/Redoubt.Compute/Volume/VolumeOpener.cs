@@ -399,8 +399,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     }
 
     private static string WhyNoVote(SegmentState state) =>
-        state.Disk.Length == 0 ? "it runs an older release; upgrade storage first"
-        : state.Configuration is null ? "no configuration yet"
+        state.Configuration is null ? "no configuration yet"
         : state.Abandoned ? "its disk is from before the volume was restored; to go back to it, put back or empty all the others"
         : state.FormerMember ? "its disk was put back or replaced; start the other copies, or give a lost one an empty disk"
         : state.Unchecked ? "just started, and waits for other copies to confirm that its disk is current"

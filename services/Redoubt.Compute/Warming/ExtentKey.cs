@@ -3,7 +3,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>Names 64 consecutive pages of a relation's main fork.</summary>
-/// <param name="Rel">The relation.</param>
 /// <param name="Number">The first page's block number, divided by <see cref="Pages"/>.</param>
 internal readonly record struct ExtentKey(RelFileLocator Rel, uint Number) : IComparable<ExtentKey>
 {

@@ -3,7 +3,6 @@ using System.Numerics;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>An entry of a <see cref="WorkingSet"/>.</summary>
-/// <param name="Key">The extent.</param>
 /// <param name="Pages">A bit for each of its pages that is in use.</param>
 /// <param name="Heat">The mean usage count of those pages (<see cref="UsageTracker"/>).</param>
 internal readonly record struct HotExtent(ExtentKey Key, ulong Pages, byte Heat)

@@ -9,8 +9,6 @@ namespace Redoubt.Compute.Warming;
 /// <summary>Fetches a working set into the holes of its files, hottest first, while the cache has spare room. It runs once.</summary>
 /// <param name="cache">Takes the pages.</param>
 /// <param name="fetcher">Gets them.</param>
-/// <param name="metrics">Show the progress.</param>
-/// <param name="logger">Told of the result.</param>
 internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetrics metrics, ILogger logger)
 {
     private const int Threads = 4;

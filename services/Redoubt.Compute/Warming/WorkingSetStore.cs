@@ -6,9 +6,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>Saves a <see cref="WorkingSet"/> to every storage process, and finds the newest one there. For one caller at a time.</summary>
-/// <param name="processes">All of storage.</param>
-/// <param name="volume">Its id.</param>
-/// <param name="systemIdentifier">PostgreSQL's.</param>
 /// <param name="epoch">The primary's; 0 on a replica, which saves the list that all replicas share.</param>
 /// <param name="logger">Told of lists that are ignored.</param>
 internal sealed class WorkingSetStore(
@@ -72,7 +69,7 @@ internal sealed class WorkingSetStore(
         }
     }
 
-    /// <summary>Null: no answer. A process of an older release has no list.</summary>
+    /// <summary>Null: no answer.</summary>
     private static async Task<StoredWorkingSet?> GetAsync(StorageProcess process, GetWorkingSetRequest request, CancellationToken stop)
     {
         try
@@ -82,7 +79,7 @@ internal sealed class WorkingSetStore(
         }
         catch (Exception e) when (e is RpcException or ObjectDisposedException)
         {
-            return e is RpcException { StatusCode: StatusCode.Unimplemented } ? new StoredWorkingSet() : null;
+            return null;
         }
     }
 

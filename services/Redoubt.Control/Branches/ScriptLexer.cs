@@ -4,7 +4,6 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Branches;
 
 /// <summary>Splits SQL into statements where psql does (fe_utils/psqlscan.l), with <c>standard_conforming_strings</c> on.</summary>
-/// <param name="text">The script.</param>
 /// <param name="skipsCommands">The commands of psql count as white space; otherwise they are refused.</param>
 internal sealed class ScriptLexer(string text, bool skipsCommands = false)
 {

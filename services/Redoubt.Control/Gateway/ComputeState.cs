@@ -1,7 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>Agent to gateway: the first message of a link, and again after every change. It ends a drain.</summary>
-/// <param name="Name">Name of the process.</param>
 /// <param name="Epoch">Its last epoch, 0 before the first. Among the computes of a route, the highest epoch is the primary.</param>
 /// <param name="State">One of <see cref="Status.ProcessStates"/>. Only a <c>ready</c> compute gets connections.</param>
 /// <param name="Port">PostgreSQL's port, on the address that the link comes from.</param>
@@ -25,11 +24,11 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
     /// <summary>How many backends PostgreSQL has for roles without reserved connections; 0 while unknown.</summary>
     public int Connections { get; init; }
 
-    /// <summary>What the gateway applies to logins; null while unknown, and from an earlier release.</summary>
+    /// <summary>What the gateway applies to logins; null while unknown.</summary>
     public LoginPolicy? Policy { get; init; }
 
-    /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms; null: it does not tell.</summary>
-    public int? LeaseMs { get; init; }
+    /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms.</summary>
+    public int LeaseMs { get; init; }
 
     /// <summary>How the gateway pools its backends; null: it does not.</summary>
     public PoolPolicy? Pool { get; init; }

@@ -1,12 +1,8 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>A gateway's session, for <c>pg_stat_activity</c>. Times are the gateway's <see cref="Values.PostgresClock"/>, or 0.</summary>
-/// <param name="ProcessId">The session's.</param>
 /// <param name="Database">Its name at the login.</param>
-/// <param name="Role">The same.</param>
 /// <param name="Application"><c>application_name</c>.</param>
-/// <param name="Address">The client's.</param>
-/// <param name="Port">The same.</param>
 /// <param name="Query">The beginning of its last statement, in the client's encoding.</param>
 public sealed record ListedSession(
     int ProcessId, string Database, string Role, string Application, string Address, int Port, ReadOnlyMemory<byte> Query)

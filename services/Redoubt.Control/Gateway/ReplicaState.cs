@@ -1,10 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
-/// <summary>
-/// A replica's agent to a gateway: the first message of its link, and again after every change and every <see cref="PeriodMs"/>. A gateway
-/// of release 0.2.0 closes a link that begins so.
-/// </summary>
-/// <param name="Name">Name of the process.</param>
+/// <summary>A replica's agent to a gateway: its first message, repeated after every change and every <see cref="PeriodMs"/>.</summary>
 /// <param name="Port">PostgreSQL's port, on the address that the link comes from.</param>
 /// <param name="IsServing">Whether it takes new reads. Transactions that are open go on either way.</param>
 public sealed record ReplicaState(string Name, int Port, bool IsServing) : LinkMessage

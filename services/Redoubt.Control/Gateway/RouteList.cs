@@ -35,7 +35,6 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
 
     /// <summary>What is signed.</summary>
     /// <param name="nonce">From the gateway's status. It changes with every list that the gateway accepts.</param>
-    /// <param name="body">The request's.</param>
     public static byte[] SignedBytes(string nonce, ReadOnlySpan<byte> body) =>
         Encoding.UTF8.GetBytes($"redoubt routes 1\n{nonce}\n{Hash(body)}");
 

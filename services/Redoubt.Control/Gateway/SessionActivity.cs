@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
-/// <summary>What a session does apart from the primary, as pgshim's session_activity.c numbers it.</summary>
+/// <summary>What a session does apart from the primary, as pgshim's identity/activity.c numbers it.</summary>
 public enum SessionActivity
 {
     /// <summary>Nothing.</summary>

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
-/// <summary>What a <see cref="SignalRequest"/> does to a session, as pgshim's session_signals.c numbers it.</summary>
+/// <summary>What a <see cref="SignalRequest"/> does to a session, as pgshim's identity/signals.c numbers it.</summary>
 public enum SessionSignal
 {
     /// <summary>Nothing: PostgreSQL needs the session's role to check the caller's privileges.</summary>

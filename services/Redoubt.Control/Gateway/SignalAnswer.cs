@@ -1,6 +1,5 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>Gateway to agent: the answer to a <see cref="SignalRequest"/>, after it has taken effect.</summary>
-/// <param name="Id">Of the request.</param>
 /// <param name="Role">That the session logged in as; null: this gateway has no such session.</param>
 public sealed record SignalAnswer(long Id, string? Role) : LinkMessage;

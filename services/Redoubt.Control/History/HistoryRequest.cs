@@ -3,7 +3,6 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.History;
 
 /// <summary>What a command line asks of the history. A null member is not given.</summary>
-/// <param name="Verb">The command.</param>
 public sealed record HistoryRequest(HistoryVerb Verb)
 {
     /// <summary>How the user calls the command line, such as <c>./redoubt</c>, for advice in messages.</summary>

@@ -21,14 +21,12 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
     public const string TooFewCopies = "TooFewCopies";
 
     /// <param name="window">The length that is asked for.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
     public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies) =>
         Of(window, writeQuorum, copies, []);
 
     /// <summary>The window of a volume with three page copies. Two holders of each shard must be able to pin a point too.</summary>
     /// <param name="window">The length that is asked for.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
     /// <param name="holders">By shard, what its current holders report. A last holder counts alone.</param>
     public static WindowSummary Of(

@@ -8,7 +8,6 @@ public static class WithoutArchive
     /// <summary>A sentence with the commands that read that point from the history window.</summary>
     /// <param name="request">Names the command line and the cluster.</param>
     /// <param name="point">An LSN, or a time that is not relative.</param>
-    /// <param name="database">The application's.</param>
     public static string Advice(HistoryRequest request, string point, string database)
     {
         string at = $"--at {UserText.ShellWord(point)}";

@@ -1,7 +1,6 @@
 namespace Redoubt.Control.Load;
 
 /// <summary>The newest sample of a compute whose PostgreSQL is not known to have stopped.</summary>
-/// <param name="Instance">The compute's name.</param>
 /// <param name="Time">The end of the sampled second.</param>
 public sealed record LatestSample(string Instance, DateTimeOffset Time)
 {

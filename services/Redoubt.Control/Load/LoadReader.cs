@@ -16,17 +16,12 @@ public static class LoadReader
     private static readonly TimeSpan AskNextAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs the storage program with the environment of a copy. It must end the program when it is cancelled.</summary>
-    /// <param name="copy">The copy.</param>
-    /// <param name="arguments">The program's.</param>
     /// <param name="cancellation">Another copy has answered, or the caller has given up.</param>
     public delegate Task<(int ExitCode, string Output, string Errors)> Runner<in TCopy>(
         TCopy copy, string[] arguments, CancellationToken cancellation);
 
     /// <summary>The first answer.</summary>
-    /// <param name="query">The question.</param>
     /// <param name="copies">At least one, the most promising first.</param>
-    /// <param name="run">Runs the program.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="LoadUnavailableException">No copy has answered.</exception>
     public static async Task<LoadReport> ReadAsync<TCopy>(
         LoadQuery query, IEnumerable<TCopy> copies, Runner<TCopy> run, CancellationToken cancellation)
@@ -56,7 +51,7 @@ public static class LoadReader
                     }
                     catch (LoadUnavailableException e)
                     {
-                        failure = failure is null or { IsOutdated: true } ? e : failure;
+                        failure ??= e;
                     }
                 }
             }
@@ -81,10 +76,7 @@ public static class LoadReader
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";
             said = said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
-            throw new LoadUnavailableException(UserText.Escape(said))
-            {
-                IsOutdated = result.Errors.Contains($"'{LoadCall.Mode}' is not an option", StringComparison.Ordinal),
-            };
+            throw new LoadUnavailableException(UserText.Escape(said));
         }
 
         try

@@ -39,9 +39,9 @@ public sealed record LoadReport
     /// <summary>A sentence for each thing that the report lacks.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>Commits, connections, CPU time and cache hits; null from storage of release 0.3.0.</summary>
+    /// <summary>Commits, connections, CPU time and cache hits.</summary>
     public LoadMetrics? Metrics { get; init; }
 
-    /// <summary>What the computes do now; null when the range has an end, and from storage of release 0.3.0.</summary>
+    /// <summary>What the computes do now; null when the range has an end.</summary>
     public IReadOnlyList<LatestSample>? Latest { get; init; }
 }

@@ -5,7 +5,6 @@ namespace Redoubt.Control.Peers;
 /// <param name="Term">The newest that its writer knows.</param>
 /// <param name="Peer">The volume that it follows, or that follows it.</param>
 /// <param name="Record">The newest that names its volume.</param>
-/// <param name="Format">Of the object.</param>
 internal sealed record PeerNote(string Role, long Term, string? Peer, TermRecord? Record, int Format = 1)
 {
     public const string Name = "peer";

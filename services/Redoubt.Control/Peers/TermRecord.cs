@@ -9,9 +9,7 @@ namespace Redoubt.Control.Peers;
 /// volume that it does not name, such as a clone or a branch, ignores it (docs/decisions/0286).
 /// </summary>
 /// <param name="Term">Rises with each change of the primary. The first term has no record in the WAL.</param>
-/// <param name="Primary">A volume id.</param>
 /// <param name="Standbys">The volumes that may take no writes, the last primary first.</param>
-/// <param name="Format">Of the record.</param>
 public sealed record TermRecord(
     [property: JsonPropertyName("term")] long Term,
     [property: JsonPropertyName("primary")] string Primary,

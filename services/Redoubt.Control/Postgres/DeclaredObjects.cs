@@ -41,15 +41,12 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
     public string ToJson() => JsonSerializer.Serialize(this, DeclaredJson.Default.DeclaredObjects);
 
     /// <summary>A role.</summary>
-    /// <param name="Name">Its name.</param>
     /// <param name="Login">Whether it may log in.</param>
     /// <param name="MemberOf">Roles whose rights it has.</param>
     public sealed record Role(string Name, bool Login, IReadOnlyList<string>? MemberOf);
 
     /// <summary>A database.</summary>
-    /// <param name="Name">Its name.</param>
     /// <param name="Owner">Role that owns it; null: whoever does.</param>
-    /// <param name="Extensions">Extensions that it has.</param>
     public sealed record Database(string Name, string? Owner, IReadOnlyList<string>? Extensions);
 }
 

@@ -21,8 +21,6 @@ public static class ReplicaDrain
     /// <summary>Waits until no session is busy, and for <see cref="Limit"/> at most.</summary>
     /// <param name="settling">For how long new clients may still arrive.</param>
     /// <param name="busy">Asks <see cref="BusySessions"/>; null: the answer is not known, as at <c>max_connections</c>.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancellation">Ends the wait.</param>
     /// <returns>False when sessions may still be busy.</returns>
     public static async Task<bool> WaitAsync(
         TimeSpan settling, Func<CancellationToken, Task<long?>> busy, TimeProvider time, CancellationToken cancellation)

@@ -21,7 +21,6 @@ public sealed class RestoreToSpec
     [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
 
     /// <summary>How the moment is looked for in the cluster's archive.</summary>
-    /// <param name="store">The archive.</param>
     /// <param name="currentVolume">Id of the volume that the cluster has now.</param>
     public RestoreSpec In(ObjectStoreSpec store, string currentVolume) =>
         new() { ObjectStore = store, VolumeId = VolumeId ?? currentVolume, Lsn = Lsn, Time = Time };

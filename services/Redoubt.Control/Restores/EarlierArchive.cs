@@ -17,7 +17,6 @@ internal sealed record EarlierArchive(IReadOnlyList<EarlierVolume>? Volumes = nu
     /// Whether a source can be carried out without a look at the cluster's own archive. A standby writes nothing. A restore from that
     /// very archive refuses to choose among the volumes of several clusters.
     /// </summary>
-    /// <param name="spec">Of the new cluster.</param>
     /// <param name="own">Where it archives to; null: an option names that.</param>
     public static bool IsIrrelevantTo(DatabaseClusterSpec spec, ObjectStoreSpec? own) => spec.Bootstrap.Restore is { } source
         && ((source.Follow == true && spec.Promote is null) || (source.VolumeId is null && PlaceOf(source.ObjectStore) == PlaceOf(own)));

@@ -8,8 +8,6 @@ namespace Redoubt.Control.Restores;
 /// <param name="Archive">The target, as a <see cref="RestoreDocument"/> names it.</param>
 /// <param name="Lsn">The target's LSN in PostgreSQL's notation.</param>
 /// <param name="Time">Commit time of the newest transaction up to it, RFC 3339; null when there is none.</param>
-/// <param name="PgVersion">Major version of PostgreSQL.</param>
-/// <param name="Groups">Protection groups.</param>
 public sealed record LocatedTarget(
     string Volume,
     ArchivePoint Archive,

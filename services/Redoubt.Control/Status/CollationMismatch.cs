@@ -3,7 +3,6 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Status;
 
 /// <summary>A database in which a collation's version has changed, so that indexes may no longer be in the collation's order.</summary>
-/// <param name="Database">Its name.</param>
 /// <param name="Collations">The collations that have changed.</param>
 /// <param name="IndexCount">How many indexes depend on them.</param>
 /// <param name="Indexes">The first <see cref="MostIndexes"/> of those, as SQL names with their schema.</param>

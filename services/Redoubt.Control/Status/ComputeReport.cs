@@ -82,7 +82,7 @@ public sealed record ComputeReport
     /// <summary>Parameters whose new value needs a restart of PostgreSQL.</summary>
     public IReadOnlyList<string>? PendingRestart { get; init; }
 
-    /// <summary>Parameters that are not in force; null from a release that does not check them.</summary>
+    /// <summary>Parameters that are not in force.</summary>
     public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
 
     /// <summary>A sentence for each parameter that is taken and does not have its usual effect.</summary>
@@ -140,6 +140,6 @@ public sealed record ComputeReport
     /// <summary>Primary only: its WAL stream to each segment.</summary>
     public IReadOnlyList<StreamReport>? Segments { get; init; }
 
-    /// <summary>True: its release can use a volume with three page copies. Null from release 0.2.0.</summary>
+    /// <summary>Always true. The operator of release 0.4.0 reads it.</summary>
     public bool? KnowsPageCopies { get; init; }
 }

@@ -9,15 +9,15 @@ namespace Redoubt.Control.Status;
 /// <param name="Message">What follows from the state; empty while there is enough space.</param>
 public sealed record DiskReport(long Total, long Free, string? State, string? Message)
 {
-    /// <summary>Free bytes below which the state is <see cref="DiskStates.Low"/>; 0 from release 0.2.0.</summary>
+    /// <summary>Free bytes below which the state is <see cref="DiskStates.Low"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long LowBelow { get; init; }
 
-    /// <summary>Bytes of WAL files that replication slots still need; 0 from release 0.2.0.</summary>
+    /// <summary>Bytes of WAL files that replication slots still need.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long HeldForSlots { get; init; }
 
-    /// <summary>Bytes of WAL files that are not archived yet; 0 from release 0.2.0.</summary>
+    /// <summary>Bytes of WAL files that are not archived yet.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long HeldForArchive { get; init; }
 

@@ -26,7 +26,6 @@ public static class GatewayTotals
     }
 
     /// <summary>Sums the reads; null for <see cref="GatewayReads.Primary"/>.</summary>
-    /// <param name="mode">What is asked for.</param>
     /// <param name="gateways">The reports of those that answer.</param>
     /// <param name="remedy">How to add a replica; null: the cluster has one.</param>
     public static ReadsStatus? Reads(GatewayReads mode, IReadOnlyList<GatewayReport> gateways, string? remedy)

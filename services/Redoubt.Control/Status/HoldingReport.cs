@@ -5,7 +5,6 @@ namespace Redoubt.Control.Status;
 /// <summary>What one storage process has of a snapshot or a branch, over all its protection groups.</summary>
 /// <param name="Kind"><see cref="HoldingKinds.Snapshot"/> or <see cref="HoldingKinds.Branch"/>.</param>
 /// <param name="Id">The snapshot's id, or the branch's volume id.</param>
-/// <param name="Name">Its name in storage.</param>
 /// <param name="Lsn">The LSN of the cluster's volume that it reads.</param>
 public sealed record HoldingReport(string Kind, string Id, string Name, string Lsn)
 {

@@ -20,11 +20,11 @@ public sealed record SegmentReport
     /// <summary>Volume durable LSN, as far as the segment knows it.</summary>
     public string? Vdl { get; init; }
 
-    /// <summary>Where the WAL that it keeps begins; null from release 0.3.0 and older.</summary>
+    /// <summary>Where the WAL that it keeps begins.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LogStart { get; init; }
 
-    /// <summary>Below this LSN it has only the page versions of pins; null from release 0.3.0 and older.</summary>
+    /// <summary>Below this LSN it has only the page versions of pins.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Horizon { get; init; }
 
@@ -37,7 +37,7 @@ public sealed record SegmentReport
     /// <summary>The segment has taken itself out of service because its disk corrupts data.</summary>
     public bool Quarantined { get; init; }
 
-    /// <summary>The scrub has read everything since the process's start; null when it is off, and from release 0.3.0.</summary>
+    /// <summary>The scrub has read everything since the process's start; null when it is off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsScrubbed { get; init; }
 
@@ -53,14 +53,14 @@ public sealed record SegmentReport
     /// <summary>Generation of the stored configuration; 0 without one.</summary>
     public long Generation { get; init; }
 
-    /// <summary>One of <see cref="MembershipStates"/>; null from a release without configurations.</summary>
+    /// <summary>One of <see cref="MembershipStates"/>.</summary>
     public string? Membership { get; init; }
 
-    /// <summary>Id of the process's start on this disk; null from release 0.2.0, and until it is stored.</summary>
+    /// <summary>Id of the process's start on this disk; null until it is stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Run { get; init; }
 
-    /// <summary>Grows while the disk is written, and goes back only if the disk is put back; null from release 0.2.0.</summary>
+    /// <summary>Grows while the disk is written, and goes back only if the disk is put back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DiskVersion { get; init; }
 
@@ -72,13 +72,13 @@ public sealed record SegmentReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rollback { get; init; }
 
-    /// <summary>Which pages it holds; null from release 0.2.0, and in a volume that cannot be divided.</summary>
+    /// <summary>Which pages it holds; null in a volume that cannot be divided.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ShardsReport? Shards { get; init; }
 
-    /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>); null from release 33c64ee.</summary>
+    /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>).</summary>
     public string? Writer { get; init; }
 
-    /// <summary>Milliseconds for which the segment has heard nothing from any writer; null from release 33c64ee.</summary>
+    /// <summary>Milliseconds for which the segment has heard nothing from any writer.</summary>
     public long? WriterSilentMs { get; init; }
 }

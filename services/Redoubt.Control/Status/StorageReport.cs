@@ -34,15 +34,19 @@ public sealed record StorageReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BranchesReport? Branches { get; init; }
 
-    /// <summary>What it has of each snapshot and branch that it knows; null from release 0.3.0 and older.</summary>
+    /// <summary>What it has of each snapshot and branch that it knows; null while it has no segments.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<HoldingReport>? Holdings { get; init; }
+
+    /// <summary>Its release is before <see cref="Protocol.Releases.Oldest"/>, the first that reports <see cref="Holdings"/>.</summary>
+    [JsonIgnore]
+    public bool IsTooOld => Segments.Count > 0 && Holdings is null;
 
     /// <summary>Its history window; null, and left out, while it keeps none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? History { get; init; }
 
-    /// <summary>Its earliest point while it keeps no window. Release 0.3.0 leaves it out.</summary>
+    /// <summary>Its earliest point while it keeps no window.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? Reach { get; init; }
 

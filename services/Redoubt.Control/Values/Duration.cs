@@ -17,7 +17,6 @@ public readonly record struct Duration(TimeSpan Length, string? Warning = null)
     ];
 
     /// <summary>Reads a duration.</summary>
-    /// <param name="text">What the user wrote.</param>
     /// <param name="bareUnit">What a number without a unit counts, for options that have always taken one. Null: only 0 needs none.</param>
     /// <exception cref="FormatException">It is no duration; the message quotes the text and says what to write.</exception>
     public static Duration Parse(string text, TimeSpan? bareUnit = null)

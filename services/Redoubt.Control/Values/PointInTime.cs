@@ -13,7 +13,6 @@ public static partial class PointInTime
     private const int LongestText = 200;
 
     /// <summary>Reads one. Whether it lies in the past is for the caller to check.</summary>
-    /// <param name="text">What the user wrote.</param>
     /// <param name="now">What <c>now</c>, <c>ago</c>, <c>yesterday</c> and a time without a date refer to.</param>
     /// <returns>In UTC, in whole microseconds.</returns>
     /// <exception cref="FormatException">It is no time or is ambiguous; the message quotes the text and says what to write.</exception>

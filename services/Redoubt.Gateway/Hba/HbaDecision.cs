@@ -5,8 +5,6 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Hba;
 
 /// <summary>What pg_hba.conf demands of a client.</summary>
-/// <param name="Method">How it is authenticated.</param>
-/// <param name="Rule">The rule that demands it.</param>
 internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
 {
     /// <summary>Whether the rule asks for the password in <c>pg_authid</c>.</summary>
@@ -14,16 +12,18 @@ internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
 
     /// <summary>Decides so that the client satisfies every rule that may apply.</summary>
     /// <param name="candidates">From <see cref="HbaMatcher"/>.</param>
-    /// <param name="login">The role.</param>
-    /// <param name="request">The connection.</param>
     /// <exception cref="RefusedException">A rule rejects it, none admits it, or the gateway cannot do what a rule demands.</exception>
     public static HbaDecision Of(IReadOnlyList<HbaRule?> candidates, RoleLogin login, HbaRequest request)
     {
         if (candidates.All(rule => rule is null or { Method: "reject" }))
         {
             string connection = request.Database is null ? "replication connection" : "connection";
-            string start = candidates[^1] is not null ? $"pg_hba.conf rejects {connection} for"
-                : request.Database is null ? $"no pg_hba.conf entry for {connection} from" : "no pg_hba.conf entry for";
+            string start = candidates[^1] switch
+            {
+                not null => $"pg_hba.conf rejects {connection} for",
+                null when request.Database is null => $"no pg_hba.conf entry for {connection} from",
+                null => "no pg_hba.conf entry for",
+            };
             throw Refuse($"{start} host \"{request.Address}\", user \"{login.Name}\", "
                 + (request.Database is null ? "" : $"database \"{request.Database}\", ")
                 + (request.Tls ? "SSL encryption" : "no encryption"));

@@ -12,8 +12,6 @@ internal static class HbaMatcher
     /// <summary>
     /// The rules of which PostgreSQL would apply one: the first that matches, after those that the gateway cannot evaluate.
     /// </summary>
-    /// <param name="rules">Those for the role.</param>
-    /// <param name="request">The connection.</param>
     /// <param name="isLocal">Whether PostgreSQL has this machine's network interfaces.</param>
     /// <param name="cancellation">Ends a DNS lookup.</param>
     /// <returns>The last is null when no rule is certain to match.</returns>

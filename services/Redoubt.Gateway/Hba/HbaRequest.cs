@@ -3,7 +3,5 @@ using System.Net;
 namespace Redoubt.Gateway.Hba;
 
 /// <summary>What pg_hba.conf matches a connection by, besides its user.</summary>
-/// <param name="Address">Of the peer.</param>
-/// <param name="Tls">Whether it uses TLS.</param>
 /// <param name="Database">Null for physical replication.</param>
 internal sealed record HbaRequest(IPAddress Address, bool Tls, string? Database);

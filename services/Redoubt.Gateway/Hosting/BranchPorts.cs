@@ -6,9 +6,7 @@ using Redoubt.Gateway.Wire;
 namespace Redoubt.Gateway.Hosting;
 
 /// <summary>Listens on the ports that serve one branch each. Thread-safe.</summary>
-/// <param name="address">On which they listen.</param>
 /// <param name="serve">Gets a client, and the branch of its port.</param>
-/// <param name="logger">For failures to accept.</param>
 internal sealed class BranchPorts(IPAddress address, Func<Socket, string, Task> serve, ILogger logger) : IDisposable
 {
     private readonly Dictionary<(int Port, string Branch), Listener> _listeners = [];

@@ -15,12 +15,22 @@ internal sealed class CancelRouter(GatewayOptions options, IClusters clusters, G
     /// <summary>Completes when the request has been delivered: a client takes the end of its connection as the sign of that.</summary>
     public async Task CancelAsync(Opening request, bool tls, CancellationToken cancellation)
     {
-        var key = CancelKey.Parse(request.Body.Span);
-        var holders = clusters.All.Select(cluster => cluster.Sessions).Where(sessions => sessions.Count > 0);
-        bool matched = key is not null
-            && (await Task.WhenAll(holders.Select(sessions => sessions.CancelAsync(key))).WaitAsync(cancellation)).Contains(true);
-        bool forwarded = key is not null && !matched && request.Code == RequestCodes.Cancel && await ForwardAsync(key, tls, cancellation);
-        metrics.Cancels.WithLabels(matched ? "matched" : forwarded ? "forwarded" : "unknown").Inc();
+        string result = "unknown";
+        if (CancelKey.Parse(request.Body.Span) is { } key)
+        {
+            var holders = clusters.All.Select(cluster => cluster.Sessions).Where(sessions => sessions.Count > 0);
+            bool[] matches = await Task.WhenAll(holders.Select(sessions => sessions.CancelAsync(key))).WaitAsync(cancellation);
+            if (matches.Contains(true))
+            {
+                result = "matched";
+            }
+            else if (request.Code == RequestCodes.Cancel && await ForwardAsync(key, tls, cancellation))
+            {
+                result = "forwarded";
+            }
+        }
+
+        metrics.Cancels.WithLabels(result).Inc();
     }
 
     private static async Task ForwardAsync(CancelKey key, DnsEndPoint peer, bool tls, CancellationToken cancellation)

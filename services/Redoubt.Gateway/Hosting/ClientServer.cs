@@ -21,7 +21,6 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
     private readonly Refusals _refusals = new(metrics, logger);
     private readonly PlaintextRetries _retries = new(options.Peers);
 
-    /// <param name="socket">Just accepted.</param>
     /// <param name="isForBranch">Whether its port serves only branches.</param>
     /// <param name="branch">The only one that it serves; null: the client selects one.</param>
     public async Task ServeAsync(Socket socket, bool isForBranch, string? branch = null)

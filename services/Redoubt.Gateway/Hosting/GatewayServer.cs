@@ -16,7 +16,6 @@ internal sealed class GatewayServer : IAsyncDisposable
     private readonly Listener? _branchPort;
     private volatile bool _isStopping;
 
-    /// <summary>Starts to listen.</summary>
     /// <exception cref="IOException">A port is not available.</exception>
     public GatewayServer(GatewayOptions options, IClusters clusters, GatewayMetrics metrics, ILogger logger)
     {

@@ -36,9 +36,10 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
                 Volume = replica.Volume,
                 GatewayVolume = replica.GatewayVolume,
             };
-            await (Admit(identity, stream, agent) is { } cluster
-                ? new ReplicaLinkServer(cluster, sessions, logger).ServeAsync(link, agent, replica, closing)
-                : Task.CompletedTask);
+            if (Admit(identity, stream, agent) is { } cluster)
+            {
+                await new ReplicaLinkServer(cluster, sessions, logger).ServeAsync(link, agent, replica, closing);
+            }
         }
 
         if (greeting is not ComputeState first || Admit(first, stream, agent) is not { } route)
@@ -83,12 +84,16 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         agent.Volume = options.Tls is not null ? peer?.Volume : first.Volume ?? options.Volume;
 
         // A major upgrade gives the cluster another volume, whose agents serve the same route.
-        string? upgraded = options.Tls is null ? first.GatewayVolume : peer is { Branch: null } ? peer.GatewayVolume : null;
+        string? certified = peer is { Branch: null } ? peer.GatewayVolume : null;
+        string? upgraded = options.Tls is null ? first.GatewayVolume : certified;
         string? volume = name.Length == 0 ? upgraded ?? agent.Volume : agent.Volume;
         var route = routes.Find(name);
-        string? problem = route is null ? "which is not listed"
-            : !route.IsOf(volume) ? $"but belongs to volume {UserText.Quote(volume ?? "")}"
-            : route.TryAdmitLink() ? null : "which has too many links";
+        string? problem = route switch
+        {
+            null => "which is not listed",
+            _ when !route.IsOf(volume) => $"but belongs to volume {UserText.Quote(volume ?? "")}",
+            _ => route.TryAdmitLink() ? null : "which has too many links",
+        };
 
         // The agents of branches retry until a new gateway has its list.
         if (problem is not null && (route is not null || routes.IsListed) && _logLimit.Allows())

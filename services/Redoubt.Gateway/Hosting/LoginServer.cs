@@ -164,7 +164,8 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
     private async Task<CancelKey> GreetAsync(
         Connection client, ClientPrompt prompt, Backend backend, StartupPacket startup, CancellationTokenSource login)
     {
-        (startup.Id, startup.IsPooled) = (SessionId.In(backend.Greeting), backend.Report is not null);
+        startup.Id = SessionId.In(backend.Greeting);
+        startup.IsPooled = backend.Report is not null;
         var key = CancelKey.Create(startup.Id ?? backend.ProcessId, startup.Protocol);
         byte[] greeting =
         [

@@ -31,7 +31,8 @@ internal sealed class ReplicaLinkServer(Route route, ISessions sessions, ILogger
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
         {
-            reason = closing.IsCancellationRequested ? "the gateway stops" : gone.IsCancellationRequested ? "it is silent" : e.Message;
+            string cause = gone.IsCancellationRequested ? "it is silent" : e.Message;
+            reason = closing.IsCancellationRequested ? "the gateway stops" : cause;
         }
         finally
         {

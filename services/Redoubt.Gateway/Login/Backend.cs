@@ -11,6 +11,9 @@ internal sealed class Backend(Connection connection, Primary primary, CancelKey 
     /// <summary>The type of the messages in which pgshim reports a pooled session's state.</summary>
     public const char ReportType = 'y';
 
+    /// <summary>The empty section with which the first report begins, since release 0.4.0.</summary>
+    public const byte VersionSection = (byte)'V';
+
     public Connection Connection => connection;
 
     /// <summary>Where it runs; see <see cref="Route.IsSuperseded"/>.</summary>

@@ -51,9 +51,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     }
 
     /// <summary>Authenticates a new client, without waking a database whose logins are known, and opens its first backend.</summary>
-    /// <param name="prompt">Asks the client.</param>
     /// <param name="authenticated">Called when the gateway's own checks have passed.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>The backend. The caller must call <see cref="Route.EndLogin"/>.</returns>
     /// <exception cref="RefusedException">The client is not admitted.</exception>
     public async Task<Backend> LogInAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
@@ -239,8 +237,12 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
         {
             // Again, because a wake may have brought other parameters.
             prompt?.RequireTlsVersion(route.Policy);
-            startup.IsPooled = prompt is null ? startup.IsPooled
-                : primary.State is not { Pool: null, Reads: GatewayReads.Primary } && startup.Id is not null;
+            if (prompt is not null)
+            {
+                // The login decides this for the session's life. Reads on replicas need a pooled backend's reports too.
+                startup.IsPooled = primary.State is not { Pool: null, Reads: GatewayReads.Primary } && startup.Id is not null;
+            }
+
             using var attempt = BeginAttempt(primary, cancellation);
             login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
             var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);

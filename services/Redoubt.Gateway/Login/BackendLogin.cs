@@ -10,13 +10,11 @@ using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Scram;
 using Redoubt.Postgres.Wire;
+using Redoubt.Protocol;
 
 namespace Redoubt.Gateway.Login;
 
 /// <summary>One attempt to log in to PostgreSQL for a client.</summary>
-/// <param name="route">The client's database.</param>
-/// <param name="credentials">What the client has proved.</param>
-/// <param name="login">Its role.</param>
 /// <param name="prompt">Null when the client cannot be asked.</param>
 internal sealed class BackendLogin(Route route, Credentials credentials, RoleLogin login, ClientPrompt? prompt)
 {
@@ -57,6 +55,11 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
             var keyData = await ReadAsync(connection, 'K', cancellation);
             await ReadAsync(connection, 'Z', cancellation);
+            if (_report is not (null or [Backend.VersionSection, ..]))
+            {
+                throw new RefusedException(SqlStates.ConnectionRejected, Releases.TooOld(primary.State.Name));
+            }
+
             return new Backend(connection, primary, CancelKey.Parse(keyData.Body) ?? throw Unexpected(keyData), _greeting)
             {
                 Report = _report,

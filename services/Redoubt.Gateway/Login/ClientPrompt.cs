@@ -10,10 +10,6 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Login;
 
 /// <summary>Asks a client that is logging in for its credentials.</summary>
-/// <param name="client">Its connection.</param>
-/// <param name="binding">The channel binding data of that connection.</param>
-/// <param name="options">Limits.</param>
-/// <param name="cancellation">Ends the login.</param>
 internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOptions options, CancellationToken cancellation)
 {
     /// <summary>The message AuthenticationSASLFinal, which is sent together with AuthenticationOk; empty without SCRAM.</summary>

@@ -11,8 +11,6 @@ namespace Redoubt.Gateway.Login;
 /// <summary>
 /// What a client has proved. Its login and each of its moves are judged by this and by the rules and the verifier of that time.
 /// </summary>
-/// <param name="route">Its database.</param>
-/// <param name="request">Its connection.</param>
 /// <param name="mockSeed">See <see cref="ScramVerifier.Mock"/>.</param>
 internal sealed class Credentials(Route route, HbaRequest request, string mockSeed)
 {
@@ -32,9 +30,7 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
         new(SqlStates.InvalidPassword, $"password authentication failed for user \"{role}\"");
 
     /// <summary>Applies pg_hba.conf to the client's own address, and runs or re-checks SCRAM if its rule demands that.</summary>
-    /// <param name="login">The role.</param>
     /// <param name="prompt">Null after the login, when the client cannot be asked any more.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="RefusedException">The client is not admitted.</exception>
     public async Task<HbaDecision> AdmitAsync(RoleLogin login, ClientPrompt? prompt, CancellationToken cancellation)
     {

@@ -3,7 +3,6 @@ using System.Net.Security;
 namespace Redoubt.Gateway.Relay;
 
 /// <summary>A connection to a client or to PostgreSQL. The relay takes it over with no read pending.</summary>
-/// <param name="Transport">The socket.</param>
 /// <param name="Tls">The TLS stream directly on <paramref name="Transport"/>; null without TLS.</param>
 internal sealed record Connection(WireStream Transport, SslStream? Tls) : IDisposable
 {

@@ -12,7 +12,6 @@ internal sealed class LingeringClose : ISocketOwner
     /// <summary>Closing a socket with unread input would reset it, and the peer could lose the last message.</summary>
     /// <param name="loop">The socket's loop, on which this is called.</param>
     /// <param name="socket">Is closed in any case.</param>
-    /// <param name="timeout">The longest wait.</param>
     public static async Task CloseAsync(EventLoop loop, RelaySocket socket, TimeSpan timeout)
     {
         if (socket.IsBroken || (socket.HasEnded && !socket.IsCongested))

@@ -69,15 +69,21 @@ internal sealed class MessageTracker(int maxMessageBytes)
     /// <summary>How many queries the server has answered since the last call.</summary>
     public int TakeReads()
     {
-        (int reads, _reads) = (_reads, 0);
+        int reads = _reads;
+        _reads = 0;
         return reads;
     }
 
     /// <summary>Forgets the unnamed statement, and what the client has sent since it was idle. None of that was answered.</summary>
-    public void Rewind() => (Ledger, _client, _keepsParse, HasTerminated) = (new RequestLedger(), default, false, false);
+    public void Rewind()
+    {
+        Ledger = new RequestLedger();
+        _client = default;
+        _keepsParse = false;
+        HasTerminated = false;
+    }
 
     /// <summary>Follows bytes from the client.</summary>
-    /// <param name="data">The next bytes.</param>
     /// <param name="holding">Whether to stop before a message that can be held back (<see cref="RequestLedger.CanHold"/>).</param>
     /// <returns>How many bytes it has followed; those must be sent to the server.</returns>
     /// <exception cref="ProtocolViolationException">A type or a length is invalid.</exception>
@@ -113,7 +119,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
 
             // The first bytes of Parse and Close tell whether they name a statement.
             char type = _client.Type;
-            int named = Math.Min(length - sizeof(int), type == 'P' ? 1 : type == 'C' ? 2 : 0);
+            int named = Math.Min(length - sizeof(int), type switch { 'P' => 1, 'C' => 2, _ => 0 });
             if (!_client.Fill(ref rest, HeaderBytes + named))
             {
                 break;

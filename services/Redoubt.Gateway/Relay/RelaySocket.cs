@@ -58,11 +58,11 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
     }
 
     /// <summary>Stops or resumes reading.</summary>
-    /// <param name="paused">Whether to stop.</param>
     /// <param name="untilPeerCloses">Whether to read on once the peer has closed. The rest is at most the socket's buffer.</param>
     public void Pause(bool paused, bool untilPeerCloses = false)
     {
-        uint wanted = !paused ? Native.Readable : untilPeerCloses ? Native.PeerClosed : 0;
+        uint whilePaused = untilPeerCloses ? Native.PeerClosed : 0;
+        uint wanted = paused ? whilePaused : Native.Readable;
         if (_wanted != wanted)
         {
             _wanted = wanted;
@@ -350,7 +350,9 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 
     private void Watch()
     {
-        uint events = _closed ? 0 : (HasEnded ? 0 : _wanted) | (IsCongested ? Native.Writable : 0);
+        uint input = HasEnded ? 0 : _wanted;
+        uint output = IsCongested ? Native.Writable : 0;
+        uint events = _closed ? 0 : input | output;
         if (events != _watched)
         {
             _watched = events;

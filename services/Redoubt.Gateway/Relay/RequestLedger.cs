@@ -47,12 +47,16 @@ internal sealed class RequestLedger
     /// Whether the client waits for nothing, and a Sync of the gateway's own would make the session idle and commit nothing. Either
     /// statements were prepared with Flush, as asyncpg does, or only Syncs are unanswered that a failed COPY has probably ignored.
     /// </summary>
-    public bool LacksOnlySync => !(IsLost || _inTransaction || _skipsToSync || _needsSync || _copiesIn) && _current == None && (_isReady
-        ? _requests.Count > 0 && _requests.Count <= _doubtfulSyncs && _requests.All(request => request == 'S')
-        : _requests.Count == 0 && !_hasBound);
+    public bool LacksOnlySync => !(IsLost || _inTransaction || _skipsToSync || _needsSync || _copiesIn) && _current == None
+        && (_isReady ? HasOnlyDoubtfulSyncs : HasOnlyPrepared);
 
     /// <summary>Whether a request may be running, and so may still commit.</summary>
     public bool MayBeRunning => IsLost || (IsWaiting && !LacksOnlySync);
+
+    private bool HasOnlyDoubtfulSyncs =>
+        _requests.Count > 0 && _requests.Count <= _doubtfulSyncs && _requests.All(request => request == 'S');
+
+    private bool HasOnlyPrepared => _requests.Count == 0 && !_hasBound;
 
     private bool IsWaiting => _current != None || _requests.Count > 0;
 
@@ -152,7 +156,10 @@ internal sealed class RequestLedger
         }
 
         Complete();
-        (_isReady, _inTransaction, _needsSync, _hasBound) = (true, status != 'I', false, false);
+        _isReady = true;
+        _inTransaction = status != 'I';
+        _needsSync = false;
+        _hasBound = false;
         _doubtfulSyncs = IsWaiting ? _doubtfulSyncs : 0;
     }
 
@@ -173,7 +180,8 @@ internal sealed class RequestLedger
     {
         if (_current == None && _requests.TryDequeue(out byte next))
         {
-            (_current, _isReady) = ((char)next, false);
+            _current = (char)next;
+            _isReady = false;
             _hasBound |= _current is 'B' or 'E';
         }
     }

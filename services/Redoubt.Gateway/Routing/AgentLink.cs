@@ -6,7 +6,6 @@ namespace Redoubt.Gateway.Routing;
 
 /// <summary>The gateway's end of a link to an agent.</summary>
 /// <param name="link">Not owned.</param>
-/// <param name="address">Where the link comes from.</param>
 internal sealed class AgentLink(GatewayLink link, IPAddress address)
 {
     private readonly ConcurrentDictionary<long, TaskCompletionSource<RoleLogin?>> _queries = new();

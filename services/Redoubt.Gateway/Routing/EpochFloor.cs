@@ -10,9 +10,6 @@ namespace Redoubt.Gateway.Routing;
 /// </summary>
 internal sealed class EpochFloor
 {
-    /// <summary>The default, for agents of release 0.2.0.</summary>
-    private const int DefaultLeaseMs = 10_000;
-
     private long? _unlinkedAt;
 
     /// <summary>Links above the floor when it was lowered. Their epochs are of the history that has ended.</summary>
@@ -33,25 +30,35 @@ internal sealed class EpochFloor
     public AgentLink? Elect(List<AgentLink> links, out TimeSpan? again)
     {
         again = null;
+
+        // Only the agents of the newest volume count.
         _volumes.AddRange([.. links.Select(link => link.Volume).Except(_volumes, StringComparer.OrdinalIgnoreCase)]);
         links = links.FindAll(link => IsPresent(link.Volume));
         long floor = Newest is not null && IsPresent(_newestVolume) ? Newest.Epoch : 0;
         var elected = Highest(links.Where(link => link.State!.Epoch >= floor && !_passedOver.Contains((link, link.State!.Epoch))));
-        _unlinkedAt = elected is null ? _unlinkedAt ?? Stopwatch.GetTimestamp() : null;
-        if (elected is null && Highest(links.Where(link => HasVolume(link.State!))) is { } lower)
+        if (elected is null)
         {
-            var left = TimeSpan.FromMilliseconds(lower.State!.LeaseMs ?? DefaultLeaseMs) - Stopwatch.GetElapsedTime(_unlinkedAt!.Value);
+            _unlinkedAt ??= Stopwatch.GetTimestamp();
+            elected = Highest(links.Where(link => HasVolume(link.State!)));
+            if (elected?.State is not { } lower)
+            {
+                return null;
+            }
+
+            // A fenced agent would have noticed by the end of its lease. One that still has the volume then is the primary.
+            var left = TimeSpan.FromMilliseconds(lower.LeaseMs) - Stopwatch.GetElapsedTime(_unlinkedAt.Value);
             if (left > TimeSpan.Zero)
             {
                 again = left;
                 return null;
             }
 
-            (elected, _unlinkedAt) = (lower, null);
-            _passedOver = [.. links.Where(link => link.State!.Epoch > lower.State!.Epoch).Select(link => (link, link.State!.Epoch))];
+            _passedOver = [.. links.Where(link => link.State!.Epoch > lower.Epoch).Select(link => (link, link.State!.Epoch))];
         }
 
-        (Newest, _newestVolume) = elected is null ? (Newest, _newestVolume) : (elected.State, elected.Volume);
+        _unlinkedAt = null;
+        Newest = elected.State;
+        _newestVolume = elected.Volume;
         return elected;
     }
 
@@ -61,5 +68,6 @@ internal sealed class EpochFloor
 
     /// <summary>An agent leaves these states when it finds itself fenced or isolated.</summary>
     private static bool HasVolume(ComputeState state) =>
-        state.Epoch > 0 && (state.State is ProcessStates.Ready or ProcessStates.Sleeping || state.Refusal is not null);
+        state is { Epoch: > 0, LeaseMs: > 0 }
+        && (state.State is ProcessStates.Ready or ProcessStates.Sleeping || state.Refusal is not null);
 }

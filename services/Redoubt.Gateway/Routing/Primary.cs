@@ -4,7 +4,6 @@ using Redoubt.Control.Gateway;
 namespace Redoubt.Gateway.Routing;
 
 /// <summary>A route's primary at one time.</summary>
-/// <param name="Link">The link to its agent.</param>
 /// <param name="State">What the agent said last.</param>
 /// <param name="Replaced">Signalled when the link is lost or another agent becomes the primary.</param>
 internal sealed record Primary(AgentLink Link, ComputeState State, CancellationToken Replaced)

@@ -4,7 +4,6 @@ using Redoubt.Control.Status;
 namespace Redoubt.Gateway.Routing;
 
 /// <summary>A replica of the cluster, for as long as its agent's link lasts. It takes no part in the election of the primary.</summary>
-/// <param name="link">To its agent.</param>
 /// <param name="first">Its first state. The name and the port never change.</param>
 /// <param name="gone">Signalled when the link ends.</param>
 internal sealed class Replica(AgentLink link, ReplicaState first, CancellationToken gone)

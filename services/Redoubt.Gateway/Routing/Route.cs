@@ -11,7 +11,6 @@ namespace Redoubt.Gateway.Routing;
 /// <summary>A database that clients can select: the agents linked for it, which of them is the primary, and who waits for one.</summary>
 /// <param name="name">Empty for the cluster itself.</param>
 /// <param name="volume">The only one whose agents serve it.</param>
-/// <param name="metrics">Counts waits and wakes.</param>
 /// <param name="wanted">Called outside the lock when <see cref="IsWanted"/> may have changed.</param>
 [SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
 internal sealed class Route(string name, string volume, GatewayMetrics metrics, Action<Route> wanted)
@@ -181,7 +180,9 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             _logins = ReferenceEquals(_logins, _given) ? null : _logins;
             if (kept is not null && _primary is null && !(_floor.Newest?.Epoch > kept.Epoch))
             {
-                (_logins, _given, Policy) = (kept.Logins, kept.Logins, kept.Policy);
+                _logins = kept.Logins;
+                _given = kept.Logins;
+                Policy = kept.Policy;
             }
         }
     }
@@ -324,8 +325,15 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         Policy = elected?.State!.Policy ?? Policy;
         _isReady = elected is { State.State: ProcessStates.Ready, Drain: null };
         _logins = _isReady ? null : elected?.Logins ?? _logins;
-        Kept = elected is { Logins: { } logins, State: { State: ProcessStates.Sleeping } asleep }
-            ? new KeptLogins(asleep.Name, asleep.Epoch, logins, Policy) : _isReady ? null : Kept;
+        if (_isReady)
+        {
+            Kept = null;
+        }
+        else if (elected is { Logins: { } logins, State: { State: ProcessStates.Sleeping } asleep })
+        {
+            Kept = new KeptLogins(asleep.Name, asleep.Epoch, logins, Policy);
+        }
+
         IsLocal = elected is null ? IsLocal : IPAddress.IsLoopback(elected.Address);
         if (_isReady && _wakingSince is { } since)
         {

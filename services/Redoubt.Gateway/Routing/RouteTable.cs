@@ -68,7 +68,6 @@ internal sealed class RouteTable
     }
 
     /// <summary>Puts a valid list in force. A name with another volume is a new route.</summary>
-    /// <param name="list">All branches.</param>
     /// <param name="hash">Of its text.</param>
     /// <param name="nonce">What its signature covers.</param>
     /// <returns>The routes that it has removed; null when another list has used the nonce.</returns>
@@ -91,7 +90,9 @@ internal sealed class RouteTable
                 route.Refuse(string.IsNullOrEmpty(listed.Refusal) ? null : listed.Refusal);
             }
 
-            (_branches, _hash, _nonce) = (after, hash, NewNonce());
+            _branches = after;
+            _hash = hash;
+            _nonce = NewNonce();
             var removed = before.Values.Where(route => after.GetValueOrDefault(route.Name) != route).ToList();
             removed.ForEach(route => route.Close(
                 $"branch {UserText.Quote(route.Name)} {(after.ContainsKey(route.Name) ? "was reset" : "was deleted or has expired")}"));

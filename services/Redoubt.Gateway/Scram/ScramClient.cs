@@ -16,7 +16,6 @@ internal sealed class ScramClient
     private byte[]? _expectedFinal;
 
     /// <param name="keys">From the exchange with the real client.</param>
-    /// <param name="offered">The server's mechanisms.</param>
     /// <param name="binding">The channel binding data of the server's certificate; null when there is none.</param>
     public ScramClient(ScramKeys keys, IReadOnlyList<string> offered, byte[]? binding)
     {

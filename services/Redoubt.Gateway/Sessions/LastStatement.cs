@@ -22,7 +22,8 @@ internal struct LastStatement
     {
         if (messages is [(byte)'Q' or (byte)'P' or (byte)'B' or (byte)'C', ..])
         {
-            (_length, Began) = (Math.Min(messages.Length, MaxBytes), PostgresClock.Now);
+            _length = Math.Min(messages.Length, MaxBytes);
+            Began = PostgresClock.Now;
             _bytes = _bytes?.Length >= _length ? _bytes : new byte[Math.Min(_length + (_length / 2), MaxBytes)];
             messages[.._length].CopyTo(_bytes);
         }

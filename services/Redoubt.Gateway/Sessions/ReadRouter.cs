@@ -50,7 +50,7 @@ internal sealed class ReadRouter : IReadingSession
             return;
         }
 
-        if (log.Next(_member.Backend!.Library.IsCurrent) is var (order, request))
+        if (log.Next() is var (order, request))
         {
             _session.Repeat(order, request);
             return;

@@ -191,10 +191,16 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
             && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database)).ToList();
         var last = _shed.GetValueOrDefault((role, database));
-        bool hasGained = holders.Exists(session => session.Member!.Pool.GainedAt > last.At);
-        var giver = holders.Find(session => session.Member!.Backend == last.Backend)
-            ?? holders.Where(session => hasGained && (session.Member!.Pool.Backends > 1 || own is not null))
+
+        // The backend that was chosen last is still the one to go, if it has not gone yet.
+        var giver = holders.Find(session => session.Member!.Backend == last.Backend);
+        if (giver is null && holders.Exists(session => session.Member!.Pool.GainedAt > last.At))
+        {
+            // Best is a pool with a backend to spare, then a session that can go at once, then the one that was used last.
+            giver = holders.Where(session => session.Member!.Pool.Backends > 1 || own is not null)
                 .MaxBy(session => (session.Member!.Pool.Backends > 1, session.MayRelease, session.LastActive));
+        }
+
         if (own?.Backends > 0 || giver?.Member is not { Backend: { } backend } member)
         {
             return false;

@@ -12,9 +12,13 @@ internal sealed partial class Session
 
     public ListedSession Describe()
     {
-        var activity = Reads is { IsUnderWay: true } ? SessionActivity.Reading
-            : !_held.IsEmpty || _tracker.Ledger.MayBeRunning ? SessionActivity.Queued
-            : IsIdle ? SessionActivity.Idle : SessionActivity.InTransaction;
+        var activity = Reads switch
+        {
+            { IsUnderWay: true } => SessionActivity.Reading,
+            _ when !_held.IsEmpty || _tracker.Ledger.MayBeRunning => SessionActivity.Queued,
+            _ when IsIdle => SessionActivity.Idle,
+            _ => SessionActivity.InTransaction,
+        };
         var (startup, request) = (_connector.Startup, _connector.Request);
         long began = _lastStatement.Began, idleSince = PostgresClock.Now - ((Loop.Now - LastActive) * TimeSpan.MicrosecondsPerMillisecond);
         byte[] query = Member is null ? [] : _lastStatement.Text(Member.Image, Reads?.Request);
@@ -45,7 +49,8 @@ internal sealed partial class Session
     {
         if (_tracker.TakeReads() is > 0 and var count && _group.Reads.Mode != GatewayReads.Primary)
         {
-            _group.Reads.CountOnPrimary(count, Member is null ? "pinned" : (_group.Reads.IsOn ? Reads?.Reason : null) ?? "unavailable");
+            string? routed = _group.Reads.IsOn ? Reads?.Reason : null;
+            _group.Reads.CountOnPrimary(count, Member is null ? "pinned" : routed ?? "unavailable");
         }
     }
 }

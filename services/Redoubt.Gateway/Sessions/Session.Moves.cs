@@ -25,9 +25,12 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     private Timer? _idleTimer;
 
     /// <summary>What is known to keep the session from moving.</summary>
-    public Obstacle? Obstacle => _birthObstacle
-        ?? (Member is not null ? (_tracker.IsIdle ? Member.Obstacle : null)
-            : _saved.IsCurrent ? _saved.Obstacle ?? UnnamedObstacle : null);
+    public Obstacle? Obstacle => _birthObstacle ?? Member switch
+    {
+        not null when _tracker.IsIdle => Member.Obstacle,
+        null when _saved.IsCurrent => _saved.Obstacle ?? UnnamedObstacle,
+        _ => null,
+    };
 
     /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
     public bool IsWorking => _isWorking;
@@ -74,8 +77,15 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         {
             try
             {
-                await (NeedsNoBackend ? Task.CompletedTask : SaveAsync());
-                await (NeedsNoBackend && _held.IsEmpty ? DetachAsync() : Task.CompletedTask);
+                if (!NeedsNoBackend)
+                {
+                    await SaveAsync();
+                }
+
+                if (NeedsNoBackend && _held.IsEmpty)
+                {
+                    await DetachAsync();
+                }
             }
             finally
             {
@@ -110,7 +120,8 @@ internal sealed partial class Session : IMovingSession, IPooledSession
 
     public void Connect(Backend backend)
     {
-        (_backend, _processId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
+        _backend = backend;
+        _processId = SessionId.In(backend.Greeting) ?? backend.ProcessId;
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
         _server = new RelaySocket(Loop, backend.Connection, this);
@@ -140,7 +151,8 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     public void OnBackendChanged()
     {
         var backend = Member!.Backend;
-        (_server, _backend) = (backend?.Socket, backend?.Backend);
+        _server = backend?.Socket;
+        _backend = backend?.Backend;
         if (backend is null)
         {
             _group.RemoveBackend(this);
@@ -156,8 +168,15 @@ internal sealed partial class Session : IMovingSession, IPooledSession
 
     public void CloseBackend() => Work(async () =>
     {
-        await (IsSaved ? Task.CompletedTask : SaveAsync());
-        await (NeedsNoBackend && _server is not null ? DetachAsync() : Task.CompletedTask);
+        if (!IsSaved)
+        {
+            await SaveAsync();
+        }
+
+        if (NeedsNoBackend && _server is not null)
+        {
+            await DetachAsync();
+        }
     });
 
     public void FailRequests(byte[] error)
@@ -361,8 +380,15 @@ internal sealed partial class Session : IMovingSession, IPooledSession
 
     private async Task DrainAsync()
     {
-        await (IsSaved ? Task.CompletedTask : SaveAsync());
-        await (NeedsNoBackend && _group.IsDraining ? DetachAsync() : Task.CompletedTask);
+        if (!IsSaved)
+        {
+            await SaveAsync();
+        }
+
+        if (NeedsNoBackend && _group.IsDraining)
+        {
+            await DetachAsync();
+        }
     }
 
     private async Task DetachAsync()

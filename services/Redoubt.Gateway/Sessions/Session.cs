@@ -47,8 +47,12 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
         _clientPort = (client.Connection.Transport.Socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
         _client = new RelaySocket(Loop, client.Connection, this);
-        _birthObstacle = _connector.Startup.Replication != ReplicationMode.None ? Obstacle.Replication
-            : _connector.CanReconnect ? null : Obstacle.RelayedLogin;
+        _birthObstacle = _connector switch
+        {
+            { Startup.Replication: not ReplicationMode.None } => Obstacle.Replication,
+            { CanReconnect: false } => Obstacle.RelayedLogin,
+            _ => null,
+        };
         LastActive = Loop.Now;
     }
 
@@ -89,6 +93,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     // Further requests wait until the transaction has ended.
     private bool HoldsRequests => _group.IsDraining || Member is { IsOverdue: true };
 
+    private bool PassesStraightThrough =>
+        _server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null && !MayRoute;
+
     // Each of these ends in another call of Advance.
     private bool IsOccupied => _isWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty);
 
@@ -111,7 +118,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         else
         {
             Member = _group.Pools.Join(this, backend, _birthObstacle);
-            (_server, _backend, _processId) = (Member.Backend!.Socket, backend, Member.Image.ProcessId);
+            _server = Member.Backend!.Socket;
+            _backend = backend;
+            _processId = Member.Image.ProcessId;
             _group.AddBackend(this);
             _server.Start();
         }
@@ -159,8 +168,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
 
         NoteStatement(data);
-        if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null
-            && !MayRoute)
+        if (PassesStraightThrough)
         {
             ToServer(data, holding: false);
             SetPauses();
@@ -350,7 +358,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
         else if (!_held.IsEmpty)
         {
-            _server.Send(Member is { Backend.Library.IsCurrent: true } ? Reads?.OrderForPrimary : null);
+            _server.Send(Reads?.OrderForPrimary);
             _held.Consume(ToServer(_held.Span, holding: HoldsRequests && !isIdle));
         }
         else if (isIdle && (!IsSaved || (Member is not null && _group.IsAboveShare)))

@@ -139,7 +139,19 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         }
     }
 
-    // A late call for a closed route must not keep it in memory.
-    private RouteSessions Of(Route route) => _routes.TryGetValue(route, out var group) ? group
-        : route.ClosedBecause is null ? _routes[route] = new(this, route) : new(this, route);
+    private RouteSessions Of(Route route)
+    {
+        if (!_routes.TryGetValue(route, out var group))
+        {
+            group = new RouteSessions(this, route);
+
+            // A late call for a closed route must not keep it in memory.
+            if (route.ClosedBecause is null)
+            {
+                _routes[route] = group;
+            }
+        }
+
+        return group;
+    }
 }

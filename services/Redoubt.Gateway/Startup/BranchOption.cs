@@ -26,11 +26,17 @@ internal static class BranchOption
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
-    public static string SelectRoute(string? named, string? branch) => named is null || branch is null || named == branch
-        ? named ?? branch ?? ""
-        : throw new RefusedException(
-            SqlStates.InvalidParameterValue,
-            $"the address selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
+    public static string SelectRoute(string? named, string? branch)
+    {
+        if (named is not null && branch is not null && named != branch)
+        {
+            throw new RefusedException(
+                SqlStates.InvalidParameterValue,
+                $"the address selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
+        }
+
+        return named ?? branch ?? "";
+    }
 
     /// <summary>The branch that a server name selects; null: none.</summary>
     public static string? NamedBy(string serverName, IReadOnlyList<string> domains)
@@ -79,29 +85,40 @@ internal static class BranchOption
 
             // As getopt reads it: switches without an argument may precede one that has it, in this word or as the next.
             int letter = word.StartsWith('-') ? word.AsSpan(1).IndexOfAny(WithArgument) + 1 : 0;
-            string? argument = letter == 0 ? null : letter + 1 < word.Length ? word[(letter + 1)..]
-                : next < words.Count ? words[next++].Text : null;
-            if (argument?.Split('=', 2) is [var name, .. var value] && word[letter] is 'c' or '-'
-                && name.ToLowerInvariant() is (Name or ClusterOption.Name) and var parameter)
+            string? argument = null;
+            if (letter > 0 && letter + 1 < word.Length)
             {
-                (parameter == Name ? branches : clusters).Add(value is [var given] ? given : "");
+                argument = word[(letter + 1)..];
+            }
+            else if (letter > 0 && next < words.Count)
+            {
+                argument = words[next++].Text;
+            }
+
+            string[] setting = (argument ?? word).Split('=', 2);
+            string value = setting.ElementAtOrDefault(1) ?? "";
+            bool setsParameter = argument is not null && word[letter] is 'c' or '-';
+            if (setsParameter && setting[0].ToLowerInvariant() is (Name or ClusterOption.Name) and var parameter)
+            {
+                (parameter == Name ? branches : clusters).Add(value);
+
+                // The switches that precede it in its word stay.
                 if (letter > 1)
                 {
                     kept.Add(string.Concat(word[..letter].Select(c => IsSpace(c) || c == '\\' ? $"\\{c}" : $"{c}")));
                 }
-            }
-            else
-            {
-                // PostgreSQL ignores the arguments of some switches, such as -C and -D.
-                string[] setting = (argument ?? word).Split('=', 2);
-                if (argument is not null && word[letter] is not ('c' or '-') && setting[0].Equals(Name, StringComparison.OrdinalIgnoreCase))
-                {
-                    throw Mistyped($"the switch -{word[letter]} does not set {Name}");
-                }
 
-                RefuseMistyped(setting[0], setting.ElementAtOrDefault(1) ?? "");
-                kept.AddRange(words[first..next].Select(w => w.Raw));
+                continue;
             }
+
+            // PostgreSQL ignores the arguments of some switches, such as -C and -D.
+            if (argument is not null && !setsParameter && setting[0].Equals(Name, StringComparison.OrdinalIgnoreCase))
+            {
+                throw Mistyped($"the switch -{word[letter]} does not set {Name}");
+            }
+
+            RefuseMistyped(setting[0], value);
+            kept.AddRange(words[first..next].Select(w => w.Raw));
         }
 
         // PostgreSQL refuses all that follows "--".

@@ -5,7 +5,6 @@ namespace Redoubt.Gateway.Startup;
 /// gateway. Only a role's name can have a dot.
 /// </summary>
 /// <param name="Role">For PostgreSQL.</param>
-/// <param name="Branch">Its branch.</param>
 /// <param name="Cluster"><c>NAMESPACE/NAME</c>; null: the user name has none.</param>
 internal sealed record BranchUser(string Role, string Branch, string? Cluster)
 {

@@ -9,7 +9,6 @@ namespace Redoubt.Gateway.Startup;
 
 /// <summary>What a client sends first, after any negotiation of encryption: a startup packet or a cancel request.</summary>
 /// <param name="Code">A protocol version, or one of <see cref="RequestCodes"/>.</param>
-/// <param name="Body">What follows the code.</param>
 /// <param name="ServerName">From the TLS handshake; empty without one.</param>
 /// <param name="Binding">The channel binding data of the certificate that the client has seen.</param>
 internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string ServerName, byte[]? Binding)
@@ -60,7 +59,8 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
 
             bool isOffered = ssl && client.Tls is null && options.ServerTls is not null;
             await client.WriteAsync(new[] { isOffered ? (byte)'S' : (byte)'N' }, cancellation);
-            (sslDone, gssDone) = (sslDone || ssl, gssDone || !ssl || isOffered);
+            sslDone |= ssl;
+            gssDone |= !ssl || isOffered;
             if (isOffered)
             {
                 await client.AcceptTlsAsync(Select, cancellation);
@@ -71,8 +71,10 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
 
         (SslStreamCertificateContext, LoginPolicy) Select(string name)
         {
-            (certificate, var policy) = forName(serverName = name);
-            return (certificate.Context, policy);
+            serverName = name;
+            var (selected, policy) = forName(name);
+            certificate = selected;
+            return (selected.Context, policy);
         }
     }
 

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Startup;
 
-/// <summary>The process ID that a session keeps through its moves. pgshim's session_ids.c chooses it, and shows it as the PID.</summary>
+/// <summary>The process ID that a session keeps through its moves. pgshim's identity/ids.c chooses it, and shows it as the PID.</summary>
 internal static class SessionId
 {
     /// <summary>A startup parameter of the gateway, which the backend reports.</summary>
@@ -15,7 +15,7 @@ internal static class SessionId
 
     private static readonly byte[] Prefix = Encoding.ASCII.GetBytes(Parameter + '\0');
 
-    /// <summary>The ID that a backend has reported at its login; null if it has none, as on a compute of 0.2.0.</summary>
+    /// <summary>The ID that a backend has reported at its login; null for a replication connection, or if moves are off.</summary>
     public static int? In(IEnumerable<Message> greeting) => greeting
         .Where(message => message.Type == 'S' && message.Body.StartsWith(Prefix))
         .Select(message => int.TryParse(message.Body[Prefix.Length..^1], CultureInfo.InvariantCulture, out int id) ? id : (int?)null)

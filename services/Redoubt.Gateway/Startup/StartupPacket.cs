@@ -71,7 +71,6 @@ internal sealed class StartupPacket
     public int? Id { get; set; }
 
     /// <param name="version">The protocol version that the client asks for.</param>
-    /// <param name="body">What follows it.</param>
     /// <param name="selected">What its user name stands for; null: only for a role.</param>
     /// <exception cref="RefusedException">It is no valid packet.</exception>
     public static StartupPacket Parse(int version, ReadOnlySpan<byte> body, BranchUser? selected = null)
@@ -130,7 +129,8 @@ internal sealed class StartupPacket
             throw new RefusedException(SqlStates.InvalidAuthorization, "no PostgreSQL user name specified in startup packet");
         }
 
-        (user, database) = (DecodeName(user), DecodeName(database.Length == 0 ? user : database));
+        database = DecodeName(database.Length == 0 ? user : database);
+        user = DecodeName(user);
         int protocol = Math.Min(version, RequestCodes.Protocol32);
         var packet = new MessageBuilder().Int32(protocol).Text("user").Text(user).Text("database").Text(database);
         if (walSender)
@@ -139,13 +139,14 @@ internal sealed class StartupPacket
         }
 
         others.ForEach(other => packet.Text(Encoding.Latin1.GetBytes(other.Name)).Text(Encoding.Latin1.GetBytes(other.Value)));
+        var replication = logical ? ReplicationMode.Logical : ReplicationMode.Physical;
         return new StartupPacket(packet.ToArray()[sizeof(int)..], options)
         {
             Protocol = protocol,
             User = user,
             SentUser = sentUser,
             Database = database,
-            Replication = !walSender ? ReplicationMode.None : logical ? ReplicationMode.Logical : ReplicationMode.Physical,
+            Replication = walSender ? replication : ReplicationMode.None,
             Branch = SingleValue(branches, "branch"),
             Cluster = SingleValue(clusters, "cluster"),
             Negotiation = version == protocol && extensions.Count == 0 ? null : Negotiate(protocol, extensions),

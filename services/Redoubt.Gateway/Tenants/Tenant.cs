@@ -34,7 +34,7 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
             var own = options with { Tls = TlsIdentity.Open(link, Volume), ServerTls = new ServerCertificateFiles(server) };
             _gateway ??= new ClusterGateway(own, new GatewayMetrics(), logger);
             byte[] json = JsonSerializer.SerializeToUtf8Bytes(listed, TenantJson.Default.ListedTenant);
-            DurableFile.Replace(Path.Combine(folder, OrderFile), json);
+            WholeFile.Replace(Path.Combine(folder, OrderFile), json, isDurable: true);
         }
         catch (Exception e) when (e is TlsFilesException or IOException)
         {
@@ -113,6 +113,6 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
         Put(TlsIdentity.KeyFile, issued.Key);
         return path;
 
-        void Put(string file, string text) => DurableFile.Replace(Path.Combine(path, file), Encoding.UTF8.GetBytes(text));
+        void Put(string file, string text) => WholeFile.Replace(Path.Combine(path, file), Encoding.UTF8.GetBytes(text), isDurable: true);
     }
 }

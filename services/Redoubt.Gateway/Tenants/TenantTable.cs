@@ -80,10 +80,14 @@ internal sealed class TenantTable : IClusters
             _byName.Keys.Except(tenants.Keys).ToList().ForEach(name => _byName[name].Remove(isReplaced: volumes.ContainsKey(name)));
             foreach (var listed in list.Tenants.Where(listed => listed.Order is not null))
             {
-                (tenants[listed.Name] = tenants.GetValueOrDefault(listed.Name) ?? Create(listed)).Take(listed, listed.Order!);
+                var tenant = tenants.GetValueOrDefault(listed.Name) ?? Create(listed);
+                tenants[listed.Name] = tenant;
+                tenant.Take(listed, listed.Order!);
             }
 
-            (_byName, _byVolume) = (tenants, tenants.Values.ToDictionary(tenant => tenant.Volume));
+            var byVolume = tenants.Values.ToDictionary(tenant => tenant.Volume);
+            _byName = tenants;
+            _byVolume = byVolume;
             if (_listedAt == 0 && list.Tenants.All(listed => listed.Hash is null || tenants.ContainsKey(listed.Name)))
             {
                 File.WriteAllText(_listedFile, "");

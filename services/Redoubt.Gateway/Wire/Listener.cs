@@ -14,9 +14,7 @@ internal sealed class Listener : IDisposable
     private readonly ILogger _logger;
     private readonly LogLimit _logLimit = new();
 
-    /// <param name="address">Where to listen.</param>
     /// <param name="variable">The setting that names it.</param>
-    /// <param name="logger">For failures to accept.</param>
     /// <exception cref="IOException">The address is in use, or not this machine's.</exception>
     public Listener(IPEndPoint address, string variable, ILogger logger)
     {

@@ -57,15 +57,18 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             catch (RpcException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                problem ??= e.StatusCode == StatusCode.Unimplemented ? null : $"{copy.Name}: {e.Reason().TrimEnd('.')}";
+                problem ??= $"{copy.Name}: {e.Reason().TrimEnd('.')}";
                 _order = e.Refusal() == Refusal.Partition ? _order : [.. _order.Where(other => other != copy), copy];
             }
         }
 
-        throw gone is not null ? new PastGoneException(gone)
-            : new HistoryException(problem is null && copies.Length > 0
-                ? "Storage runs a release that cannot read its history; upgrade the storage first."
-                : $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
+        if (gone is not null)
+        {
+            throw new PastGoneException(gone);
+        }
+
+        throw new HistoryException(
+            $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
     }
 
     /// <summary>Whether the first copy that answers knows of archived WAL.</summary>

@@ -7,7 +7,6 @@ using Redoubt.History.Undo;
 namespace Redoubt.History.Commands;
 
 /// <summary>One database's history in storage. The context closes the last states.</summary>
-/// <param name="context">Of the command.</param>
 /// <param name="database">Its OID; 0 for a transaction that wrote in none, so that any serves.</param>
 internal sealed class ClusterTimeline(HistoryContext context, uint database) : ITimeline
 {

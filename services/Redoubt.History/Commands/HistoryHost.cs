@@ -7,7 +7,6 @@ namespace Redoubt.History.Commands;
 
 /// <summary>What the program that runs a command knows of the cluster.</summary>
 /// <param name="Storage">With the cluster's certificate.</param>
-/// <param name="Root">The cluster's volume.</param>
 /// <param name="Bin">Folder with PostgreSQL's programs.</param>
 /// <param name="Live">Where the cluster takes writes.</param>
 /// <param name="Start">Starts a private PostgreSQL on a temporary branch; it fails with a <c>HistoryException</c>.</param>

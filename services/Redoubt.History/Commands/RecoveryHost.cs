@@ -11,7 +11,6 @@ using Database = Redoubt.History.Servers.Database;
 namespace Redoubt.History.Commands;
 
 /// <summary>The cluster as a recovery sees it. The context closes the states that it opens.</summary>
-/// <param name="context">Of the command.</param>
 /// <param name="past">The state that is recovered from.</param>
 /// <param name="database">The OID of its database.</param>
 /// <param name="name">Its name in that state.</param>

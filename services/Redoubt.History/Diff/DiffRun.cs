@@ -10,7 +10,6 @@ namespace Redoubt.History.Diff;
 /// <summary>Compares databases and prints the result. The output waits in a file, so a refusal never leaves half a script.</summary>
 /// <param name="request">Has the form, the table and the limit.</param>
 /// <param name="terminal">Gets the result and the notes.</param>
-/// <param name="scratch">Folder for that file.</param>
 internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string scratch)
 {
     private bool _hasTable;

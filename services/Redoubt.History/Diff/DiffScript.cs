@@ -13,7 +13,6 @@ namespace Redoubt.History.Diff;
 /// </summary>
 /// <param name="diff">Its earlier state may be changed.</param>
 /// <param name="script">Gets the script, which is useless if an exception follows.</param>
-/// <param name="cancellation">Ends the present statement.</param>
 internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, CancellationToken cancellation)
 {
     private static readonly (string Name, string Value)[] SchemaSettings =

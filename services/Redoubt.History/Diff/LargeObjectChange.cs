@@ -6,7 +6,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Diff;
 
 /// <summary>A large object whose contents, owner or grants differ.</summary>
-/// <param name="Oid">Its name.</param>
 /// <param name="Change"><c>created</c>, <c>dropped</c> or <c>changed</c>.</param>
 internal sealed record LargeObjectChange(uint Oid, string Change)
 {

@@ -10,7 +10,6 @@ internal static class RowScript
     /// <param name="output">Gets whole statements.</param>
     /// <param name="diff">Its earlier state has the tables as the script will find them.</param>
     /// <param name="pairs">Those tables, with the later ones.</param>
-    /// <param name="cancellation">Stops it.</param>
     /// <returns>What the user must know.</returns>
     public static async Task<IReadOnlyList<string>> WriteAsync(
         TextWriter output, DatabaseDiff diff, List<TablePair> pairs, CancellationToken cancellation)

@@ -22,7 +22,6 @@ internal sealed record ScriptInputs(List<Table> Altered, List<Table> Sources, Li
 
     /// <param name="diff">Its earlier state is still unchanged.</param>
     /// <param name="onlyAdds">Each earlier object has the same definition in the later state.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<ScriptInputs> ReadAsync(DatabaseDiff diff, bool onlyAdds, CancellationToken cancellation)
     {
         var holders = diff.Pairs.Where(pair => pair.After is not null).ToDictionary(pair => pair.Table.Sql, pair => pair.Table.Oid);

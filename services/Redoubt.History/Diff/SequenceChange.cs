@@ -6,7 +6,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Diff;
 
 /// <summary>A sequence whose position differs.</summary>
-/// <param name="Sequence">In the later state.</param>
 /// <param name="Before">Null: it does not exist yet.</param>
 /// <param name="After">Its <c>last_value</c> and <c>is_called</c>.</param>
 internal sealed record SequenceChange(Table Sequence, (long Value, bool IsCalled)? Before, (long Value, bool IsCalled) After)

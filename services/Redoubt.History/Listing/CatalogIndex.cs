@@ -7,8 +7,6 @@ namespace Redoubt.History.Listing;
 /// HOT chain share a block and a key.
 /// </summary>
 /// <param name="files">At the state that is meant.</param>
-/// <param name="heap">The catalog's file.</param>
-/// <param name="index">The index's.</param>
 /// <param name="columns">The offsets in a row of the index's leading columns of OIDs.</param>
 internal sealed class CatalogIndex(PastFiles files, RelFileLocator heap, RelFileLocator index, params int[] columns)
 {

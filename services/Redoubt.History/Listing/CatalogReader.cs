@@ -5,7 +5,6 @@ namespace Redoubt.History.Listing;
 
 /// <summary>Reads one database's <see cref="PastCatalog"/> at any LSN from storage's pages, without PostgreSQL.</summary>
 /// <param name="copies">Its exceptions pass through.</param>
-/// <param name="version">The volume's.</param>
 /// <param name="database">Its OID; 0: only the names of databases are wanted.</param>
 /// <param name="withSequences">They count as tables.</param>
 internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database, bool withSequences = false)
@@ -47,7 +46,8 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         }
 
         var home = new DatabaseId(row.UInt32(DatTablespace), database);
-        return new PastCatalog(databases, database, await TablesAsync(home, wanted, cancellation));
+        uint encoding = row.UInt32(PastCatalog.EncodingAt);
+        return new PastCatalog(databases, database, await TablesAsync(home, encoding, wanted, cancellation));
     }
 
     /// <summary>In <c>pg_class</c>, a mapped catalog has no file, and the database's own tablespace is 0.</summary>
@@ -64,13 +64,14 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 
     /// <summary>Adds the tables of a name, and then the descendants of all.</summary>
     private async Task AddFamilyAsync(
-        HashSet<uint> oids, (string? Schema, string Name) name, Func<uint, RelFileLocator> fileOf, CancellationToken cancellation)
+        HashSet<uint> oids, (string? Schema, string Name) name, uint encoding, Func<uint, RelFileLocator> fileOf,
+        CancellationToken cancellation)
     {
-        List<IndexKey> keys = [.. KeysOf(name.Name)];
+        List<IndexKey> keys = [new IndexKey(SqlNames.Encode(name.Name, encoding))];
         if (name.Schema is not null)
         {
             var schemas = await new CatalogIndex(_files, fileOf(Namespaces), fileOf(NamespacesByName))
-                .AliveAsync([.. KeysOf(name.Schema)], cancellation);
+                .AliveAsync([new IndexKey(SqlNames.Encode(name.Schema, encoding))], cancellation);
             keys = [.. schemas.SelectMany(schema => keys.Select(key => key with { Oids = [schema.Oid] }))];
         }
 
@@ -81,11 +82,9 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         {
             generation = [.. (await byParent.AliveAsync(generation, cancellation)).Select(link => link.Oid).Where(oids.Add)];
         }
-
-        static IEnumerable<IndexKey> KeysOf(string text) => SqlNames.Encodings(text).Select(bytes => new IndexKey(bytes));
     }
 
-    private async Task<List<PastTable>> TablesAsync(DatabaseId home, TableKeys? wanted, CancellationToken cancellation)
+    private async Task<List<PastTable>> TablesAsync(DatabaseId home, uint encoding, TableKeys? wanted, CancellationToken cancellation)
     {
         // DROP DATABASE removes the files before it commits.
         var map = await _files.MapAsync(RelPath.RelationMap(version, home), cancellation);
@@ -107,7 +106,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         var oids = wanted is null ? null : await OidsAsync(wanted, home, map, cancellation);
         if (wanted?.Family is { } name)
         {
-            await AddFamilyAsync(oids!, name, oid => FileOf(system[oid]), cancellation);
+            await AddFamilyAsync(oids!, name, encoding, oid => FileOf(system[oid]), cancellation);
         }
 
         var links = await byChild.AliveAsync(oids, cancellation);

@@ -10,7 +10,7 @@ namespace Redoubt.History.Listing;
 internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint database, List<PastTable> tables)
 {
     /// <summary>Offsets of <c>encoding</c> and <c>datconnlimit</c> in <c>pg_database</c>.</summary>
-    private const int EncodingAt = 72, ConnectionLimitAt = 80;
+    public const int EncodingAt = 72, ConnectionLimitAt = 80;
 
     private readonly Dictionary<uint, PastTable> _byOid = tables.ToDictionary(table => table.Oid);
     private readonly ILookup<RelFileLocator, PastTable> _byFile = tables.ToLookup(table => table.File);

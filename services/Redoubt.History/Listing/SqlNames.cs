@@ -1,27 +1,27 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using Redoubt.History.Servers;
+using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
 
 /// <summary>Names as a catalog stores them, and as SQL writes them, without a server.</summary>
 internal static partial class SqlNames
 {
-    // mb/pg_wchar.h
-    private const uint SqlAscii = 0, Unicode = 6, Latin1 = 8;
     private const int LongestName = 63;
 
-    /// <summary>A stored name. In an encoding that is not known here, bytes beyond ASCII are shown as <c>\xNN</c>.</summary>
-    public static string Decode(ReadOnlySpan<byte> name, uint encoding) =>
-        Ascii.IsValid(name) || (encoding is SqlAscii or Unicode && Utf8.IsValid(name)) ? Encoding.UTF8.GetString(name)
-        : encoding == Latin1 ? Encoding.Latin1.GetString(name)
-        : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
+    /// <summary>A stored name. If it cannot be decoded, bytes beyond ASCII are shown as <c>\xNN</c>, which keeps it distinct.</summary>
+    public static string Decode(ReadOnlySpan<byte> name, uint encoding)
+    {
+        string text = ServerEncoding.Of(encoding).GetString(name);
+        return name.SequenceEqual(Encode(text, encoding))
+            ? text
+            : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
+    }
 
-    /// <summary>The bytes that <see cref="Decode"/> may turn into a name that has no backslash.</summary>
-    public static byte[][] Encodings(string name) =>
-        Ascii.IsValid(name) ? [Encoding.UTF8.GetBytes(name)] : [Encoding.UTF8.GetBytes(name), Encoding.Latin1.GetBytes(name)];
+    /// <summary>A name as a database stores it.</summary>
+    public static byte[] Encode(string name, uint encoding) => ServerEncoding.Of(encoding).GetBytes(name);
 
     /// <summary>For a terminal, which must not take a name for a command.</summary>
     public static string Printable(string text) => string.Concat(text.Select(

@@ -29,9 +29,7 @@ internal sealed class BranchLease : IAsyncDisposable
 
     public Branch Branch { get; }
 
-    /// <param name="storage">The cluster's.</param>
     /// <param name="request">With the root, the parent and the point.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="RpcException">Storage refuses, or does not answer.</exception>
     public static async Task<BranchLease> TakeAsync(StorageClient storage, CreateBranchRequest request, CancellationToken cancellation)
     {

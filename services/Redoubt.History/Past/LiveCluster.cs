@@ -9,10 +9,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Past;
 
 /// <summary>Finds a database of the live cluster. Superusers and databases can be renamed, so it also tries the past's names.</summary>
-/// <param name="live">Where the cluster is.</param>
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
 /// <param name="past">The states that the command has opened.</param>
-/// <param name="request">The command.</param>
 internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServers past, HistoryRequest request)
 {
     /// <summary>A sleeping primary has to start first.</summary>

@@ -10,9 +10,6 @@ namespace Redoubt.History.Past;
 /// Reads pages that the volume no longer has, from temporary branches without a server. Such a branch has every version between its
 /// base backup or pin and its own LSN. Thread-safe.
 /// </summary>
-/// <param name="storage">The cluster's.</param>
-/// <param name="root">Its volume.</param>
-/// <param name="volume">Whose past is meant.</param>
 internal sealed class PastPages(StorageClient storage, string root, string volume) : IAsyncDisposable
 {
     /// <summary>Each takes the space of the WAL since its start.</summary>

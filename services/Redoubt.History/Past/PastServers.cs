@@ -10,11 +10,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.History.Past;
 
 /// <summary>Opens states of the cluster and of its branches. Disposing ends those that are still open.</summary>
-/// <param name="storage">The cluster's.</param>
-/// <param name="root">Its volume.</param>
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
 /// <param name="start">Starts PostgreSQL on a temporary branch.</param>
-/// <param name="request">For advice in messages.</param>
 /// <param name="source">The branch whose states are meant; null: the cluster's.</param>
 internal sealed class PastServers(
     StorageClient storage, string root, string bin, Func<Branch, CancellationToken, Task<IBranchServer>> start, HistoryRequest request,

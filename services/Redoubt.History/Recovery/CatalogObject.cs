@@ -6,7 +6,6 @@ namespace Redoubt.History.Recovery;
 
 /// <summary>A row of a system catalog, as <c>pg_depend</c> names it. A past state and the live database agree on OIDs.</summary>
 /// <param name="Catalog">The OID of the catalog.</param>
-/// <param name="Oid">Of the row.</param>
 /// <param name="Column">The <c>attnum</c> if it is a column.</param>
 internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column = 0)
 {

@@ -1,8 +1,6 @@
 namespace Redoubt.History.Recovery;
 
 /// <summary>An object of the past state that a drop takes with it.</summary>
-/// <param name="Item">Its catalog row.</param>
-/// <param name="Name">Its kind and name.</param>
 /// <param name="Relation">The relation that it is, or is a part of; 0 without one.</param>
 /// <param name="Schema">The OID of its schema, or of its relation's; 0 without one.</param>
 /// <param name="IsPart">It comes and goes with another object, and is not reported by itself.</param>

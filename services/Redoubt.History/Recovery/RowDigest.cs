@@ -23,10 +23,8 @@ internal readonly record struct RowDigest(long Rows, Int128 Sum)
 
     /// <summary>Reads some columns of the rows of several tables.</summary>
     /// <param name="connection">With its own search path, on which the text of some values depends.</param>
-    /// <param name="table">Has the columns.</param>
     /// <param name="columns">In the same order on both sides.</param>
     /// <param name="sources">Each is what follows FROM.</param>
-    /// <param name="cancellation">Ends the statement.</param>
     public static async Task<RowDigest> ReadAsync(
         NpgsqlConnection connection, Table table, IEnumerable<Column> columns, IEnumerable<string> sources, CancellationToken cancellation)
     {

@@ -6,8 +6,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery;
 
 /// <summary>Streams the rows of past tables into one live table, and proves that they have arrived as they were.</summary>
-/// <param name="Source">Has the columns.</param>
-/// <param name="Target">The live table.</param>
 /// <param name="Columns">Each column of the source with the live one that it has become.</param>
 internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column Then, Column Now)> Columns)
 {
@@ -101,7 +99,6 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
     /// <param name="schema">In which the functions that constraints and generated columns call may look for names.</param>
     /// <param name="freeze">The transaction has created the target, so no vacuum has to write its pages again.</param>
     /// <param name="report">Gets notes.</param>
-    /// <param name="cancellation">Ends both statements.</param>
     /// <exception cref="HistoryException">The target's rows differ.</exception>
     public async Task<long> RunAsync(Sessions sessions, string schema, bool freeze, RecoveryReport report, CancellationToken cancellation)
     {

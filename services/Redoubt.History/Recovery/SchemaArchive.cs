@@ -20,9 +20,7 @@ internal static class SchemaArchive
         """;
 
     /// <summary>The definitions of the past state, in the order of a restore.</summary>
-    /// <param name="sessions">Has the past state.</param>
     /// <param name="tables">Other tables may be missing.</param>
-    /// <param name="cancellation">Ends pg_dump.</param>
     public static async Task<List<DumpEntry>> DumpAsync(Sessions sessions, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         var past = sessions.PastDatabase;

@@ -10,7 +10,6 @@ namespace Redoubt.History.Rows;
 /// and no state shows the expression.
 /// </summary>
 /// <param name="Table">The present one that was asked about. A partition of it may have shown the rewrite.</param>
-/// <param name="Column">The present one.</param>
 internal sealed record Conversion(Table Table, Column Column)
 {
     /// <summary>The table and number of each column that the tables $1 or their ancestors reference.</summary>
@@ -38,7 +37,6 @@ internal sealed record Conversion(Table Table, Column Column)
     /// <param name="live">The later one. Its table may be a successor of the same name.</param>
     /// <param name="named">A transaction whose own conversion is the mistake that the user takes back.</param>
     /// <param name="only">The past names of the columns that matter; null for all.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<Conversion?> FindAsync(
         (NpgsqlConnection State, IReadOnlyList<Table> Family) past, (NpgsqlConnection State, IReadOnlyList<Table> Family) live,
         ulong? named, string[]? only, CancellationToken cancellation)
@@ -77,11 +75,7 @@ internal sealed record Conversion(Table Table, Column Column)
         named: null, only, cancellation);
 
     /// <summary>Looks at the keys that past tables reference. After a conversion there, the old rows would get other parents.</summary>
-    /// <param name="past">The earlier state.</param>
-    /// <param name="live">The later one.</param>
-    /// <param name="tables">The referencing tables.</param>
     /// <param name="restored">Tables that get their old keys back too.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<Conversion?> OfReferencedKeysAsync(
         NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, HashSet<uint> restored, CancellationToken cancellation)
     {

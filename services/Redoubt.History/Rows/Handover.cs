@@ -10,7 +10,6 @@ namespace Redoubt.History.Rows;
 /// </summary>
 /// <param name="Reason">Completes "because".</param>
 /// <param name="Then">What it denoted. The column is an <c>attnum</c>, or 0 for the table's own name.</param>
-/// <param name="Now">What it denotes.</param>
 internal sealed record Handover(string Reason, (uint Table, int Column) Then, (uint Table, int Column) Now)
 {
     /// <summary>The tables $1 with their ancestors and all their columns, and the keys that they reference.</summary>

@@ -6,7 +6,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Rows;
 
 /// <summary>A row of <c>pg_class</c> of any kind, found by name or OID.</summary>
-/// <param name="Oid">Identifies it across states.</param>
 /// <param name="Schema">Not quoted.</param>
 /// <param name="Name">Not quoted.</param>
 /// <param name="Kind">In words, such as <c>table</c> or <c>view</c>.</param>

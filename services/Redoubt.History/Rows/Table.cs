@@ -3,7 +3,6 @@ using Redoubt.History.Changes;
 namespace Redoubt.History.Rows;
 
 /// <summary>A table, materialized view, foreign table or sequence in one state.</summary>
-/// <param name="Oid">Identifies it across states.</param>
 /// <param name="Schema">Not quoted.</param>
 /// <param name="Name">Not quoted.</param>
 /// <param name="Kind"><c>relkind</c>: <c>r</c>, <c>p</c> (partitioned), <c>m</c>, <c>f</c> or <c>S</c>.</param>

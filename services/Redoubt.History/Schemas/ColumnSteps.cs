@@ -30,7 +30,6 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
     /// <param name="copy">A session in the copy.</param>
     /// <param name="later">A session in the later state.</param>
     /// <param name="tables">The later tables, which may know a <see cref="Column.Missing"/> that the catalog has forgotten.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<ColumnSteps> PlanAsync(
         NpgsqlConnection copy, NpgsqlConnection later, IReadOnlyDictionary<uint, Table> tables, CancellationToken cancellation)
     {

@@ -24,9 +24,7 @@ internal static partial class DumpArchive
     public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
 
     /// <summary>The entries in the order of a restore, without the publications that change streams keep for themselves.</summary>
-    /// <param name="database">A state.</param>
     /// <param name="only">A table, which is read with its partitions, children, indexes and the like; null: all.</param>
-    /// <param name="cancellation">Ends the program.</param>
     public static async Task<List<DumpEntry>> ReadAsync(Database database, Table? only, CancellationToken cancellation)
     {
         List<string> arguments = [];
@@ -43,11 +41,8 @@ internal static partial class DumpArchive
     }
 
     /// <summary>The entries as <c>pg_dump</c> writes them, without those of the session and of the database itself.</summary>
-    /// <param name="database">A state.</param>
-    /// <param name="arguments">They choose the objects.</param>
     /// <param name="input">For <c>--filter=-</c>.</param>
     /// <param name="asBytes">A character of a string stands for one byte.</param>
-    /// <param name="cancellation">Ends the program.</param>
     public static async Task<List<DumpEntry>> DumpAsync(
         Database database, IEnumerable<string> arguments, string input, bool asBytes, CancellationToken cancellation)
     {

@@ -29,8 +29,6 @@ internal static class SchemaComparison
     }
 
     /// <summary>The dropped objects, and then the others in the order of a restore.</summary>
-    /// <param name="before">The earlier dump.</param>
-    /// <param name="after">The later dump.</param>
     /// <param name="sharesOids">
     /// An OID means the same object in both. A new table is then not the old one of its name, whatever its definition.
     /// </param>

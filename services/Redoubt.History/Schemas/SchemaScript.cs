@@ -10,11 +10,8 @@ namespace Redoubt.History.Schemas;
 /// and columns; then the caller's rows; then constraints, indexes, owners and grants. At the end both must dump alike, or it refuses.
 /// </summary>
 /// <param name="copy">The session in the copy, and the script.</param>
-/// <param name="database">The copy.</param>
 /// <param name="later">A session in the later state.</param>
 /// <param name="earlier">The copy's dump before any step.</param>
-/// <param name="wanted">The later state's dump.</param>
-/// <param name="cancellation">Ends the present statement.</param>
 internal sealed class SchemaScript(
     Rehearsal copy, Database database, NpgsqlConnection later, List<DumpEntry> earlier, List<DumpEntry> wanted,
     CancellationToken cancellation)

@@ -8,9 +8,7 @@ namespace Redoubt.History.Schemas;
 
 /// <summary>What belongs to the whole cluster, and so is in no database's dump: a role, a tablespace, a database's own settings.</summary>
 /// <param name="Kind">In lower case.</param>
-/// <param name="Oid">Identifies it across states.</param>
 /// <param name="Name">Not quoted.</param>
-/// <param name="Definition">One property a line.</param>
 /// <param name="Password">A digest of a role's, which is never shown.</param>
 internal sealed record SharedObject(string Kind, uint Oid, string Name, string Definition, string Password)
 {
@@ -51,7 +49,6 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
 
     /// <param name="any">A database of the state.</param>
     /// <param name="forBranch">Leaves out the passwords that each branch has of its own: the superuser's and the application's.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<List<SharedObject>> ReadAsync(Database any, bool forBranch, CancellationToken cancellation)
     {
         // A shared catalog has each text in the encoding of the database that wrote it.
@@ -65,8 +62,6 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
     }
 
     /// <summary>Those that differ. A created or dropped database is left out, because the reports have a place for it.</summary>
-    /// <param name="before">Of the earlier state.</param>
-    /// <param name="after">Of the later state.</param>
     /// <param name="database">The only database that counts; null: all do.</param>
     public static List<SchemaChange> Compare(List<SharedObject> before, List<SharedObject> after, string? database)
     {

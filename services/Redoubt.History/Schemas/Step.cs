@@ -1,7 +1,6 @@
 namespace Redoubt.History.Schemas;
 
 /// <summary>One change of a schema.</summary>
-/// <param name="Subject">The object, for messages.</param>
 /// <param name="Ways">Scripts that make the change. The first that succeeds counts.</param>
 internal sealed record Step(string Subject, params string[] Ways)
 {

@@ -3,7 +3,6 @@ using Npgsql;
 namespace Redoubt.History.Scripts;
 
 /// <summary>What a transaction does with staged rows once it has located them.</summary>
-/// <param name="Tables">Those that have rows.</param>
 /// <param name="Suspension">Of their triggers and rules.</param>
 /// <param name="ForeignKeys">In which they take part.</param>
 internal sealed record ChangePlan(IReadOnlyList<TableChanges> Tables, Suspension Suspension, IReadOnlyList<ForeignKey> ForeignKeys)

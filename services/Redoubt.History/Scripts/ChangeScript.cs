@@ -42,7 +42,6 @@ internal static class ChangeScript
     }
 
     /// <summary>The block that locks, locates, writes and checks.</summary>
-    /// <param name="plan">What it does.</param>
     /// <param name="guards">PL/pgSQL statements that run under the locks, before the others.</param>
     /// <param name="last">PL/pgSQL statements that run after all checks.</param>
     /// <param name="byValue">A row without a key that is not at its <c>tid</c> is searched for.</param>

@@ -1,7 +1,6 @@
 namespace Redoubt.History.Scripts;
 
 /// <summary>A test of staged rows.</summary>
-/// <param name="Changes">Whose rows.</param>
 /// <param name="Condition">Holds for a staged row <c>s</c> that fails.</param>
 /// <param name="Reason">What is wrong with such a row.</param>
 internal sealed record Check(TableChanges Changes, string Condition, string Reason)

@@ -6,9 +6,7 @@ namespace Redoubt.History.Scripts;
 
 /// <summary>An enforced foreign key, valid or not, as it was declared: not its copies on partitions.</summary>
 /// <param name="Name">Quoted where SQL needs it.</param>
-/// <param name="Child">The table that refers.</param>
 /// <param name="Parent">The table that is referred to.</param>
-/// <param name="Parts">Its columns.</param>
 internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Parent, IReadOnlyList<ForeignKeyPart> Parts)
 {
     /// <summary>Equality in one deterministic collation is equality in any, so the child's own serves, as its index needs.</summary>

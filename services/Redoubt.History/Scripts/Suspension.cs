@@ -75,7 +75,6 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
     /// <param name="connection">A session of <see cref="Servers.Database.OpenAsync"/>.</param>
     /// <param name="written">The tables that statements name, or that rows are routed to.</param>
     /// <param name="updatedOrDeleted">Those of them in which rows are updated or deleted.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<Suspension> ReadAsync(
         NpgsqlConnection connection, IReadOnlyCollection<uint> written, IEnumerable<uint> updatedOrDeleted, CancellationToken cancellation)
     {

@@ -3,7 +3,6 @@ using Redoubt.History.Rows;
 namespace Redoubt.History.Scripts;
 
 /// <summary>A column that a script writes or compares.</summary>
-/// <param name="Column">Its definition.</param>
 /// <param name="BaseType">Its type without domains and modifier. A cast to those would cut a value that an assignment refuses.</param>
 /// <param name="IsDomain">Its type is a domain.</param>
 /// <param name="HasOwnCast">A function casts text to the type, which need not do what the type's input function does.</param>

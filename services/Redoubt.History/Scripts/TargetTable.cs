@@ -5,7 +5,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Scripts;
 
 /// <summary>A table as the database has it in which a script runs.</summary>
-/// <param name="Table">Its definition.</param>
 /// <param name="Columns">All, by number.</param>
 /// <param name="Indexes">Those that forbid pairs of rows.</param>
 internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Columns, IReadOnlyList<UniqueIndex> Indexes)

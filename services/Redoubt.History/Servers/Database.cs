@@ -11,7 +11,6 @@ namespace Redoubt.History.Servers;
 /// <summary>One database of the live cluster or of a past state, as a superuser reaches it.</summary>
 /// <param name="ConnectionString">Npgsql's, for the server.</param>
 /// <param name="Bin">Folder with PostgreSQL's programs of that major version.</param>
-/// <param name="Name">The database.</param>
 internal sealed record Database(string ConnectionString, string Bin, string Name)
 {
     /// <summary>Of all sessions.</summary>

@@ -25,11 +25,8 @@ internal sealed class ColumnMap
 
     /// <summary>Compares a table's definitions.</summary>
     /// <param name="past">The session of a past state.</param>
-    /// <param name="then">The table there.</param>
     /// <param name="columns">For each value of a row, its column there.</param>
     /// <param name="target">The session of the present.</param>
-    /// <param name="now">The table now.</param>
-    /// <param name="cancellation">Stops it.</param>
     public static async Task<ColumnMap> ReadAsync(
         NpgsqlConnection past, Table then, IReadOnlyList<Column?> columns, NpgsqlConnection target, TargetTable now,
         CancellationToken cancellation)

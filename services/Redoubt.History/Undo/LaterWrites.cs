@@ -4,7 +4,6 @@ using Redoubt.History.Rows;
 namespace Redoubt.History.Undo;
 
 /// <summary>Tells where the rows of transactions after an order's first one came from. It reads each transaction once.</summary>
-/// <param name="order">Has the history.</param>
 /// <param name="workspace">Gets the rows.</param>
 /// <param name="tables">OIDs of those that matter.</param>
 internal sealed class LaterWrites(UndoOrder order, Workspace workspace, IReadOnlyCollection<uint> tables)

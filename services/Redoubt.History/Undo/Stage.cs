@@ -37,7 +37,6 @@ internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair
 
     /// <summary>Makes one row of each pair.</summary>
     /// <param name="pairs">Selects the numbers of the row that stays and of the one that goes, then its new wanted and origin.</param>
-    /// <param name="cancellation">Stops it.</param>
     /// <returns>The number of pairs.</returns>
     public Task<int> MergeAsync(string pairs, CancellationToken cancellation) => workspace.JoinAsync(
         $"""

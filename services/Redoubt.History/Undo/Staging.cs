@@ -7,7 +7,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>Streams the inverse of intervals' rows into temporary tables of the present, in the present columns.</summary>
-/// <param name="workspace">Has those tables.</param>
 /// <param name="linksRows">Conflicts may be skipped; see <see cref="RowVersions"/>.</param>
 /// <param name="keepsEqual">Also a row with a key is staged if it was written with the values that it had.</param>
 internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqual)
@@ -29,10 +28,7 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
     public (string Reason, Table Table)? Obstacle { get; private set; }
 
     /// <summary>Stages an interval that is older than those before.</summary>
-    /// <param name="interval">Whose rows.</param>
-    /// <param name="reader">Of its states.</param>
     /// <param name="pairs">Tables that have rows in both states, and that the workspace has.</param>
-    /// <param name="cancellation">Stops it.</param>
     /// <returns>The stages that got rows.</returns>
     public async Task<List<Stage>> AddAsync(
         Interval interval, RowReader reader, IEnumerable<TablePair> pairs, CancellationToken cancellation)

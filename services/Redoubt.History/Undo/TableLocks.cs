@@ -14,9 +14,6 @@ internal static class TableLocks
 {
     /// <param name="connection">Has no transaction.</param>
     /// <param name="plan">Its tables are locked, and its suspension begins.</param>
-    /// <param name="guard">Runs between the two.</param>
-    /// <param name="wait">For all attempts.</param>
-    /// <param name="cancellation">Stops it.</param>
     /// <exception cref="HistoryException">The time is up.</exception>
     public static async Task BeginAsync(
         NpgsqlConnection connection, ChangePlan plan, string guard, TimeSpan wait, CancellationToken cancellation)

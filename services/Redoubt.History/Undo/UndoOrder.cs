@@ -6,9 +6,7 @@ using Redoubt.History.Servers;
 namespace Redoubt.History.Undo;
 
 /// <summary>Transactions to undo, and where.</summary>
-/// <param name="Request">The user's options.</param>
 /// <param name="Commits">Of one database, oldest first.</param>
-/// <param name="Timeline">Of that database.</param>
 /// <param name="Target">Gives the database as it is now. Without <c>--apply</c> the writes there are rolled back.</param>
 internal sealed record UndoOrder(
     HistoryRequest Request, IReadOnlyList<Commit> Commits, ITimeline Timeline, Func<CancellationToken, Task<Database>> Target)

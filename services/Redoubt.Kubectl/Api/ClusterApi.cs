@@ -32,21 +32,21 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public async Task<DatabaseCluster> ClusterAsync(string name) =>
         await FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name)
-        ?? throw new PluginException($"There is no DatabaseCluster {name} in namespace {ns}; kubectl get dbc -A lists all.");
+        ?? throw CliException.NotFound($"There is no DatabaseCluster {name} in namespace {ns}", "kubectl get dbc -A lists all.");
 
     public Task<DatabaseSnapshot?> FindSnapshotAsync(string name) => FindAsync<DatabaseSnapshot>(DatabaseSnapshot.Plural, name);
 
     public async Task<DatabaseBranch> BranchAsync(string name) => await FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name)
-        ?? throw new PluginException($"There is no DatabaseBranch {name} in namespace {ns}; {Advice.Of("branch list")} shows all.");
+        ?? throw CliException.NotFound($"There is no DatabaseBranch {name} in namespace {ns}", $"{Advice.Of("branch list")} shows all.");
 
-    /// <exception cref="PluginException">The cluster has no such branch, or that has no volume.</exception>
+    /// <exception cref="CliException">The cluster has no such branch, or that has no volume.</exception>
     public async Task<string> BranchVolumeAsync(string cluster, string name)
     {
         var branch = await BranchAsync(name);
         return branch.Spec.Cluster != cluster
-            ? throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}; name that cluster.")
-            : branch.Status?.VolumeId ?? throw new PluginException(
-                $"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"}); see kubectl get dbb.");
+            ? throw new CliException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}", "name that cluster.")
+            : branch.Status?.VolumeId ?? throw new CliException(
+                $"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"})", "see kubectl get dbb.");
     }
 
     public async Task<IReadOnlyList<DatabaseSnapshot>> SnapshotsAsync() =>
@@ -72,7 +72,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         {
             return [.. (await all).Where(isWanted)];
         }
-        catch (PluginException e) when (e is not ApiException { Status: not HttpStatusCode.Forbidden })
+        catch (CliException e) when (e is not ApiException { Status: not HttpStatusCode.Forbidden })
         {
             return [];
         }
@@ -104,7 +104,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
-            throw new PluginException($"The API server does not know {plural}.{Group}; install Redoubt's chart, or pass --context.");
+            throw new CliException($"The API server does not know {plural}.{Group}", "install Redoubt's chart, or pass --context.");
         }
     }
 
@@ -197,17 +197,28 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         }
     }
 
-    private static string Reason(HttpResponseMessageWrapper response)
+    private static ApiException Refusal(HttpResponseMessageWrapper response)
     {
-        string status = $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}";
+        JsonObject? body;
         try
         {
-            return JsonNode.Parse(response.Content ?? "") is JsonObject body && body["message"] is { } said ? said.ToString() : status;
+            body = JsonNode.Parse(response.Content ?? "") as JsonObject;
         }
         catch (JsonException)
         {
-            return status;
+            body = null;
         }
+
+        string said = body?["message"]?.ToString() ?? $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}";
+        string cause = $"The API server refused: {said.ReplaceLineEndings(" ").Trim().TrimEnd('.')}";
+        return body?["reason"]?.ToString() switch
+        {
+            _ when response.StatusCode == HttpStatusCode.Unauthorized =>
+                new ApiException(cause, response.StatusCode, "log in again, or check the kubeconfig's user."),
+            "NotFound" => new ApiException($"{cause}.", response.StatusCode, code: FailureCode.NotFound),
+            "AlreadyExists" => new ApiException(cause, response.StatusCode, "choose another name.", FailureCode.AlreadyExists),
+            _ => new ApiException($"{cause}.", response.StatusCode),
+        };
     }
 
     private async Task<T> SendAsync<T>(Func<CancellationToken, Task<T>> request)
@@ -222,20 +233,19 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         }
         catch (HttpOperationException e)
         {
-            string remedy = e.Response.StatusCode == HttpStatusCode.Unauthorized ? "; log in again, or check the kubeconfig's user" : "";
-            throw new ApiException($"The API server refused: {Reason(e.Response).Trim().TrimEnd('.')}{remedy}.", e.Response.StatusCode);
+            throw Refusal(e.Response);
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new ApiException($"{deadline.Missed($"the {server}")}; {Remedy}", null);
+            throw new ApiException(deadline.Missed($"the {server}").Cause, null, Remedy, FailureCode.Timeout);
         }
         catch (OperationCanceledException) when (!deadline.Token.IsCancellationRequested)
         {
-            throw new ApiException($"The {server} does not answer; {Remedy}", null);
+            throw new ApiException($"The {server} does not answer", null, Remedy);
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
-            throw new ApiException($"The {server} cannot be reached ({e.GetBaseException().Message.TrimEnd('.')}); {Remedy}", null);
+            throw new ApiException($"The {server} cannot be reached ({e.GetBaseException().Message.TrimEnd('.')})", null, Remedy);
         }
     }
 }

@@ -34,22 +34,23 @@ internal static class ClusterState
         }
     }
 
-    /// <exception cref="PluginException">It has none.</exception>
+    /// <exception cref="CliException">It has none.</exception>
     public static void RequireGateway(this DatabaseCluster cluster)
     {
         if (cluster.Spec.GatewayInForce() is null)
         {
-            throw new PluginException(
-                $"{cluster.Name()} has no gateway; add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
+            throw new CliException(
+                $"{cluster.Name()} has no gateway",
+                $"add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
         }
     }
 
-    /// <exception cref="PluginException">The operator would ignore a request.</exception>
+    /// <exception cref="CliException">The operator would ignore a request.</exception>
     public static void RequireNotPaused(this DatabaseCluster cluster)
     {
         if (cluster.Spec.Paused)
         {
-            throw new PluginException($"{cluster.Name()} is paused, so the operator would do nothing; set spec.paused to false first.");
+            throw new CliException($"{cluster.Name()} is paused, so the operator would do nothing", "set spec.paused to false first.");
         }
     }
 }

@@ -9,7 +9,7 @@ namespace Redoubt.Kubectl.Api;
 /// <summary>Makes a client for the context that kubectl would use: kubectl itself merges the files and chooses it.</summary>
 internal static class Kubeconfig
 {
-    /// <exception cref="PluginException">There is no usable context.</exception>
+    /// <exception cref="CliException">There is no usable context.</exception>
     public static async Task<(Kubernetes Client, string Namespace)> ConnectAsync(KubectlProgram kubectl, Deadline deadline)
     {
         var view = await kubectl.CaptureAsync(["config", "view", "--minify", "--flatten", "--raw", "--output=json"], deadline);
@@ -23,7 +23,7 @@ internal static class Kubeconfig
             }
 
             string why = isEmpty ? "No Kubernetes context is selected" : $"The kubeconfig cannot be used ({view.LastError})";
-            throw new PluginException($"{why}; set KUBECONFIG, or pass --kubeconfig or --context.");
+            throw new CliException($"{why}", "set KUBECONFIG, or pass --kubeconfig or --context.");
         }
 
         try
@@ -33,11 +33,11 @@ internal static class Kubeconfig
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed("the kubeconfig's credential plugin")}; log in first, with any kubectl command.");
+            throw deadline.Missed("the kubeconfig's credential plugin", "log in first, with any kubectl command.");
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            throw new PluginException($"The kubeconfig cannot be used ({e.Message.Trim().TrimEnd('.')}); check it with kubectl version.");
+            throw new CliException($"The kubeconfig cannot be used ({e.Message.Trim().TrimEnd('.')})", "check it with kubectl version.");
         }
     }
 

@@ -7,10 +7,10 @@ internal static partial class ObjectName
 {
     public static bool IsValid(string name) => name.Length <= 253 && Subdomain().IsMatch(name);
 
-    /// <exception cref="PluginException">The name is invalid.</exception>
+    /// <exception cref="CliException">The name is invalid.</exception>
     public static string Checked(string name, string kind) => IsValid(name)
         ? name
-        : throw PluginException.Usage($"'{name}' is not a valid name for a {kind}; use lower-case letters, digits and '-'.");
+        : throw CliException.Usage($"'{name}' is not a valid name for a {kind}", "use lower-case letters, digits and '-'.");
 
     [GeneratedRegex(@"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\z")]
     private static partial Regex Subdomain();

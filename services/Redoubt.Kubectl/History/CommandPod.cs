@@ -56,7 +56,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         {
             _mayExist = false;
             bool isSize = e.Message.Contains("quota", StringComparison.Ordinal) || e.Message.Contains(" per ", StringComparison.Ordinal);
-            throw isSize ? new PluginException($"{e.Message.TrimEnd('.')}; make room, or set --cpu, --memory or --disk.") : e;
+            throw isSize ? new CliException($"{e.Message.TrimEnd('.')}", "make room, or set --cpu, --memory or --disk.") : e;
         }
 
         var wait = new Wait(deadline, $"pod {Name} to start", "Nothing is changed.") { Progress = Console.Error };
@@ -64,7 +64,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
             () => api.FindPodAsync(Name), p => p is null || Ending(p) is not null || p.Status.Phase == "Running", Obstacle);
         if (Ending(started) is { } ending)
         {
-            throw new PluginException($"{ending}.");
+            throw new CliException($"{ending}.");
         }
     }
 
@@ -80,14 +80,14 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         try
         {
             return await session.BeginAsync(deadline.Token) is not { } said ? session
-                : throw new PluginException($"{await EndingAsync() ?? $"kubectl exec in pod {Name} failed: {said}"}.");
+                : throw new CliException($"{await EndingAsync() ?? $"kubectl exec in pod {Name} failed: {said}"}.");
         }
         catch (Exception e)
         {
             session.Dispose();
             if (e is OperationCanceledException && deadline.HasPassed)
             {
-                throw new PluginException($"{deadline.Missed($"kubectl exec in pod {Name}")}.");
+                throw deadline.Missed($"kubectl exec in pod {Name}");
             }
 
             throw;
@@ -153,12 +153,12 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         var config = await api.ConfigMapAsync($"{cluster.Name()}-postgres");
         var pod = config.Data?.TryGetValue(HistoryPod.TemplateKey, out string? json) == true
             ? KubernetesJson.Deserialize<V1Pod>(json)
-            : throw new PluginException($"The operator of {cluster.Name()} is of a release without this command; upgrade Redoubt's chart.");
+            : throw new CliException($"The operator of {cluster.Name()} is of a release without this command", "upgrade Redoubt's chart.");
 
         // A paused cluster's is not kept up to date.
         return pod.GetLabel("redoubt.dev/volume") == cluster.Status?.VolumeId
             ? pod
-            : throw new PluginException($"{cluster.Name()} is switching to another volume; try again when it is ready.");
+            : throw new CliException($"{cluster.Name()} is switching to another volume", "try again when it is ready.");
     }
 
     private string? Ending(V1Pod? pod)

@@ -5,14 +5,13 @@ using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
 /// <summary>Runs a history command in a pod of its own. Names of objects are resolved here, because it knows only storage's.</summary>
-internal sealed class HistoryRun(Invocation invocation, ClusterApi api, DatabaseCluster cluster)
+internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCluster cluster)
 {
     private const string Command = HistoryPod.Command;
 
@@ -24,8 +23,10 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
 
     /// <param name="request">As the user has written it.</param>
     /// <param name="sizes">See <see cref="CommandPod.StartAsync"/>.</param>
+    /// <param name="into">Null: this program's standard output and standard error.</param>
     /// <returns>The command's exit status.</returns>
-    public async Task<int> RunAsync(HistoryRequest request, IReadOnlyDictionary<string, ResourceQuantity> sizes)
+    public async Task<int> RunAsync(
+        HistoryRequest request, IReadOnlyDictionary<string, ResourceQuantity> sizes, (Stream Output, Stream Notes)? into)
     {
         CheckCluster(cluster, request);
         if (request.Branch is { } branch)
@@ -40,8 +41,8 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         };
 
         await using var pod = new CommandPod(api, cluster) { Branch = request.Writes ? request.Branch : null };
-        await pod.StartAsync(sizes, invocation.Deadline);
-        using var session = await pod.OpenAsync(invocation.Kubectl, CommandSession.Run, invocation.Deadline);
+        await pod.StartAsync(sizes, call.Deadline);
+        using var session = await pod.OpenAsync(call.Kubectl, CommandSession.Run, call.Deadline);
         await using var output = Console.OpenStandardOutput();
         await using var errors = Console.OpenStandardError();
 
@@ -51,8 +52,8 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         int? status;
         try
         {
-            status = await session.RunAsync(request, output, errors, KeepPresentAsync, invocation.Signals.Token);
-            invocation.Signals.Token.ThrowIfCancellationRequested();
+            status = await session.RunAsync(request, into?.Output ?? output, into?.Notes ?? errors, KeepPresentAsync, call.Cancellation);
+            call.Cancellation.ThrowIfCancellationRequested();
         }
         catch (OperationCanceledException)
         {
@@ -60,35 +61,35 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
             throw;
         }
 
-        if (status is 0 or PluginException.Failed or PluginException.WrongUsage)
+        if (status is 0 or CliException.Failed or CliException.WrongUsage)
         {
             return status.Value;
         }
 
-        throw new PluginException($"{await pod.CauseAsync(status)}. {aftermath}");
+        throw new CliException($"{await pod.CauseAsync(status)}. {aftermath}");
     }
 
     /// <summary>The request with what its messages need to advise a command.</summary>
     public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, ClusterApi api) =>
         request with { Command = Command, ClusterArguments = $"--cluster {cluster} {Advice.Place(api.Namespace)}" };
 
-    /// <exception cref="PluginException">The cluster cannot answer the request.</exception>
+    /// <exception cref="CliException">The cluster cannot answer the request.</exception>
     public static void CheckCluster(DatabaseCluster cluster, HistoryRequest request)
     {
         string name = cluster.Name();
         if (cluster.Metadata.DeletionTimestamp is not null)
         {
-            throw new PluginException($"{name} is being deleted.");
+            throw new CliException($"{name} is being deleted.");
         }
 
         if (cluster.Status is not { Epoch: > 0, LastGoodComputeImage: not null })
         {
-            throw new PluginException($"{name} has no database yet; see {Advice.Of($"status {name}")}");
+            throw new CliException($"{name} has no database yet", $"see {Advice.Of($"status {name}")}");
         }
 
         if (request.Verb is HistoryVerb.Undo or HistoryVerb.Recover && request.Branch is null && cluster.IsStandby())
         {
-            throw new PluginException($"{name} is a read-only standby cluster; run this on the cluster that it follows.");
+            throw new CliException($"{name} is a read-only standby cluster", "run this on the cluster that it follows.");
         }
 
         if (request.Replace)
@@ -122,7 +123,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
                 + $"restore {cluster.Name()} --snapshot {name} --as NEW {Place}",
             _ => null,
         };
-        return problem is null ? new HistoryPoint { Snapshot = snapshot!.StoredName() } : throw new PluginException($"{problem}.");
+        return problem is null ? new HistoryPoint { Snapshot = snapshot!.StoredName() } : throw new CliException($"{problem}.");
     }
 
     /// <summary>As an object, so that the user sees the snapshot, and can restore or delete it.</summary>
@@ -131,7 +132,7 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         string name = string.Create(
             CultureInfo.InvariantCulture,
             $"{cluster.Name()}-before-recover-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, lowercase: true)}");
-        using var limit = new Deadline(SnapshotLimit, invocation.Signals.Token);
+        using var limit = new Deadline(SnapshotLimit, call.Cancellation);
         var limited = api.Until(limit);
         await limited.CreateAsync(
             DatabaseSnapshot.Plural, new DatabaseSnapshot { Metadata = new() { Name = name }, Spec = new() { Cluster = cluster.Name() } });
@@ -139,14 +140,14 @@ internal sealed class HistoryRun(Invocation invocation, ClusterApi api, Database
         try
         {
             await new Wait(limit, $"snapshot {name}", $"To remove it: {removal}") { Progress = Console.Error }.ForAsync(
-                async () => await limited.FindSnapshotAsync(name) ?? throw new PluginException($"Somebody has deleted snapshot {name}."),
+                async () => await limited.FindSnapshotAsync(name) ?? throw new CliException($"Somebody has deleted snapshot {name}."),
                 s => s.Status?.Lsn is not null,
                 s => s.Status?.Message ?? "");
         }
-        catch (PluginException) when (limit.HasPassed)
+        catch (CliException) when (limit.HasPassed)
         {
-            throw new PluginException(
-                $"The operator has not taken snapshot {name} within a minute, so nothing was replaced; use --as, and run {removal}");
+            throw new CliException(
+                $"The operator has not taken snapshot {name} within a minute, so nothing was replaced", $"use --as, and run {removal}");
         }
 
         return $"DatabaseSnapshot {name} keeps the replaced rows until you delete it ({removal}); --at {name} --replace brings them back.";

@@ -2,7 +2,6 @@ using k8s.Models;
 using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
@@ -11,10 +10,10 @@ namespace Redoubt.Kubectl.History;
 /// A <see cref="CommandPod"/> for many commands that only read. The first one starts it, and one that finds it gone starts
 /// another. An open session keeps it, so it ends by itself when the plugin is killed. Disposing deletes it.
 /// </summary>
-internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
+internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
     : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(invocation.Signals.Token);
+    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
 
     private readonly SemaphoreSlim _gate = new(1);
 
@@ -25,23 +24,23 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
 
     /// <summary>Runs a history command. Only one may run at a time.</summary>
     /// <returns>The command's exit status.</returns>
-    /// <exception cref="PluginException">The command has not run, or not to its end.</exception>
+    /// <exception cref="CliException">The command has not run, or not to its end.</exception>
     public async Task<int> RunAsync(HistoryRequest request, Stream output, Stream errors, CancellationToken cancellation)
     {
         if (request.Writes)
         {
-            throw new PluginException("The console is read-only; run this command in a terminal.");
+            throw new CliException("The console is read-only", "run this command in a terminal.");
         }
 
-        using var deadline = invocation.Deadline.Anew(cancellation);
+        using var deadline = call.Deadline.Anew(cancellation);
         var cluster = await api.Until(deadline).ClusterAsync(name);
         HistoryRun.CheckCluster(cluster, request);
         var pod = await RunningAsync(cluster, deadline, cancellation);
-        using var session = await pod.OpenAsync(invocation.Kubectl, CommandSession.Run, deadline);
+        using var session = await pod.OpenAsync(call.Kubectl, CommandSession.Run, deadline);
         int? status = await session.RunAsync(
             HistoryRun.WithAdvice(request, name, api), output, errors, keepPresent: null, cancellation);
-        return status is 0 or PluginException.Failed or PluginException.WrongUsage ? status.Value
-            : throw new PluginException($"{await pod.CauseAsync(status)}.");
+        return status is 0 or CliException.Failed or CliException.WrongUsage ? status.Value
+            : throw new CliException($"{await pod.CauseAsync(status)}.");
     }
 
     /// <summary>The pod, once it runs.</summary>
@@ -69,12 +68,12 @@ internal sealed class KeptPod(Invocation invocation, ClusterApi api, string name
         async Task StartAsync()
         {
             await RemoveAsync();
-            using var limit = invocation.Deadline.Anew(_end.Token);
+            using var limit = call.Deadline.Anew(_end.Token);
             _pod = new CommandPod(api.Until(limit), cluster);
             try
             {
                 await _pod.StartAsync(sizes, limit);
-                _keeper = await _pod.OpenAsync(invocation.Kubectl, CommandSession.Keep, limit);
+                _keeper = await _pod.OpenAsync(call.Kubectl, CommandSession.Keep, limit);
             }
             catch
             {

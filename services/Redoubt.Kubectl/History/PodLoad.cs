@@ -19,13 +19,13 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, Kep
     /// <param name="branch">One of its branches; null: the cluster itself.</param>
     /// <param name="query">Its volume is filled in here.</param>
     /// <param name="deadline">When to give up.</param>
-    /// <exception cref="PluginException">No pod has answered.</exception>
+    /// <exception cref="CliException">No pod has answered.</exception>
     public async Task<LoadReport> ReadAsync(DatabaseCluster cluster, string? branch, LoadQuery query, Deadline deadline)
     {
         var api = clusterApi.Until(deadline);
         string name = cluster.Name(), advice = $"see {Advice.Of($"status {name}", api.Namespace)}";
         string volume = branch is not null ? await api.BranchVolumeAsync(name, branch)
-            : cluster.Status?.VolumeId ?? throw new PluginException($"{name} has no database yet; {advice}");
+            : cluster.Status?.VolumeId ?? throw new CliException($"{name} has no database yet; {advice}");
         var pods = Candidates(cluster, await api.PodsAsync(name)).Select(pod => new Place(pod, PodState.Storage, StorageProgram)).ToList();
         bool usesOwnPod = pods is [] && cluster.Status?.StoragePool is not null;
         try
@@ -44,17 +44,14 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, Kep
         }
         catch (LoadUnavailableException e)
         {
-            throw new PluginException(
-                e.IsOutdated && usesOwnPod ? $"The compute image of {name} is too old for this; update spec.images.compute."
-                : e.IsOutdated
-                    ? $"The storage of {name} runs a release without load history; upgrade Redoubt, or update spec.images.storage."
-                : e.Message.Contains("pods/exec", StringComparison.Ordinal)
+            throw new CliException(
+                e.Message.Contains("pods/exec", StringComparison.Ordinal)
                     ? $"The load history is read inside a pod; ask for the rights get and create on pods/exec in {api.Namespace}."
-                : $"The load history of {name} cannot be read ({e.Message}); {advice}");
+                    : $"The load history of {name} cannot be read ({e.Message}); {advice}");
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed($"the {(usesOwnPod ? "history pod" : "storage pods")} of {name}")}; {advice}");
+            throw deadline.Missed($"the {(usesOwnPod ? "history pod" : "storage pods")} of {name}", advice);
         }
     }
 

@@ -3,14 +3,13 @@ using System.Text.RegularExpressions;
 using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Control.Values;
-using Redoubt.Kubectl.CommandLine;
 
 namespace Redoubt.Kubectl.History;
 
 /// <summary>The options that size a <see cref="CommandPod"/>.</summary>
-internal static partial class PodSizes
+internal sealed partial class PodSizes
 {
-    private static readonly Dictionary<string, Option<string?>> Sizes = new()
+    private readonly Dictionary<string, Option<string?>> _sizes = new()
     {
         ["cpu"] = SharedOptions.Text("--cpu", "CPU", "CPU request and limit of the pod, such as 500m."),
         ["memory"] = SharedOptions.Text("--memory", "SIZE", "Memory request and limit of the pod. Default limit: 1Gi."),
@@ -18,16 +17,16 @@ internal static partial class PodSizes
         SharedOptions.Text("--disk", "SIZE", "Ephemeral storage request and limit of the pod. Default limit: 10Gi."),
     };
 
-    public static IEnumerable<Option> All => Sizes.Values;
+    public Option[] All => [.. _sizes.Values];
 
     /// <summary>Those that are given, by resource.</summary>
-    public static Dictionary<string, ResourceQuantity> Read(Invocation invocation) =>
-        Sizes.Where(s => invocation.Has(s.Value)).ToDictionary(s => s.Key, s => Quantity(s.Value, invocation.Value(s.Value)!));
+    public Dictionary<string, ResourceQuantity> Read(Call call) =>
+        _sizes.Where(s => call.Has(s.Value)).ToDictionary(s => s.Key, s => Quantity(s.Value, call.Value(s.Value)!));
 
     private static ResourceQuantity Quantity(Option option, string text) =>
         (option.HelpName == "CPU" ? Cpu() : Size()).Match(text) is { Success: true } match && text.Any(c => c is >= '1' and <= '9')
             ? new ResourceQuantity(match.Value.TrimEnd('B'))
-            : throw PluginException.Usage(
+            : throw CliException.Usage(
                 $"{option.Name}: {UserText.Quote(text)} is not a quantity; write for example "
                 + (option.HelpName == "CPU" ? "500m." : "2Gi."));
 

@@ -25,7 +25,8 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
         {
-            throw new PluginException($"There is a branch {name} already; choose another name, or: {Advice.Of($"branch reset {name}")}");
+            throw CliException.AlreadyExists(
+                $"There is a branch {name} already", $"choose another name, or: {Advice.Of($"branch reset {name}")}");
         }
 
         var wait = new Wait(deadline, $"branch {name}", $"The operator continues; to cancel: {Advice.Of($"branch delete {name}")}");
@@ -39,7 +40,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             }
 
             await api.DeleteAsync(DatabaseBranch.Plural, branch.Metadata);
-            throw new PluginException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
+            throw new CliException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
         }
 
         Console.WriteLine($"{name} is ready, as {spec.Parent ?? spec.Cluster} was at {branch.Status!.Lsn}");
@@ -50,20 +51,19 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         }
     }
 
-    public async Task SetBackupAsync(string name, bool isOn)
+    public async Task SetBackupAsync(DatabaseBranch branch, bool isOn)
     {
-        var branch = await api.BranchAsync(name);
+        string name = branch.Name();
         RequireArchive(await api.ClusterAsync(branch.Spec.Cluster), isOn);
         await api.PatchBranchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["backup"] = isOn } });
         await AwaitBackupAsync(name, isOn);
     }
 
-    /// <param name="name">The branch.</param>
-    /// <param name="script">Takes the place of its script; null: that stays.</param>
-    public async Task ResetAsync(string name, BranchScriptSpec? script)
+    /// <summary>A script takes the place of the branch's; without one, that stays.</summary>
+    public async Task ResetAsync(DatabaseBranch branch, BranchScriptSpec? script)
     {
-        var spec = (await api.BranchAsync(name)).Spec;
-        await RequireOriginAsync($"{name} cannot be reset", await api.ClusterAsync(spec.Cluster), spec);
+        string name = branch.Name();
+        await RequireOriginAsync($"{name} cannot be reset", await api.ClusterAsync(branch.Spec.Cluster), branch.Spec);
         string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Guid.NewGuid():N}");
         var change = new JsonObject { ["reset"] = id };
         if (script is not null)
@@ -77,18 +77,18 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
         await api.PatchBranchAsync(name, new JsonObject { ["spec"] = change });
         var wait = new Wait(deadline, $"branch {name} to be reset", () => WithdrawAsync(name, id));
-        var branch = await ForAsync(
+        branch = await ForAsync(
             wait, name, b => b.Status?.Reset == id ? IsReady(b) || IsRefused(b) : b.Spec.Reset != id || IsRefused(b));
         if (branch.Status?.Reset != id)
         {
-            throw new PluginException(branch.Spec.Reset == id
+            throw new CliException(branch.Spec.Reset == id
                 ? $"{name} is not reset: {branch.Status!.Message!.TrimEnd('.')}. {await wait.Aftermath()}"
                 : $"Somebody else has changed spec.reset of {name}; see kubectl get dbb {name} -o wide");
         }
 
         Console.WriteLine(IsReady(branch)
             ? $"{name} is reset, as {branch.Spec.Parent ?? branch.Spec.Cluster} was at {branch.Status.Lsn}"
-            : throw new PluginException($"{name} is reset, and not ready: {branch.Status.Message}"));
+            : throw new CliException($"{name} is reset, and not ready: {branch.Status.Message}"));
     }
 
     public async Task DeleteAsync(DatabaseBranch branch)
@@ -102,14 +102,14 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         Console.WriteLine($"{name} is deleted{(branch.Status?.Backup?.Url is { } url ? $"; its backup stays in {url}" : "")}");
     }
 
-    public async Task DetachAsync(string name, string newName)
+    public async Task DetachAsync(DatabaseBranch branch, string newName)
     {
-        var branch = await api.BranchAsync(name);
+        string name = branch.Name();
         if ((await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, newName))?.Spec.Bootstrap.Branch?.Name != name)
         {
             if (branch.Status is not { VolumeId: not null, Phase: not (BranchPhases.Failed or BranchPhases.Lost) })
             {
-                throw new PluginException($"{name} cannot be detached: {Progress(branch)}");
+                throw new CliException($"{name} cannot be detached: {Progress(branch)}");
             }
 
             await NewClusterRestore.CreateAsync(api, await api.ClusterAsync(branch.Spec.Cluster), newName, branch);
@@ -123,13 +123,13 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
                 : c.Condition(ConditionTypes.Degraded)?.Reason is "RestoreFailed" or "RestoreDiffers");
         if (cluster.Status!.Restore is null)
         {
-            throw new PluginException($"{name} is not detached: {cluster.Progress().TrimEnd('.')}. Run this command again, or {undo}");
+            throw new CliException($"{name} is not detached: {cluster.Progress().TrimEnd('.')}. Run this command again, or {undo}");
         }
 
         branch = await api.BranchAsync(name);
         if (cluster.Status.Restore.VolumeId != branch.Status?.VolumeId)
         {
-            throw new PluginException($"{newName} was made from an earlier {name}, so this one is kept; choose another name for --as.");
+            throw new CliException($"{newName} was made from an earlier {name}, so this one is kept", "choose another name for --as.");
         }
 
         Console.WriteLine($"{newName} is ready, with all of {name}'s data");
@@ -154,7 +154,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     {
         if (isBackedUp && cluster.Spec.ObjectStore is null)
         {
-            throw new PluginException($"A branch's backup needs the cluster's archive; first give {cluster.Name()} a spec.objectStore.");
+            throw new CliException("A branch's backup needs the cluster's archive", $"first give {cluster.Name()} a spec.objectStore.");
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         };
         if (why is not null)
         {
-            throw new PluginException($"{refusal}, because its parent {spec.Parent} {why}.");
+            throw new CliException($"{refusal}, because its parent {spec.Parent} {why}.");
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             || (b.Status?.ObservedGeneration == b.Generation() && (IsBackedUp(b) == isOn || Obstacle(b) is not null)));
         if (IsBackedUp(branch) != isOn)
         {
-            throw new PluginException($"The backup of {name} is not turned {(isOn ? "on" : "off")} yet: "
+            throw new CliException($"The backup of {name} is not turned {(isOn ? "on" : "off")} yet: "
                 + (Obstacle(branch) ?? "spec.backup was not kept; upgrade the operator and its CRDs"));
         }
 
@@ -221,7 +221,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             await patient.PatchBranchAsync(name, new JsonObject { ["metadata"] = version, ["spec"] = new JsonObject { ["reset"] = null } });
             return "The request is withdrawn.";
         }
-        catch (PluginException)
+        catch (CliException)
         {
             return $"The request could not be withdrawn and may still take effect; see kubectl get dbb {name} -o wide";
         }

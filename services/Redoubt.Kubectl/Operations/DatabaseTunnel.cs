@@ -71,7 +71,7 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
         {
             _environment[variable] = data.TryGetValue(key, out byte[]? value)
                 ? Encoding.UTF8.GetString(value).TrimEnd('\r', '\n')
-                : throw new PluginException($"Secret {secret} has no {key} yet; wait until the cluster is ready.");
+                : throw new CliException($"Secret {secret} has no {key} yet", "wait until the cluster is ready.");
         }
 
         // Selects the branch for a role that -U names.
@@ -120,11 +120,11 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
 
             await _forward.WaitForExitAsync(deadline.Token);
             var output = new ProcessOutput(_forward.ExitCode, "", await errors.WaitAsync(deadline.Token));
-            throw new PluginException($"The port-forward to {service} failed ({output.LastError}); see {Advice.Of("status")}.");
+            throw new CliException($"The port-forward to {service} failed ({output.LastError})", $"see {Advice.Of("status")}.");
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed($"the port-forward to {service}")}; see {Advice.Of("status")}.");
+            throw deadline.Missed($"the port-forward to {service}", $"see {Advice.Of("status")}.");
         }
     }
 }

@@ -22,30 +22,28 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
     private readonly string _name = cluster.Name(), _request = Guid.NewGuid().ToString("N")[..12];
 
-    /// <exception cref="PluginException">There is none.</exception>
-    public ImportStatus Status => cluster.Status?.Import ?? throw new PluginException(
-        $"{_name} has no import or export under way; begin one with {Advice.Of($"import start {_name} --from URI")}");
+    public string Cluster => _name;
+
+    /// <exception cref="CliException">There is none.</exception>
+    public ImportStatus Status => cluster.Status?.Import ?? throw CliException.NotFound(
+        $"{_name} has no import or export under way", $"begin one with {Advice.Of($"import start {_name} --from URI")}");
 
     private string SeeStatus => $"see {Advice.Of($"import status {_name}")}";
 
-    public async Task CheckAsync(ImportSpec spec, string? uri)
+    public async Task<ImportStatus> CheckAsync(ImportSpec spec, string? uri)
     {
         spec = await BeginAsync(spec with { Goal = nameof(ImportGoal.Check) }, uri);
-        ImportStatus status;
         try
         {
-            status = await AwaitAsync(ImportGoal.Check, "the check", () => Task.FromResult("It is withdrawn."));
+            return await AwaitAsync(ImportGoal.Check, "the check", () => Task.FromResult("It is withdrawn."));
         }
         finally
         {
             await RemoveAsync(spec);
         }
-
-        Print(status.FindingLines());
-        Console.WriteLine(status.HasReached(ImportGoal.Check) == true ? status.Passed() : throw new PluginException(status.CheckFailure()));
     }
 
-    public async Task StartAsync(ImportSpec spec, string? uri)
+    public async Task<ImportStatus> StartAsync(ImportSpec spec, string? uri)
     {
         spec = await BeginAsync(spec, uri);
         var status = await AwaitAsync(ImportGoal.Follow, "the copy to begin", Continues);
@@ -53,17 +51,16 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         {
             // Or the operator would try again, and begin when nobody expects it.
             await RemoveAsync(spec);
-            bool isList = status.Findings?.Count(f => f.Blocks) > 1;
-            Print(isList ? status.FindingLines() : []);
-            string next = status.IsPhysical ? $" A physical import needs a new cluster, so delete {_name} first." : "";
-            throw new PluginException((isList ? status.CheckFailure() : status.Failure()) + next);
+            if (status.IsPhysical)
+            {
+                await Console.Error.WriteLineAsync($"A physical import needs a new cluster, so delete {_name} before the next try.");
+            }
         }
 
-        Print([.. Reached(status, ImportGoal.Follow).FindingLines(), .. status.WarningLines()]);
-        Console.WriteLine($"The {status.Title()} is under way; {SeeStatus}");
+        return status;
     }
 
-    public async Task VerifyAsync()
+    public async Task<ImportVerification> VerifyAsync()
     {
         _ = Present();
         await PatchAsync(api, new JsonObject { ["verifyRequest"] = _request });
@@ -71,17 +68,15 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             () => api.ClusterAsync(_name),
             c => c.Status?.Import?.Verification?.Request == _request || SpecOf(c)?.VerifyRequest != _request,
             Progress);
-        var result = found.Status?.Import?.Verification is { } done && done.Request == _request ? done : throw TakenOver();
-        Print(result.Differences);
-        Console.WriteLine(result.IsEqual() ? result.Summary() : throw new PluginException(result.Failure()));
+        return found.Status?.Import?.Verification is { } done && done.Request == _request ? done : throw TakenOver();
     }
 
-    public async Task CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
+    public async Task<ImportStatus> CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
     {
         var spec = Present();
         if (Status.Against(goal, reverse) is { } why)
         {
-            throw new PluginException(why);
+            throw new CliException(why);
         }
 
         // The manifest's reverse counts too.
@@ -97,12 +92,13 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         if (status.HasReached(goal) != true)
         {
             _ = await WithdrawAsync(spec);
+            throw new CliException(status.Failure());
         }
 
-        Print([Reached(status, goal).Outcome(_name), .. status.WarningLines()]);
+        return status;
     }
 
-    public async Task CancelAsync()
+    public async Task<ImportStatus> CancelAsync()
     {
         var spec = Present();
         await PatchAsync(api, new JsonObject { ["goal"] = nameof(ImportGoal.Cancel), ["request"] = _request });
@@ -110,11 +106,8 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
             $"The cancel is retried; removing {field} gives it up. {Status.LeftBehind()}"));
         await RemoveAsync(spec);
-        Print([(status with { PauseMs = null }).Outcome(_name), .. status.WarningLines()]);
-        Print(status is { IsPhysical: true, IsCutOver: false } ? [$"{_name} cannot take another physical import; delete it."] : []);
+        return status;
     }
-
-    private static void Print(IEnumerable<string> lines) => lines.ToList().ForEach(Console.WriteLine);
 
     private static IList<string>? Union(IList<string>? before, IList<string>? more) =>
         more is null ? before : [.. (before ?? []).Union(more)];
@@ -131,12 +124,9 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new PluginException($"A file of the connection string cannot be read: {e.Message}");
+            throw new CliException($"A file of the connection string cannot be read: {e.Message}");
         }
     }
-
-    private static ImportStatus Reached(ImportStatus status, ImportGoal goal) =>
-        status.HasReached(goal) == true ? status : throw new PluginException(status.Failure());
 
     private static string Progress(DatabaseCluster seen) =>
         seen.Status?.Import is { AnsweredRequest: not null } status ? status.Progress() : seen.Progress();
@@ -145,13 +135,13 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     private Task<string> Continues() => Task.FromResult($"The operator continues; {SeeStatus}");
 
-    private PluginException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
+    private CliException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
 
     private ImportSpec Present()
     {
         cluster.RequireNotPaused();
         return Status.VolumeId == cluster.Status!.VolumeId && SpecOf(cluster) is { } spec && spec.IsSubjectOf(Status, isExport) ? spec
-            : throw new PluginException($"The {Status.Title()} has ended or is being cancelled; {SeeStatus}");
+            : throw new CliException($"The {Status.Title()} has ended or is being cancelled", $"{SeeStatus}");
     }
 
     /// <summary>Named after the server, so that no agent sees an order beside the URI of another one.</summary>
@@ -169,7 +159,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         };
         if (cluster.IsStandby())
         {
-            throw new PluginException($"{_name} is a standby cluster; promote it first.");
+            throw new CliException($"{_name} is a standby cluster", "promote it first.");
         }
 
         if (cluster.Status?.Import is { IsSettled: false } open)
@@ -178,11 +168,11 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
                 && spec.Goal is null && spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) != false
                 ? same with { Request = _request, Address = spec.Address ?? same.Address, Skip = Union(same.Skip, spec.Skip) }
-                : throw new PluginException($"{_name} has an unfinished {open.Title()}; finish or cancel it first.");
+                : throw new CliException($"{_name} has an unfinished {open.Title()}", "finish or cancel it first.");
         }
         else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })
         {
-            throw new PluginException($"{_name} is not empty; import into a new cluster.");
+            throw new CliException($"{_name} is not empty", "import into a new cluster.");
         }
 
         var entries = uri is null ? null : EntriesOf(Conninfo.Parse(uri));
@@ -231,7 +221,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         }
 
         return SpecOf(written) is not null ? written
-            : throw new PluginException("The CRD of DatabaseCluster has no import or export; upgrade the operator first.");
+            : throw new CliException("The CRD of DatabaseCluster has no import or export", "upgrade the operator first.");
     }
 
     /// <summary>A user who may not read the Secret can still name it.</summary>
@@ -240,7 +230,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         try
         {
             return (await api.SecretAsync(secret)).Data?.ContainsKey(ImportSpec.UriKey) == true ? secret
-                : throw new PluginException($"Secret {secret} has no key {ImportSpec.UriKey}; add the server's URI under it.");
+                : throw new CliException($"Secret {secret} has no key {ImportSpec.UriKey}", "add the server's URI under it.");
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
         {
@@ -282,7 +272,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             return isPromoted ? $"spec.promote still asks for the cutover; {SeeStatus}"
                 : $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}";
         }
-        catch (PluginException)
+        catch (CliException)
         {
             return $"The request could not be withdrawn and may still take effect; {SeeStatus}";
         }

@@ -37,7 +37,7 @@ internal static class InPlaceRestore
         cluster = await wait.ForClusterAsync(api, name, c => IsMet(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || IsFailing(c));
         if (!IsMet(cluster))
         {
-            throw new PluginException(IsAsked(cluster)
+            throw new CliException(IsAsked(cluster)
                 ? $"{name} is not restored: {cluster.Progress().TrimEnd('.')}. {await wait.Aftermath()}"
                 : $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore; see {Advice.Of($"status {name}")}");
         }
@@ -70,13 +70,13 @@ internal static class InPlaceRestore
         cluster.RequireNotPaused();
         if (cluster.IsStandby())
         {
-            throw new PluginException($"{name} is a standby cluster and cannot be restored in place; write --as NEW, or promote it first.");
+            throw new CliException($"{name} is a standby cluster and cannot be restored in place", "write --as NEW, or promote it first.");
         }
 
         // The operator marks a request that a new cluster carries as met, without restoring anything.
         if (cluster.Status?.VolumeId is null)
         {
-            throw new PluginException($"{name} has no database yet; see {Advice.Of($"status {name}")}");
+            throw new CliException($"{name} has no database yet", $"see {Advice.Of($"status {name}")}");
         }
 
         if (target.Snapshot is null && cluster.Spec.ObjectStore is null)
@@ -86,7 +86,7 @@ internal static class InPlaceRestore
                 Command = HistoryPod.Command,
                 ClusterArguments = $"--cluster {name} {Advice.Place(api.Namespace)}",
             };
-            throw new PluginException($"{RestoreTarget.NoArchive(name).Message} "
+            throw new CliException($"{RestoreTarget.NoArchive(name).Message} "
                 + WithoutArchive.Advice(request, (target.Lsn ?? target.TimeField)!, cluster.Spec.Database.Name));
         }
 
@@ -94,7 +94,7 @@ internal static class InPlaceRestore
         if ((await api.VisibleBranchesAsync(name)).Where(b => b.TakesStorage()).Select(b => b.Name()).ToList() is [_, ..] branches)
         {
             string named = string.Join(", ", branches.Take(5)) + (branches.Count > 5 ? $" and {branches.Count - 5} more" : "");
-            throw new PluginException($"{name} would lose its branches ({named}); delete or detach them first, or write --as NEW.");
+            throw new CliException($"{name} would lose its branches ({named})", "delete or detach them first, or write --as NEW.");
         }
     }
 

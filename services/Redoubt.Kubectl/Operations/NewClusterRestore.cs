@@ -19,6 +19,8 @@ internal static class NewClusterRestore
     public static async Task RunAsync(
         ClusterApi api, DatabaseCluster source, RestoreTarget target, string name, Deadline deadline, DatabaseBranch? branch = null)
     {
+        string origin = branch?.Name() ?? source.Name();
+        Console.WriteLine($"Restoring {origin} to {target} as the new cluster {name}");
         var spec = SpecOf(source, new BootstrapSpec
         {
             Snapshot = target.Snapshot is { } snapshot ? new SnapshotSourceSpec { Name = snapshot } : null,
@@ -43,7 +45,6 @@ internal static class NewClusterRestore
         }
 
         var restore = ready.Status!.Restore;
-        string origin = branch?.Name() ?? source.Name();
         Console.WriteLine($"{name} is ready, as {origin} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
         Console.WriteLine($"Its passwords are in its own Secrets. Connect: {Advice.Of($"psql {name}")}");
         ready.PrintHeld();
@@ -67,7 +68,7 @@ internal static class NewClusterRestore
             .Select(container => container.State?.Terminated?.Message).FirstOrDefault(message => message is not null);
         if (LocatedTarget.TryParse(answer) is not { } found || VersionChoice.At(source, found.PgVersion) is not { } choice)
         {
-            throw new PluginException($"{name} waits for its version and image. {(await api.ClusterAsync(name)).Status!.Message}");
+            throw new CliException($"{name} waits for its version and image. {(await api.ClusterAsync(name)).Status!.Message}");
         }
 
         var spec = choice.Patch();
@@ -119,7 +120,7 @@ internal static class NewClusterRestore
         return new RestoreSpec
         {
             ObjectStore = store ?? throw RestoreTarget.NoArchive(source.Name()),
-            VolumeId = volume ?? throw new PluginException($"{source.Name()} has no database yet; see kubectl get dbc."),
+            VolumeId = volume ?? throw new CliException($"{source.Name()} has no database yet", "see kubectl get dbc."),
             Time = target.TimeField,
             Lsn = target.Lsn,
         };
@@ -131,12 +132,12 @@ internal static class NewClusterRestore
         string name = branch.Name();
         if (branch.Status?.Backup is not { Url: { } url } backup || source.Spec.ObjectStore is not { } own)
         {
-            throw new PluginException($"{name} has no backup; turn it on with {Advice.Of($"branch backup {name}")}");
+            throw new CliException($"{name} has no backup", $"turn it on with {Advice.Of($"branch backup {name}")}");
         }
 
         if (backup.Lsn is null)
         {
-            throw new PluginException($"Nothing of {name} is known to be restorable: its backup is {backup.State}"
+            throw new CliException($"Nothing of {name} is known to be restorable: its backup is {backup.State}"
                 + $"{(backup.Message is { } why ? $" ({why})" : "")}; see kubectl get dbb {name} -o wide");
         }
 
@@ -149,13 +150,13 @@ internal static class NewClusterRestore
     {
         if (await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name) is not null)
         {
-            throw new PluginException($"There is a cluster {name} already; choose another name for --as.");
+            throw CliException.AlreadyExists($"There is a cluster {name} already", "choose another name for --as.");
         }
 
         // The operator would refuse them, or adopt them if the same restore has made them.
         if (await api.ClaimsAsync(name) is [.., var last])
         {
-            throw new PluginException(
+            throw new CliException(
                 $"The volumes of an earlier cluster {name} are still there; choose another name for --as, or delete them: "
                 + $"kubectl delete {(last is PoolClaim ? "pvc,poolclaim" : "pvc")} -n {api.Namespace} -l {ClusterApi.Selector(name)}");
         }

@@ -10,7 +10,7 @@ namespace Redoubt.Kubectl.Operations;
 internal static class OneTimeRequest
 {
     /// <returns>The new value.</returns>
-    /// <exception cref="PluginException">The operator would not act on it.</exception>
+    /// <exception cref="CliException">The operator would not act on it.</exception>
     public static async Task<string> SendAsync(ClusterApi api, DatabaseCluster cluster, string annotation)
     {
         cluster.RequireGateway();

@@ -16,17 +16,6 @@ internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? T
     /// <summary>The time as the custom resource takes it (RFC 3339).</summary>
     public string? TimeField => Time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
 
-    /// <exception cref="PluginException">A value is invalid.</exception>
-    public static RestoreTarget Parse(string? snapshot, string? time, string? lsn, DateTimeOffset now)
-    {
-        if (lsn is not null && !LsnSyntax().IsMatch(lsn))
-        {
-            throw PluginException.Usage($"--to-lsn: '{lsn}' is not an LSN; write for example 0/1A2B3C4.");
-        }
-
-        return new(snapshot is null ? null : ObjectName.Checked(snapshot, "snapshot"), time is null ? null : ParseTime(time, now), lsn);
-    }
-
     public static bool IsLsn(string text) => LsnSyntax().IsMatch(text);
 
     /// <summary>Refuses a snapshot that is missing, lost or of another cluster.</summary>
@@ -37,21 +26,21 @@ internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? T
             return;
         }
 
-        var found = await api.FindSnapshotAsync(Snapshot)
-            ?? throw new PluginException($"There is no DatabaseSnapshot {Snapshot} in namespace {api.Namespace}; see kubectl get dbsnap.");
+        var found = await api.FindSnapshotAsync(Snapshot) ?? throw CliException.NotFound(
+            $"There is no DatabaseSnapshot {Snapshot} in namespace {api.Namespace}", "see kubectl get dbsnap.");
         if (found.Spec.Cluster != cluster.Name())
         {
-            throw new PluginException($"{Snapshot} is a snapshot of {found.Spec.Cluster}, not of {cluster.Name()}; name that cluster.");
+            throw new CliException($"{Snapshot} is a snapshot of {found.Spec.Cluster}, not of {cluster.Name()}", "name that cluster.");
         }
 
         if (found.Status is { Phase: "Gone" } gone)
         {
-            throw new PluginException($"{Snapshot} cannot be restored: {gone.Message}.");
+            throw new CliException($"{Snapshot} cannot be restored: {gone.Message}.");
         }
     }
 
     /// <summary>The error for a time or an LSN of a cluster without an archive.</summary>
-    public static PluginException NoArchive(string cluster) =>
+    public static CliException NoArchive(string cluster) =>
         new($"{cluster} has no archive (spec.objectStore), so only its snapshots can be restored; write --snapshot SNAPSHOT.");
 
     public override string ToString() =>
@@ -60,18 +49,19 @@ internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? T
         : Lsn is not null ? $"LSN {Lsn}"
         : "the end of the archive";
 
-    private static DateTimeOffset ParseTime(string text, DateTimeOffset now)
+    /// <exception cref="CliException">It is no time, or has not come.</exception>
+    public static DateTimeOffset ParseTime(string text, DateTimeOffset now)
     {
         try
         {
             var time = PointInTime.Parse(text, now);
             return time <= now + ClockSkew
                 ? time
-                : throw new PluginException($"--to-time: {PointInTime.Format(time)} is in the future; a time without a zone is UTC.");
+                : throw new CliException($"--to-time: {PointInTime.Format(time)} is in the future", "a time without a zone is UTC.");
         }
         catch (FormatException e)
         {
-            throw PluginException.Usage($"--to-time: {e.Message}");
+            throw CliException.Usage($"--to-time: {e.Message}");
         }
     }
 

@@ -37,7 +37,7 @@ internal static class Switchover
         cluster = await wait.ForClusterAsync(api, name, c => c.Status?.Primary != old && c.Is(ConditionTypes.Ready));
         if (cluster.Status!.Primary != target)
         {
-            throw new PluginException($"{cluster.Status.Primary} became the primary instead of {target}. {await wait.Aftermath()}");
+            throw new CliException($"{cluster.Status.Primary} became the primary instead of {target}. {await wait.Aftermath()}");
         }
 
         Console.WriteLine($"{target} is the primary");
@@ -49,7 +49,7 @@ internal static class Switchover
         var replicas = cluster.Status?.ReplicaPods ?? [];
         if (replicas.Count == 0)
         {
-            throw new PluginException($"{name} has no replica that could take over; " + (cluster.Spec.Replicas == 0
+            throw new CliException($"{name} has no replica that could take over; " + (cluster.Spec.Replicas == 0
                 ? $"add one: kubectl scale dbc {name} --replicas 1"
                 : $"wait until {Advice.Of($"status {name}")} shows one."));
         }
@@ -59,14 +59,14 @@ internal static class Switchover
         {
             return replicas.Any(r => r.Name == asked)
                 ? asked
-                : throw new PluginException($"'{asked}' is not a replica of {name}; choose one of {known}.");
+                : throw new CliException($"'{asked}' is not a replica of {name}", $"choose one of {known}.");
         }
 
         var best = ReplicaChoice.ForPromotion(
             replicas.Where(r => r.State == "ready"),
             r => new ReplicaCandidate(new ComputeReport { State = ProcessStates.Ready, ReplayLsn = r.ReplayLsn }));
         return best?.Name
-            ?? throw new PluginException($"{name} has no ready replica: {known}; wait, or name one with switchover --to.");
+            ?? throw new CliException($"{name} has no ready replica: {known}", "wait, or name one with switchover --to.");
     }
 
     private static JsonObject Request(string? pod) =>

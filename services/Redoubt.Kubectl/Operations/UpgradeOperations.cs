@@ -33,12 +33,12 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
     /// <param name="version">The new version.</param>
     /// <param name="image">Its image, for a cluster that has one of its own.</param>
     /// <param name="force">Whether every finding is accepted.</param>
-    public async Task UpgradeAsync(int version, string? image, bool force)
+    public async Task<DatabaseCluster> UpgradeAsync(int version, string? image, bool force)
     {
         if (version == _running.Version && version == cluster.Spec.Postgres.Version && image is null)
         {
             Console.WriteLine($"{_name} runs PostgreSQL {version} already");
-            return;
+            return cluster;
         }
 
         RequireNewer(version);
@@ -66,12 +66,12 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         {
             Print(seen.Status!.Upgrade?.Findings, seen.Status.Upgrade?.Output);
             Console.WriteLine($"{_name} serves with PostgreSQL {version}. To roll back: {Advice.Of($"upgrade {_name} --rollback")}");
-            return;
+            return seen;
         }
 
         if (!IsAsked(seen))
         {
-            throw new PluginException($"Somebody else has changed spec.postgres.version of {_name}, which cancels this upgrade.");
+            throw new CliException($"Somebody else has changed spec.postgres.version of {_name}, which cancels this upgrade.");
         }
 
         string why = Explain(seen.Status!.Upgrade, Stop(seen)!);
@@ -82,7 +82,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
             why += " " + await Wait.WithdrawAsync(api, _name, c => IsAsked(c) && !IsSwitched(c), new JsonObject { ["spec"] = back });
         }
 
-        throw new PluginException(why);
+        throw new CliException(why);
 
         bool IsAsked(DatabaseCluster c) => c.Spec.Postgres.Version == version;
         bool IsSwitched(DatabaseCluster c) => c.Status?.PostgresVersion == version;
@@ -91,7 +91,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
     }
 
     /// <summary>Creates a branch of the new version, which stays.</summary>
-    public async Task RehearseAsync(int version, string? image, string name)
+    public async Task<DatabaseBranch> RehearseAsync(int version, string? image, string name)
     {
         RequireNewer(version);
         var wanted = Choose(version, image);
@@ -101,25 +101,28 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
             PostgresVersion = version,
             PostgresImage = wanted.PostgresImage ?? wanted.ComputeImage,
         });
-        var upgrade = (await api.BranchAsync(name)).Status!.Upgrade;
+        var branch = await api.BranchAsync(name);
+        var upgrade = branch.Status!.Upgrade;
         Print(upgrade?.Findings, upgrade?.Output);
         Console.WriteLine(
             $"{name} runs PostgreSQL {version}. The upgrade of {_name} would pause it for about {upgrade?.ExpectedPauseSeconds} s");
+        return branch;
     }
 
-    public async Task RollBackAsync(KubectlProgram kubectl, bool force)
+    public async Task<DatabaseCluster> RollBackAsync(KubectlProgram kubectl, bool force)
     {
-        var point = cluster.Status?.Upgrade?.Rollback ?? throw new PluginException(
-            $"{_name} has no upgrade to roll back, or its snapshot is deleted; see kubectl get dbsnap.");
+        var point = cluster.Status?.Upgrade?.Rollback ?? throw new CliException(
+            $"{_name} has no upgrade to roll back, or its snapshot is deleted", "see kubectl get dbsnap.");
         var (commits, isExact, subscriptions) = await CountAsync(kubectl, point.NextXid);
         string cost = RollbackCost.Describe(commits, isExact, subscriptions);
         if (commits != 0 && !force)
         {
-            throw new PluginException($"{cost} To roll back all the same, write --force.");
+            throw new CliException($"{cost} To roll back all the same, write --force.");
         }
 
         Console.WriteLine(cost);
         await InPlaceRestore.RunAsync(api, cluster, new RestoreTarget(point.Snapshot, null, null), deadline);
+        return await api.ClusterAsync(_name);
     }
 
     private static void Print(IEnumerable<UpgradeFindingStatus>? findings, string? output)
@@ -150,12 +153,12 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         cluster.RequireNotPaused();
         if (cluster.Status?.PostgresVersion is null)
         {
-            throw new PluginException($"{_name} has no database yet, or its operator has no major upgrades; see kubectl get dbc {_name}");
+            throw new CliException($"{_name} has no database yet, or its operator has no major upgrades", $"see kubectl get dbc {_name}");
         }
 
         if (version <= _running.Version)
         {
-            throw new PluginException($"{_name} runs PostgreSQL {_running.Version}; write a newer version, or --rollback.");
+            throw new CliException($"{_name} runs PostgreSQL {_running.Version}", "write a newer version, or --rollback.");
         }
     }
 
@@ -164,7 +167,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
     {
         (null, _) when cluster.Spec.Postgres.Version == version => VersionChoice.Of(cluster.Spec),
         (null, { PostgresImage: null, ComputeImage: null }) => _running with { Version = version },
-        (null, _) => throw new PluginException($"{_name} runs an image of its own; write --image with one that has PostgreSQL {version}."),
+        (null, _) => throw new CliException($"{_name} runs an image of its own", $"write --image with one that has PostgreSQL {version}."),
         (_, { PostgresImage: null, ComputeImage: not null }) => new(version, null, image),
         _ => _running with { Version = version, PostgresImage = image },
     };
@@ -188,7 +191,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
 
             why = answer.LastError;
         }
-        catch (Exception e) when (e is PluginException or OperationCanceledException && !deadline.Token.IsCancellationRequested)
+        catch (Exception e) when (e is CliException or OperationCanceledException && !deadline.Token.IsCancellationRequested)
         {
             why = e.Message;
         }

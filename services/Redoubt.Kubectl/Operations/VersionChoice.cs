@@ -37,7 +37,7 @@ internal sealed record VersionChoice(int Version, string? PostgresImage, string?
             : (await api.FindSnapshotAsync(snapshot))?.Status?.VolumeId is { } volume && volume != cluster.Status?.VolumeId
                 ? await VersionAsync(api, cluster, volume)
                 : null;
-        return At(cluster, version) ?? throw new PluginException(
+        return At(cluster, version) ?? throw new CliException(
             $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that; write the manifest yourself, "
             + "with spec.postgres.version and the image.");
     }

@@ -54,7 +54,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
             {
                 // The status has changed since it was read.
             }
-            catch (PluginException)
+            catch (CliException)
             {
                 return $"The request could not be withdrawn and may still take effect; see {Advice.Of($"status {name}")}";
             }
@@ -64,7 +64,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
     public Task<DatabaseCluster> ForClusterAsync(ClusterApi api, string name, Func<DatabaseCluster, bool> isDone) =>
         ForAsync(() => api.ClusterAsync(name), isDone, ClusterState.Progress);
 
-    /// <exception cref="PluginException">The deadline has passed, or the object cannot be read for good.</exception>
+    /// <exception cref="CliException">The deadline has passed, or the object cannot be read for good.</exception>
     public async Task<T> ForAsync<T>(Func<Task<T>> read, Func<T, bool> isDone, Func<T, string> progress)
     {
         string? last = null;
@@ -101,7 +101,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
         }
         catch (OperationCanceledException) when (Deadline.HasPassed)
         {
-            throw new PluginException($"{Deadline.Missed(Awaited)}; last status: {last?.TrimEnd('.') ?? "none"}. {await Aftermath()}");
+            throw Deadline.Missed(Awaited, $"last status: {last?.TrimEnd('.') ?? "none"}. {await Aftermath()}");
         }
         catch (OperationCanceledException)
         {

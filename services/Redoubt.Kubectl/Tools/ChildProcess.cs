@@ -10,13 +10,13 @@ internal static class ChildProcess
     private const int Sigterm = 15;
 
     /// <summary>The path of a program as a shell finds it; .NET alone would look in the current directory first.</summary>
-    /// <exception cref="PluginException">It is not installed.</exception>
+    /// <exception cref="CliException">It is not installed.</exception>
     public static string Locate(string program, string remedy) =>
         (program.Contains('/') ? [program] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(
             folder => Path.Combine(folder, program)))
         .Where(path => File.Exists(path) && (File.GetUnixFileMode(path) & UnixFileMode.UserExecute) != 0)
         .Select(path => Path.GetFullPath(path)).FirstOrDefault()
-        ?? throw new PluginException($"{program} is not installed; {remedy}");
+        ?? throw new CliException($"{program} is not installed", $"{remedy}");
 
     public static Process Start(ProcessStartInfo start)
     {
@@ -26,7 +26,7 @@ internal static class ChildProcess
         }
         catch (Win32Exception e)
         {
-            throw new PluginException($"{start.FileName} cannot be run ({Marshal.GetPInvokeErrorMessage(e.NativeErrorCode)}).");
+            throw new CliException($"{start.FileName} cannot be run ({Marshal.GetPInvokeErrorMessage(e.NativeErrorCode)}).");
         }
     }
 
@@ -44,7 +44,7 @@ internal static class ChildProcess
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {
-            throw new PluginException($"{deadline.Missed(awaited)}.");
+            throw deadline.Missed(awaited);
         }
         finally
         {

@@ -1,49 +1,43 @@
+using System.CommandLine;
 using System.Diagnostics;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
 /// <summary><c>kubectl redoubt bench</c>.</summary>
-internal sealed class BenchVerb : Verb
+internal static class BenchVerb
 {
     private const string Remedy = "install it: apt-get install postgresql, or brew install libpq";
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    public override string Name => "bench";
-
-    public override string Summary => "Run pgbench on this machine against the primary.";
-
-    public override string Details => """
-        Runs as the superuser in a database of its own (scale 10), which is dropped afterwards: 8 clients for 30 seconds, unless
-        ARGS, which are pgbench's, say otherwise. --timeout limits the setup, not the run.
-        """;
-
-    public override IReadOnlyList<string> Examples => ["bench shop -- -c 16 -T 60 --select-only"];
-
-    public override bool PassesArguments => true;
-
-    public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
-
-    public override async Task<int> RunAsync(Invocation invocation)
+    public static Listing Create()
     {
-        if (invocation.Has(Options.Replica))
-        {
-            throw new PluginException("bench creates a database, which a replica cannot; leave out --replica.");
-        }
+        var arguments = new Argument<string[]>("ARGS") { Description = "Arguments for pgbench, after --." };
+        var verb = new Verb("bench", "Run pgbench on this machine against the primary.", "shop -- -c 16 -T 60 --select-only", arguments);
+        verb.Explain(
+            """
+            Runs as the superuser in a database of its own (scale 10), which is dropped afterwards: 8 clients for 30 seconds, unless
+            ARGS say otherwise. --timeout limits the setup, not the run.
+            """,
+            timeout: "30m");
+        return new Listing(Listing.Tools, "Run pgbench", verb.Runs<KubernetesCall>(call => RunAsync(call, call.Value(arguments) ?? [])));
+    }
 
-        var cluster = await invocation.ClusterAsync();
+    private static async Task<int> RunAsync(KubernetesCall call, string[] passed)
+    {
+        var cluster = await call.ClusterAsync();
         string name = cluster.Name();
         string psql = ChildProcess.Locate("psql", Remedy);
         string pgbench = ChildProcess.Locate("pgbench", Remedy);
-        var deadline = invocation.Deadline;
-        var api = await invocation.ApiAsync();
+        var deadline = call.Deadline;
+        var api = await call.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(
-            api, invocation.Kubectl, cluster, $"{name}-superuser", cluster.WriteService(), deadline);
+            api, call.Kubectl, cluster, $"{name}-superuser", cluster.WriteService(), deadline);
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
         string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
 
@@ -66,9 +60,9 @@ internal sealed class BenchVerb : Verb
 
             var loaded = await ChildProcess.CaptureAsync(
                 tunnel.Client(pgbench, ["--initialize", "--quiet", "--scale=10"], database), "pgbench --initialize", deadline);
-            Console.WriteLine(loaded.ExitCode == 0 ? loaded.LastError : throw new PluginException(loaded.LastError, loaded.ExitCode));
-            string[] arguments = ["--client=8", "--jobs=2", "--time=30", "--progress=5", .. invocation.Passed];
-            return await ChildProcess.RunAsync(tunnel.Client(pgbench, arguments, database), invocation.Signals);
+            Console.WriteLine(loaded.ExitCode == 0 ? loaded.LastError : throw new CliException(loaded.LastError, loaded.ExitCode));
+            string[] arguments = ["--client=8", "--jobs=2", "--time=30", "--progress=5", .. passed];
+            return await ChildProcess.RunAsync(tunnel.Client(pgbench, arguments, database), call.Signals);
         }
         finally
         {
@@ -114,11 +108,11 @@ internal sealed class BenchVerb : Verb
 
                 error = dropped.LastError;
             }
-            catch (PluginException e) when (!cleanup.HasPassed)
+            catch (CliException e) when (!cleanup.HasPassed)
             {
                 error = e.Message;
             }
-            catch (PluginException)
+            catch (CliException)
             {
                 break;
             }

@@ -1,44 +1,43 @@
+using System.CommandLine;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using k8s.Models;
+using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.CommandLine;
 
 namespace Redoubt.Kubectl.Verbs;
 
 /// <summary><c>kubectl redoubt report</c>.</summary>
-internal sealed class ReportVerb : Verb
+internal static class ReportVerb
 {
     private static readonly string[] Kinds =
         ["pods", "pvc", "services", "endpoints", "configmaps", "poddisruptionbudgets", "networkpolicies"];
 
-    public override string Name => "report";
-
-    public override string Summary => "Pack what a bug report needs, without Secrets.";
-
-    public override string Details => """
-        Writes the cluster's objects, events and logs to FILE, by default NAME-report.tar.gz. What cannot be read is replaced by
-        the error. At --timeout, what has been collected is written.
-        """;
-
-    public override IReadOnlyList<string> Examples => ["report shop shop.tar.gz"];
-
-    public override string SecondWord => "FILE";
-
-    public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(10);
-
-    public override async Task<int> RunAsync(Invocation invocation)
+    public static Listing Create()
     {
-        string name = (await invocation.ClusterAsync()).Name();
-        string file = invocation.SecondWord ?? $"{name}-report.tar.gz";
-        var parts = await PartsAsync(await invocation.ApiAsync(), name);
+        var file = new Argument<string?>("FILE") { Description = "Default: NAME-report.tar.gz.", Arity = ArgumentArity.ZeroOrOne };
+        var verb = new Verb("report", "Pack what a bug report needs, without Secrets.", "shop shop.tar.gz", file).Explain(
+            """
+            Writes the cluster's objects, events and logs to FILE. What cannot be read is replaced by the error.
+            At --timeout, what has been collected is written.
+            """,
+            timeout: "10m");
+        verb.Runs<KubernetesCall>(call => RunAsync(call, call.Value(file)));
+        return new Listing(Listing.Tools, "Pack what a bug report needs", verb);
+    }
+
+    private static async Task RunAsync(KubernetesCall call, string? file)
+    {
+        string name = (await call.ClusterAsync()).Name();
+        file ??= $"{name}-report.tar.gz";
+        var parts = await PartsAsync(await call.ApiAsync(), name);
         await using (var archive = new TarWriter(new GZipStream(Create(file), CompressionLevel.Optimal)))
         {
             foreach (var (part, ns, arguments) in parts)
             {
-                var kubectl = ns is null ? invocation.Kubectl : invocation.Kubectl with { Namespace = ns };
-                var result = await kubectl.CaptureAsync(arguments, invocation.Deadline);
+                var kubectl = ns is null ? call.Kubectl : call.Kubectl with { Namespace = ns };
+                var result = await kubectl.CaptureAsync(arguments, call.Deadline);
                 using var text = new MemoryStream(Encoding.UTF8.GetBytes(result.Output + (result.ExitCode == 0 ? "" : result.Errors)));
                 await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, $"{name}-report/{part}") { DataStream = text });
             }
@@ -46,7 +45,6 @@ internal sealed class ReportVerb : Verb
 
         Console.WriteLine(
             $"{file} has descriptions, events and logs, and no Secret. Logs hold statements that failed: look before you send it");
-        return 0;
     }
 
     private static FileStream Create(string file)
@@ -57,7 +55,7 @@ internal sealed class ReportVerb : Verb
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new PluginException($"{file} cannot be written ({e.Message.TrimEnd('.')}); name another file.");
+            throw new CliException($"{file} cannot be written ({e.Message.TrimEnd('.')})", "name another file.");
         }
     }
 

@@ -4,7 +4,6 @@ using Redoubt.Control.History;
 using Redoubt.Control.Load;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.History;
 using Redoubt.Kubectl.Tools;
 using Redoubt.WebConsole.Model;
@@ -12,17 +11,17 @@ using Redoubt.WebConsole.Model;
 namespace Redoubt.Kubectl.Web;
 
 /// <summary>A DatabaseCluster for the console. The requests of one call go out together, so that it takes one round trip.</summary>
-internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, string name, KeptPod history) : IConsoleSource
+internal sealed class KubernetesSource(KubernetesCall call, ClusterApi api, string name, KeptPod history) : IConsoleSource
 {
-    private readonly NodeZones _zones = new(api, invocation.Signals.Token);
-    private readonly PodLoad _load = new(api, invocation.Kubectl, history);
+    private readonly NodeZones _zones = new(api, call.Cancellation);
+    private readonly PodLoad _load = new(api, call.Kubectl, history);
 
     public CommandStyle Style { get; } =
-        new(HistoryPod.Command, name, Place(api.Namespace, invocation.Kubectl), IsKubernetes: true);
+        new(HistoryPod.Command, name, Place(api.Namespace, call.Kubectl), IsKubernetes: true);
 
     public async Task<ClusterView> ReadClusterAsync(CancellationToken cancellation)
     {
-        using var deadline = invocation.Deadline.Anew(cancellation);
+        using var deadline = call.Deadline.Anew(cancellation);
         var limited = api.Until(deadline);
         var (cluster, pods, streams) = (limited.ClusterAsync(name), limited.PodsAsync(name), StreamsAsync(limited));
         await Task.WhenAll(cluster, pods, streams);
@@ -34,19 +33,19 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
 
     public async Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation)
     {
-        using var deadline = invocation.Deadline.Anew(cancellation);
+        using var deadline = call.Deadline.Anew(cancellation);
         return [.. (await api.Until(deadline).BranchesAsync()).Where(branch => branch.Spec.Cluster == name).Select(ResourceViews.Of)];
     }
 
     public async Task<IReadOnlyList<SnapshotView>> ReadSnapshotsAsync(CancellationToken cancellation)
     {
-        using var deadline = invocation.Deadline.Anew(cancellation);
+        using var deadline = call.Deadline.Anew(cancellation);
         return [.. (await api.Until(deadline).SnapshotsAsync()).Where(snapshot => snapshot.Spec.Cluster == name).Select(ResourceViews.Of)];
     }
 
     public async Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation)
     {
-        using var deadline = invocation.Deadline.Anew(cancellation);
+        using var deadline = call.Deadline.Anew(cancellation);
         return await _load.ReadAsync(await api.Until(deadline).ClusterAsync(name), branch, query, deadline);
     }
 
@@ -84,7 +83,7 @@ internal sealed class KubernetesSource(Invocation invocation, ClusterApi api, st
         {
             return (new List<ChangeStream>(), e.Message);
         }
-        catch (PluginException e) when (e is not ApiException)
+        catch (CliException e) when (e is not ApiException)
         {
             // The kind is not installed, so there are none.
             return (new List<ChangeStream>(), null);

@@ -2,7 +2,7 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Files;
 
-/// <summary>The end of a <see cref="LoadBody"/>, with the minutes' readings. Release 0.3.0 stops reading before it.</summary>
+/// <summary>The end of a <see cref="LoadBody"/>, with the minutes' readings.</summary>
 internal static class CounterSection
 {
     private const byte Format = 1;

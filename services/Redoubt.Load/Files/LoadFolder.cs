@@ -9,7 +9,6 @@ namespace Redoubt.Load.Files;
 /// checksum is deleted, so that it is fetched from another copy. Thread-safe; every method may throw what the disk throws.
 /// </summary>
 /// <param name="path">The folder. It exists only while it has files.</param>
-/// <param name="time">Decides what is old.</param>
 public sealed class LoadFolder(string path, TimeProvider time)
 {
     /// <summary>Of the files with seconds, in blocks of the disk. The hours of a week add 22 MiB at most.</summary>

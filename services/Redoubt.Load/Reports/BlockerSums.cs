@@ -13,7 +13,6 @@ internal sealed class BlockerSums
 
     private readonly Dictionary<Blocker, Sum> _sums = [];
 
-    /// <param name="wait">Of a minute.</param>
     /// <param name="start">That minute's, in Unix seconds.</param>
     public void Add(LockWait wait, long start)
     {

@@ -48,10 +48,5 @@ internal static class LoadCommand
         }
     }
 
-    private static GrpcChannel Connect(Uri address, TlsIdentity? tls) => GrpcChannel.ForAddress(address, new GrpcChannelOptions
-    {
-        DisposeHttpClient = true,
-        MaxReceiveMessageSize = null,
-        HttpHandler = TlsIdentity.Use(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(2), UseProxy = false }, tls),
-    });
+    private static GrpcChannel Connect(Uri address, TlsIdentity? tls) => StorageChannel.Open(address, StorageChannel.Handler(tls));
 }

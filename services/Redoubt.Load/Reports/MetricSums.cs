@@ -18,8 +18,6 @@ internal sealed class MetricSums
     private StatementCoverage? _coverage;
 
     /// <param name="from">The range's start, in Unix seconds. The range is widened to whole periods.</param>
-    /// <param name="to">Its end.</param>
-    /// <param name="now">The present.</param>
     /// <param name="step">The least that a point covers.</param>
     /// <param name="hasSeconds">False: a period is a minute.</param>
     public MetricSums(long from, long to, long now, long step, bool hasSeconds)
@@ -95,7 +93,6 @@ internal sealed class MetricSums
         _pending.Clear();
     }
 
-    /// <param name="point">The period's.</param>
     /// <param name="readings">One of each compute, the leading one first.</param>
     private void Count(ref Point point, List<Reading> readings)
     {

@@ -31,10 +31,7 @@ internal sealed class ReportBuilder
     private readonly LatestSamples? _latest;
     private SampleLimits _limits;
 
-    /// <param name="query">What is asked.</param>
     /// <param name="from">The range's start, in Unix seconds.</param>
-    /// <param name="to">Its end.</param>
-    /// <param name="now">The present.</param>
     /// <param name="hasSeconds">False: some minutes lack their seconds, so the range is widened to whole minutes.</param>
     public ReportBuilder(LoadQuery query, long from, long to, long now, bool hasSeconds)
     {

@@ -5,7 +5,6 @@ using Redoubt.Load.Samples;
 namespace Redoubt.Load.Reports;
 
 /// <summary>Answers a <see cref="LoadQuery"/> from what the copies have together. Equal files are fetched once.</summary>
-/// <param name="copies">All of the volume's.</param>
 /// <param name="time">The present, and what waiting goes by.</param>
 public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider time)
 {

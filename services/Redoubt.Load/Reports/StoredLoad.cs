@@ -39,7 +39,6 @@ internal sealed class StoredLoad(LoadService.LoadServiceClient storage, string v
     private IOException Failure(Exception e) => new(
         (e as RpcException)?.StatusCode switch
         {
-            StatusCode.Unimplemented => "Storage runs a release without the load history; finish the upgrade.",
             StatusCode.NotFound => $"Storage has no volume {volume}; if it was a branch, it has been deleted or reset.",
             StatusCode.Unavailable or StatusCode.DeadlineExceeded => "No storage copy answers; look at the cluster's status.",
             _ => $"Storage cannot read the load history: {((e as RpcException)?.Status.Detail ?? e.Message).TrimEnd('.')}.",

@@ -3,7 +3,6 @@ using Redoubt.Load.Samples;
 namespace Redoubt.Load.Reports;
 
 /// <summary>The session-seconds of one term, split by a small number: a point of the chart, or a wait.</summary>
-/// <param name="term">Whose they are.</param>
 internal sealed class Tally(Term term)
 {
     private const int Searched = 16;

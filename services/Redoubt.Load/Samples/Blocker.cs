@@ -2,11 +2,9 @@ namespace Redoubt.Load.Samples;
 
 /// <summary>A session at the head of a chain of lock waits.</summary>
 /// <param name="Pid">As SQL shows it; 0 for a prepared transaction, or for several sessions.</param>
-/// <param name="User">Its role.</param>
 /// <param name="Application">Its <c>application_name</c>.</param>
 /// <param name="State">As in <c>pg_stat_activity</c>.</param>
 /// <param name="Query">Its current or last statement.</param>
-/// <param name="Blocked">The statement that waited.</param>
 public readonly record struct Blocker(int Pid, Term User, Term Application, Term State, Term Query, Term Blocked)
 {
     /// <summary>Stands for all that were too rare to keep.</summary>

@@ -6,7 +6,6 @@ namespace Redoubt.Load.Samples;
 internal static class Folding
 {
     /// <summary>Keeps the commonest terms of each kind, and the commonest rows of each second or minute.</summary>
-    /// <param name="minutes">What is folded together.</param>
     /// <param name="terms">Statements that are kept; half as many waits, roles and applications are.</param>
     /// <param name="rows">Rows that are kept in a second, or in a minute without seconds. The others keep only their wait.</param>
     /// <param name="keepsSeconds">False adds up each minute's seconds.</param>

@@ -3,7 +3,6 @@ using System.Numerics;
 namespace Redoubt.Load.Samples;
 
 /// <summary>The samples of one run in one minute: the unit that is sent, stored and merged. Versions of it only grow.</summary>
-/// <param name="Run">Who sampled.</param>
 /// <param name="Number">Minutes since 1970.</param>
 public sealed record Minute(Run Run, long Number)
 {

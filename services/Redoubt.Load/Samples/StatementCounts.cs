@@ -1,7 +1,6 @@
 namespace Redoubt.Load.Samples;
 
 /// <summary>Counters of <c>pg_stat_statements</c>, for the top-level calls of all roles.</summary>
-/// <param name="Database">Its name.</param>
 /// <param name="QueryId"><c>queryid</c>.</param>
 /// <param name="Calls"><c>calls</c>.</param>
 /// <param name="Microseconds"><c>total_exec_time</c>.</param>

@@ -2,7 +2,6 @@ namespace Redoubt.Load.Samples;
 
 /// <summary>A wait, a role, an application, a state or a statement. Its text and its database make its identity.</summary>
 /// <param name="text">Of a statement: without literals.</param>
-/// <param name="database">Where a statement ran.</param>
 /// <param name="queryId">A statement's; 0: it is not known.</param>
 public sealed class Term(string text, string database = "", long queryId = 0) : IEquatable<Term>
 {

@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Unicode;
+using Redoubt.Wal;
 
 namespace Redoubt.Load.Statements;
 
@@ -11,8 +11,8 @@ public static class Literals
 
     /// <summary>A statement on one line, with <c>?</c> for each literal and one entry for each list of them.</summary>
     /// <param name="bytes">As <c>pg_stat_activity</c> shows it, one character for each byte.</param>
-    /// <param name="isLatin1">The database's encoding is LATIN1. Of other encodings than that and UTF8, only ASCII is shown.</param>
-    public static string Remove(string bytes, bool isLatin1 = false)
+    /// <param name="encoding">The database's, as <see cref="ServerEncoding.Of"/> takes it.</param>
+    public static string Remove(string bytes, uint encoding = ServerEncoding.Undeclared)
     {
         var text = new StringBuilder();
         foreach (var token in Collapse(RemoveWords(new SqlScanner(bytes).ReadAll())))
@@ -26,20 +26,12 @@ public static class Literals
             text.Append(token.IsSpaced && text.Length > 0 ? " " : "").Append(token.Text);
         }
 
-        return Decode(text.ToString(), isLatin1);
+        return Decode(text.ToString(), encoding);
     }
 
-    /// <summary>Text from one character for each byte: as UTF-8 if it is that, or else as <paramref name="isLatin1"/> says.</summary>
-    public static string Decode(string bytes, bool isLatin1 = false)
-    {
-        if (Ascii.IsValid(bytes))
-        {
-            return bytes;
-        }
-
-        byte[] raw = Encoding.Latin1.GetBytes(bytes);
-        return isLatin1 && !Utf8.IsValid(raw) ? bytes : Encoding.UTF8.GetString(raw);
-    }
+    /// <summary>Text from one character for each byte.</summary>
+    public static string Decode(string bytes, uint encoding = ServerEncoding.Undeclared) =>
+        ServerEncoding.Of(encoding).GetString(Encoding.Latin1.GetBytes(bytes));
 
     /// <summary>Values that are written as words: TRUE, FALSE, NULL, and those of settings and passwords.</summary>
     private static List<SqlToken> RemoveWords(List<SqlToken> tokens)

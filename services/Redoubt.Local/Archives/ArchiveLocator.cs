@@ -73,7 +73,7 @@ internal sealed class ArchiveLocator : IDisposable
                 choices.Add($"{url}/{other}{how} ({string.Join("; ", local.Union(facts))})");
             }
 
-            throw new CliException($"{url} holds the archives of {there.Count} volumes; name one: {string.Join(", ", choices)}", CliException.WrongUsage);
+            throw CliException.Usage($"{url} holds the archives of {there.Count} volumes", $"name one: {string.Join(", ", choices)}");
         }
         catch (FormatException e)
         {

@@ -46,7 +46,7 @@ internal static class ArchiveRestore
     {
         if (asked is not null && asked != has)
         {
-            throw new CliException($"The source has {what} {has}, not {asked}; write {has}.", CliException.WrongUsage);
+            throw CliException.Usage($"The source has {what} {has}, not {asked}", $"write {has}.");
         }
     }
 

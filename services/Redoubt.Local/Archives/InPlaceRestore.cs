@@ -24,30 +24,30 @@ internal static class InPlaceRestore
             import is { IsSettled: false }, !rejoins && spec?.Peer is not null))
         {
             case InPlace.Obstacle.Peer:
-                throw new CliException($"{name} has a peer, which cannot follow an in-place restore; run ./redoubt up {paths.Options(name)} --peer none first.");
+                throw new CliException($"{name} has a peer, which cannot follow an in-place restore", $"run ./redoubt up {paths.Options(name)} --peer none first.");
             case InPlace.Obstacle.Import:
                 throw new CliException($"{name} has an unfinished {import!.Title()}, and cannot be restored in place; "
                     + $"name a new cluster with --as, or run ./redoubt import cancel {paths.Options(name)} first.");
             case InPlace.Obstacle.NoDatabase:
-                throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
+                throw CliException.Usage($"There is no cluster in {paths.Folder} to restore in place", "leave --in-place out and name a new one with --as.");
             case InPlace.Obstacle.Standby:
-                throw new CliException($"{name} is a standby cluster of {spec!.Follows!.Place} and cannot be restored in place; name a new cluster with --as.", CliException.WrongUsage);
+                throw CliException.Usage($"{name} is a standby cluster of {spec!.Follows!.Place} and cannot be restored in place", "name a new cluster with --as.");
             case InPlace.Obstacle.StillCopying:
-                throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
+                throw new CliException($"{name} is still copying pages from its restore source", $"wait until ./redoubt status {paths.Options(name)} no longer reports that.");
             case InPlace.Obstacle.Branches:
                 await BranchCalls.RequireNoneAsync(paths, name, rejoins ? "rejoin" : "be restored in place", cancellation);
                 break;
         }
 
         return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec!.WithoutUpgrades() with { Term = null, Folders = null, Placements = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
-            : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
+            : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}", "wait until that is done.");
     }
 
     /// <summary>The ancestry of the volume that takes the place of a cluster's.</summary>
     /// <exception cref="CliException">The point is of another major version, and not of the cluster's own past.</exception>
     public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point, bool isOwn) => isOwn || point.Base.PgVersion == before.Postgres
         ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
-        : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
+        : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}", "restore it as a new cluster, with --as.");
 
     /// <summary>Proves the target, stops a cluster, puts it aside, and puts another one in its place.</summary>
     /// <param name="before">The cluster.</param>

@@ -21,7 +21,6 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
 
     /// <summary>A failure before the cluster is put aside withdraws the restore, so that no later start carries it out.</summary>
     /// <param name="write">Writes the restored cluster's files; null: they are there.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task RunAsync(Action<ClusterPaths>? write, CancellationToken cancellation)
     {
         try
@@ -118,7 +117,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
     {
         if (now?.Volume != record.Replaces)
         {
-            throw new CliException($"{record.Name} has got another volume meanwhile; look at it, and repeat the command.");
+            throw new CliException($"{record.Name} has got another volume meanwhile", "look at it, and repeat the command.");
         }
     }
 
@@ -137,7 +136,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
         catch (CliException e)
         {
-            throw new CliException($"{e.Message.TrimEnd('.')}; repair the archive, or name another recovery target.");
+            throw new CliException($"{e.Message.TrimEnd('.')}", "repair the archive, or name another recovery target.");
         }
 
         // That may have taken hours, in which the cluster was in use.
@@ -153,7 +152,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
     {
         if (Mounts.IsMountPoint(paths.Folder))
         {
-            throw new CliException($"{paths.Folder} is a mount point, and cannot be renamed; restore a new cluster, with --as.");
+            throw new CliException($"{paths.Folder} is a mount point, and cannot be renamed", "restore a new cluster, with --as.");
         }
 
         string store = point.Url.StartsWith("file://", StringComparison.OrdinalIgnoreCase) ? point.Url["file://".Length..] : point.Url;
@@ -162,7 +161,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
             if (needed is ['/', ..] && StreamDestination.EntryIn(paths, needed) is not (null or SecretFolder.Name))
             {
                 throw new CliException(
-                    $"{needed} is in the cluster's folder, which an in-place restore renames; restore a new cluster, with --as.");
+                    $"{needed} is in the cluster's folder, which an in-place restore renames", "restore a new cluster, with --as.");
             }
         }
     }

@@ -24,8 +24,8 @@ internal static class MissingArchive
         }
 
         var request = new HistoryRequest(HistoryVerb.Recover) { Command = "./redoubt", ClusterArguments = paths.Options(spec.Name) };
-        throw new CliException(
-            $"{spec.Name} has no archive; name one with --from. {WithoutArchive.Advice(request, point, spec.AppDatabase ?? "postgres")}",
-            CliException.WrongUsage);
+        throw CliException.Usage(
+            $"{spec.Name} has no archive",
+            $"name one with --from. {WithoutArchive.Advice(request, point, spec.AppDatabase ?? "postgres")}");
     }
 }

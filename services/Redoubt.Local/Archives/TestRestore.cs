@@ -32,7 +32,6 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
     private string _state = "";
     private string? _failure;
 
-    /// <param name="archive">What is restored.</param>
     /// <param name="source">The cluster that writes it, whose parameters PostgreSQL gets; null: unknown.</param>
     /// <param name="cancellation">Stops and removes the scratch cluster.</param>
     public static async Task<TestRestoreResult> RunAsync(ArchiveLocator archive, ClusterSpec? source, CancellationToken cancellation)

@@ -89,8 +89,8 @@ internal sealed class BranchCatalog(BranchHost host)
             await ReadAsync();
         }
 
-        return Find(name) ?? throw new CliException(
-            $"{host.Spec.Name} has no branch {UserText.Quote(name)}; ./redoubt branch list {host.Options} lists them.");
+        return Find(name) ?? throw CliException.NotFound(
+            $"{host.Spec.Name} has no branch {UserText.Quote(name)}", $"./redoubt branch list {host.Options} lists them.");
     }
 
     /// <summary>Closes a branch until the lock is released; from then on the new cluster's files keep it closed.</summary>
@@ -133,7 +133,6 @@ internal sealed class BranchCatalog(BranchHost host)
     }
 
     /// <summary>The result, unless it is a failure.</summary>
-    /// <param name="result">Of a call.</param>
     /// <param name="whenOpen">What to tell the user if the outcome is open.</param>
     /// <exception cref="CliException">It is.</exception>
     public CallResult Require(CallResult result, string whenOpen) => result.Error is not { } error ? result

@@ -25,8 +25,9 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         string name = request.Name!;
         if (catalog.Find(name) is not null)
         {
-            throw new CliException($"{host.Spec.Name} has a branch {name} already; choose another name, or start it afresh with "
-                + $"./redoubt branch reset {name} {host.Options}");
+            throw CliException.AlreadyExists(
+                $"{host.Spec.Name} has a branch {name} already",
+                $"choose another name, or start it afresh with ./redoubt branch reset {name} {host.Options}");
         }
 
         var parent = request.From is not { } from || (from == host.Spec.Name && catalog.Find(from) is null)
@@ -122,7 +123,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         if (catalog.IsUndecided(branch.Name))
         {
             throw new CliException(
-                $"Branch {branch.Name} is closed, because {BranchCatalog.OpenReset}; see ./redoubt status {host.Options}");
+                $"Branch {branch.Name} is closed, because {BranchCatalog.OpenReset}", $"see ./redoubt status {host.Options}");
         }
 
         return catalog.DetachedInto(branch.Volume) is not { } cluster ? branch : throw new CliException(
@@ -195,9 +196,8 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         else if (at is { UnixUs: null, Snapshot: { } unknown })
         {
             string remedy = parent is null ? $"./redoubt snapshot list {host.Options} lists the snapshots" : "a branch has no snapshots";
-            throw new CliException(
-                $"--at {UserText.Quote(unknown)} is no LSN, past time or snapshot of {parent?.Name ?? host.Spec.Name}; {remedy}.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"--at {UserText.Quote(unknown)} is no LSN, past time or snapshot of {parent?.Name ?? host.Spec.Name}", $"{remedy}.");
         }
     }
 

@@ -6,6 +6,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
@@ -25,7 +26,6 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
     /// <summary>Writes all files, and says how the process is started.</summary>
-    /// <param name="record">The branch's.</param>
     /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
@@ -34,10 +34,10 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         IssueCertificates();
         WriteSettings(record.SleepAfterMs);
         string passwordFile = host.Folder.PasswordFile(branch.Volume);
-        BranchFolder.WritePrivate(passwordFile, record.Password);
-        BranchFolder.WritePrivate(passwordFile + ClusterLogins.PassFileExtension, ClusterLogins.PassLine(_ownRoles[0], record.Password));
-        BranchFolder.WritePrivate(In("app-password"), record.AppPassword);
-        BranchFolder.WritePrivate(In("scripts.json"), new BranchScripts(record.Scripts).ToJson());
+        WholeFile.Replace(passwordFile, record.Password);
+        WholeFile.Replace(passwordFile + ClusterLogins.PassFileExtension, ClusterLogins.PassLine(_ownRoles[0], record.Password));
+        WholeFile.Replace(In("app-password"), record.AppPassword);
+        WholeFile.Replace(In("scripts.json"), new BranchScripts(record.Scripts).ToJson());
         var primary = host.Processes()[^1].Is;
         int[] ports = FreePorts.Take(2);
         string name = BranchCompute.NameOf(branch.Name), http = $"127.0.0.1:{ports[0]}";
@@ -85,9 +85,9 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public void WriteSettings(long sleepAfterMs)
     {
         string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
-        ClusterFiles.Replace(In("parameters.conf"), parameters);
+        WholeFile.Replace(In("parameters.conf"), parameters);
         var stored = host.Stored;
-        ClusterFiles.Replace(In("pg_hba.conf"), stored.Hba + LocalAuth.Rules(stored, _ownRoles));
+        WholeFile.Replace(In("pg_hba.conf"), stored.Hba + LocalAuth.Rules(stored, _ownRoles));
         var gateway = host.Gateway()?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
 
         // A branch pools as its cluster does, and has no replicas.
@@ -100,7 +100,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
             ClientAddress = gateway[Variables.Listen],
             Volume = host.Spec.GatewayVolume?.ToString("D"),
         };
-        ClusterFiles.Replace(In("gateway.json"), settings.ToJson());
+        WholeFile.Replace(In("gateway.json"), settings.ToJson());
     }
 
     /// <summary>Makes or renews the certificates. The server's is not for <c>localhost</c>, so it cannot pass for the parent's.</summary>
@@ -116,7 +116,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         var (now, lifetime) = (DateTimeOffset.UtcNow, CertificateAuthority.Lifetime);
         string? gateway = host.Spec.GatewayVolume?.ToString("D");
         Write("tls", authority.IssueForBranch(ClusterPaths.ComputeRole, branch.Volume, host.Root, now, lifetime, gateway));
-        BranchFolder.WritePrivate(In(TlsIdentity.AuthoritiesFile), trusted);
+        WholeFile.Replace(In(TlsIdentity.AuthoritiesFile), trusted);
         Write("server", authority.IssueForHosts([$"{branch.Name}.branch.localhost"], now, lifetime));
 
         void Write(string folder, IssuedCertificate issued) =>

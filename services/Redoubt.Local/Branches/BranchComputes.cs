@@ -79,7 +79,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
             string logs = $"./redoubt logs {BranchCompute.NameOf(branch.Name)} {host.Options}";
             if (compute.Failure is { } failure)
             {
-                throw new CliException($"Branch {branch.Name} cannot start: {failure.TrimEnd('.')}; see {logs}");
+                throw new CliException($"Branch {branch.Name} cannot start: {failure.TrimEnd('.')}", $"see {logs}");
             }
 
             if (compute.Process is not { } process)
@@ -97,7 +97,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
                 && compute.Process is not null)
             {
                 throw new CliException(
-                    $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {host.Options}");
+                    $"{process.Is.Name} is stopped", $"start it with ./redoubt drill start {process.Is.Name} {host.Options}");
             }
 
             // A script may take any time, so only a missing quorum ends the wait.

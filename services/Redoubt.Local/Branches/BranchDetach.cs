@@ -27,7 +27,7 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
     public async Task<Branch> BeginAsync(DetachTarget target)
     {
         var branch = changes.RequireOpen(
-            Branch ?? throw new CliException("The branch has just been reset or deleted; run the command again."));
+            Branch ?? throw new CliException("The branch has just been reset or deleted", "run the command again."));
         var (paths, of) = (new ClusterPaths(target.Folder), host.Stored);
         SnapshotRestore.RequireNew(target.Name, paths);
         SnapshotRestore.RequireUnusedName(host.Paths, of, target.Name);

@@ -8,10 +8,6 @@ namespace Redoubt.Local.Branches;
 
 /// <summary>What the branches use of their cluster's supervisor.</summary>
 /// <param name="Spec">The cluster as it was started.</param>
-/// <param name="Paths">Where it is.</param>
-/// <param name="Spawner">Starts processes.</param>
-/// <param name="Status">Asks them.</param>
-/// <param name="Client">Calls storage.</param>
 /// <param name="Processes">Storage in index order, then the primary, as they are now.</param>
 /// <param name="Gateway">The gateway, if there is one now.</param>
 /// <param name="StartGateway">Starts one beside the running primary.</param>
@@ -52,7 +48,8 @@ internal sealed record BranchHost(
         if (Spec.Copies - down.Count < Spec.WriteQuorum)
         {
             throw new CliException($"Branches need {Plural.Of(Spec.WriteQuorum, "copy", "copies")}, and "
-                + $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down; see ./redoubt status {Options}");
+                + $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down",
+                $"see ./redoubt status {Options}");
         }
     }
 }

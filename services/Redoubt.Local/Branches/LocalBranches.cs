@@ -63,7 +63,6 @@ internal sealed class LocalBranches : IAsyncDisposable
     /// <summary>Null while there is no branch.</summary>
     public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
 
-    /// <param name="request">What is asked.</param>
     /// <param name="hasLeft">Whether the command that asks has ended.</param>
     /// <exception cref="CliException">It cannot be done; the message says why.</exception>
     public async Task<BranchAnswer> HandleAsync(BranchRequest request, Func<bool>? hasLeft = null)
@@ -187,7 +186,7 @@ internal sealed class LocalBranches : IAsyncDisposable
             notice = $"No branch accepts connections now, because {problem}; see ./redoubt status {_host.Options}";
         }
 
-        return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice, KnowsBackups = true };
+        return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice };
     }
 
     /// <returns>What to tell the user; null: there was one.</returns>

@@ -56,7 +56,7 @@ internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes
         }
         catch (CliException e)
         {
-            return computes.FailureOf(trial.Volume) ?? e.Message.Split("; see ")[0];
+            return computes.FailureOf(trial.Volume) ?? e.Cause;
         }
     }
 

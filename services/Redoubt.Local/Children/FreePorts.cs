@@ -29,6 +29,6 @@ internal static partial class FreePorts
             }
         }
 
-        throw new CliException($"Port {wanted} and the hundred after it are in use; choose another one with {option}.");
+        throw new CliException($"Port {wanted} and the hundred after it are in use", $"choose another one with {option}.");
     }
 }

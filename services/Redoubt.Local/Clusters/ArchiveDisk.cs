@@ -7,7 +7,6 @@ namespace Redoubt.Local.Clusters;
 /// The file system of a <c>file://</c> archive. Storage that starts while it is not mounted finds an emptied store, and writes a
 /// new archive into the mount point, where the disk hides it afterwards.
 /// </summary>
-/// <param name="Folder">The archive's folder.</param>
 /// <param name="MountPoint">Where its file system was mounted when the cluster first started with that folder.</param>
 public sealed record ArchiveDisk(string Folder, string MountPoint)
 {

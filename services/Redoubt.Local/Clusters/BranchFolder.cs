@@ -14,7 +14,6 @@ namespace Redoubt.Local.Clusters;
 internal sealed class BranchFolder(ClusterPaths paths)
 {
     private const string Unlisted = "unlisted";
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>False for a cluster that has never had a branch.</summary>
     public bool Exists => Directory.Exists(paths.Branches);
@@ -58,7 +57,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     public void Write(string volume, BranchRecord record)
     {
         _ = UserFolders.CreateInside(paths.Branches);
-        WritePrivate(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
+        WholeFile.Replace(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
         NativeIo.SyncDirectory(paths.Branches);
     }
 
@@ -117,7 +116,7 @@ internal sealed class BranchFolder(ClusterPaths paths)
     /// <summary>Notes durably that a branch is closed for the cluster that copies it.</summary>
     public void MarkDetaching(string volume, string cluster)
     {
-        WritePrivate(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
+        WholeFile.Replace(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
         NativeIo.SyncDirectory(paths.Branches);
     }
 
@@ -164,21 +163,6 @@ internal sealed class BranchFolder(ClusterPaths paths)
                 Folders.Delete(folder);
             }
         }
-    }
-
-    /// <summary>Writes a file that only its owner can read, whole or not at all.</summary>
-    public static void WritePrivate(string path, string text, bool isDurable = false)
-    {
-        string temporary = path + ".new";
-        File.Delete(temporary);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
-        using (var file = new FileStream(temporary, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text));
-            file.Flush(isDurable);
-        }
-
-        File.Move(temporary, path, overwrite: true);
     }
 
     private static bool IsVolume(string name) => Guid.TryParseExact(name, "D", out _);

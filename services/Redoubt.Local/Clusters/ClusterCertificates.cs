@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Clusters;
@@ -80,9 +81,9 @@ internal static class ClusterCertificates
     /// <summary>Puts a process's files into its folder, each whole or not at all.</summary>
     public static void Write(string folder, IssuedCertificate issued, string trusted)
     {
-        Replace(Path.Combine(folder, TlsIdentity.AuthoritiesFile), trusted);
-        Replace(Path.Combine(folder, TlsIdentity.KeyFile), issued.Key);
-        Replace(Path.Combine(folder, TlsIdentity.CertificateFile), issued.Certificate);
+        WholeFile.Replace(Path.Combine(folder, TlsIdentity.AuthoritiesFile), trusted);
+        WholeFile.Replace(Path.Combine(folder, TlsIdentity.KeyFile), issued.Key);
+        WholeFile.Replace(Path.Combine(folder, TlsIdentity.CertificateFile), issued.Certificate);
     }
 
     private static CertificateAuthority Authority(ClusterPaths paths, DateTimeOffset now, bool isDown)
@@ -99,8 +100,8 @@ internal static class ClusterCertificates
         }
 
         var made = CertificateAuthority.Create("Redoubt", now, CertificateAuthority.AuthorityLifetime);
-        Replace(paths.AuthorityKey, made.Key);
-        Replace(paths.AuthorityCertificate, made.Certificate);
+        WholeFile.Replace(paths.AuthorityKey, made.Key);
+        WholeFile.Replace(paths.AuthorityCertificate, made.Certificate);
         return CertificateAuthority.Load(made.Certificate, made.Key);
     }
 
@@ -121,17 +122,5 @@ internal static class ClusterCertificates
         {
             return false;
         }
-    }
-
-    private static void Replace(string path, string text)
-    {
-        string temporary = path + ".new";
-        File.Delete(temporary);
-        using (var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
-        {
-            file.Write(System.Text.Encoding.UTF8.GetBytes(text));
-        }
-
-        File.Move(temporary, path, overwrite: true);
     }
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Postgres;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -29,12 +30,12 @@ internal static class ClusterFiles
     /// <returns>The SHA-256 of the parameters file, by which an agent's status says that it has judged parameters and rules.</returns>
     public static string WriteConfiguration(ClusterSpec spec, ClusterPaths paths, bool imports = false)
     {
-        Replace(paths.Declared, spec.Declared ?? "{}");
-        Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
+        WholeFile.Replace(paths.Declared, spec.Declared ?? "{}");
+        WholeFile.Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
         string rules = spec.Hba + LocalAuth.Rules(spec);
-        Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + rules);
+        WholeFile.Replace(paths.Hba, (imports || new ImportFolder(paths).NeedsLogical ? Subscribers : "") + rules);
         string parameters = ParametersFile.Write(ParametersOf(spec, paths, imports)) + $"# with pg_hba.conf {Hash(rules)}\n";
-        Replace(paths.Parameters, parameters);
+        WholeFile.Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }
 
@@ -62,12 +63,4 @@ internal static class ClusterFiles
     }
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-
-    /// <summary>Writes a file whole or not at all.</summary>
-    public static void Replace(string path, string text)
-    {
-        string temporary = path + ".new";
-        File.WriteAllText(temporary, text);
-        File.Move(temporary, path, overwrite: true);
-    }
 }

@@ -19,14 +19,14 @@ internal static partial class ClusterFolder
     {
         if (Path.GetDirectoryName(paths.Folder) == RepositoryLayout.Home && HomeFolder().IsMatch(Path.GetFileName(paths.Folder)))
         {
-            throw new CliException($"Redoubt keeps programs in {paths.Folder}; choose another name with --name.", CliException.WrongUsage);
+            throw CliException.Usage($"Redoubt keeps programs in {paths.Folder}", "choose another name with --name.");
         }
 
         if (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).FirstOrDefault(IsInUse) is { } entry)
         {
-            throw new CliException(
-                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)}); choose an empty folder with --dir.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)})",
+                "choose an empty folder with --dir.");
         }
 
         new SecretFolder(paths).DeleteIfOrphaned();

@@ -124,7 +124,7 @@ public sealed partial record ClusterPaths(string Folder)
         }
         catch (TlsFilesException e)
         {
-            throw new CliException($"{e.Message}; run this as the user who ran ./redoubt up");
+            throw new CliException($"{e.Message}", "run this as the user who ran ./redoubt up");
         }
     }
 
@@ -156,6 +156,11 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>What names this cluster on the command line, for hints: the folder too, where the name alone would mean another one.</summary>
     public string Options(string name) => Folder == Of(name, null).Folder ? $"--name {name}" : $"--name {name} --dir {UserText.ShellWord(Folder)}";
 
+    /// <exception cref="CliException">There is no cluster in the folder, or its file is damaged.</exception>
+    public ClusterSpec RequireSpec() => ClusterSpec.Load(Spec) ?? throw NoCluster();
+
+    public CliException NoCluster() => CliException.NotFound($"There is no cluster in {Folder}", "make one with ./redoubt up");
+
     /// <summary>The other clusters in the home and beside this one.</summary>
     public IEnumerable<ClusterPaths> Neighbours() => new[] { RepositoryLayout.Home, Path.GetDirectoryName(Folder) }.Distinct()
         .Where(Directory.Exists).SelectMany(parent => Directory.EnumerateDirectories(parent!)).Select(folder => new ClusterPaths(folder))
@@ -167,7 +172,7 @@ public sealed partial record ClusterPaths(string Folder)
     {
         if (!NamePattern().IsMatch(name))
         {
-            throw new CliException($"{UserText.Quote(name)} is not a valid cluster name; use lower-case letters, digits and '-', at most 40.", CliException.WrongUsage);
+            throw CliException.Usage($"{UserText.Quote(name)} is not a valid cluster name", "use lower-case letters, digits and '-', at most 40.");
         }
 
         return new ClusterPaths(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder ?? Path.Combine(RepositoryLayout.Home, name))));

@@ -311,7 +311,8 @@ public sealed record ClusterSpec
     }
 
     /// <summary>Writes cluster.json, whole or not at all.</summary>
-    public void Save(string file) => DurableFile.Replace(file, JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec));
+    public void Save(string file) =>
+        WholeFile.Replace(file, JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec), isDurable: true);
 
     /// <summary>Checks what a person may have chosen.</summary>
     /// <exception cref="CliException">A choice that does not exist.</exception>

@@ -1,4 +1,5 @@
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -14,7 +15,7 @@ internal static class DrillToken
         if (!File.Exists(FilePath))
         {
             string own = $"{FilePath}.{Path.GetRandomFileName()}";
-            BranchFolder.WritePrivate(own, ClusterLogins.NewPassword(), isDurable: true);
+            WholeFile.Replace(own, ClusterLogins.NewPassword(), isDurable: true);
             try
             {
                 File.Move(own, FilePath, overwrite: false);

@@ -37,7 +37,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         if (spec.StoragePool is { } folder && new PoolOwners(new(folder)) is var wanted && wanted.Of(spec.Volume) is { } twin
             && twin.OwnerId != Id && wanted.IsStored(spec.Volume))
         {
-            throw new CliException($"{paths.Folder} has the same volume as {twin.Owner}, which is in that storage pool; choose another.");
+            throw new CliException($"{paths.Folder} has the same volume as {twin.Owner}, which is in that storage pool", "choose another.");
         }
 
         RequireNewest();

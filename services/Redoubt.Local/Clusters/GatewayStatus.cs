@@ -13,8 +13,6 @@ internal static class GatewayStatus
 
     /// <summary>Adds the process and its URI. Without it a cluster that is awake is degraded, and one that sleeps is unavailable.</summary>
     /// <param name="status">Without the gateway.</param>
-    /// <param name="gateway">The process.</param>
-    /// <param name="report">What it has answered.</param>
     public static ClusterStatus Add(ClusterStatus status, ClusterStatus.Member gateway, GatewayReport? report)
     {
         var primary = status.Processes[0];

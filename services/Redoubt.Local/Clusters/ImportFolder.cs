@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Redoubt.Control.Imports;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
@@ -64,7 +65,7 @@ internal sealed class ImportFolder(ClusterPaths paths)
         }
         else if (text != SecretFolder.Read(file))
         {
-            BranchFolder.WritePrivate(file, text, isDurable: true);
+            WholeFile.Replace(file, text, isDurable: true);
         }
     }
 }

@@ -7,11 +7,8 @@ namespace Redoubt.Local.Clusters;
 /// An unfinished in-place restore (docs/decisions/0232). It is a file of the restored cluster, whose folder is prepared beside the
 /// cluster's and then takes its place. So the names of the folders tell how far the restore has come.
 /// </summary>
-/// <param name="Format">Of the file.</param>
-/// <param name="Name">The cluster's.</param>
 /// <param name="Replaces">The volume that it had.</param>
 /// <param name="Kept">Name and folder name of the stopped cluster that keeps that volume.</param>
-/// <param name="Lsn">The recovery target.</param>
 /// <param name="Request">The archive and the target as they were typed, by which a repeated command is recognized.</param>
 internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, string Kept, string Lsn, string Request)
 {
@@ -58,7 +55,7 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
         }
 
         NativeIo.SyncDirectory(prepared.Folder);
-        BranchFolder.WritePrivate(FileOf(prepared), JsonSerializer.Serialize(this, FileJson.Indented.InPlaceRecord), isDurable: true);
+        WholeFile.Replace(FileOf(prepared), JsonSerializer.Serialize(this, FileJson.Indented.InPlaceRecord), isDurable: true);
         NativeIo.SyncDirectory(prepared.Folder);
         NativeIo.SyncDirectory(Path.GetDirectoryName(prepared.Folder)!);
     }

@@ -4,12 +4,8 @@ namespace Redoubt.Local.Clusters;
 
 /// <summary>A volume that a cluster had before a major upgrade or a rollback. It is kept for as long as one of its snapshots is.</summary>
 /// <param name="Volume">Its id. This and the next six are as they were in the <see cref="ClusterSpec"/>.</param>
-/// <param name="Postgres">Its major version.</param>
-/// <param name="VolumeFolder">Where it is.</param>
 /// <param name="Folders">The disks that have replaced earlier ones.</param>
 /// <param name="PageCopies">Copies that hold each page; null: all.</param>
-/// <param name="PageShards">Its shards.</param>
-/// <param name="Fork">Its ancestry.</param>
 /// <param name="Snapshots">Oldest first. The last one is its last state.</param>
 public sealed record KeptVolume(
     Guid Volume, int Postgres, string? VolumeFolder, IReadOnlyDictionary<string, string>? Folders, int? PageCopies, int PageShards,

@@ -19,11 +19,10 @@ internal static class LocalAuth
     {
         null or "" or Password => spec with { Trusts = false },
         Trust => spec with { Trusts = true },
-        var other => throw new CliException($"{Variable} is {UserText.Quote(other)}; use {Password} or {Trust}.", CliException.WrongUsage),
+        var other => throw CliException.Usage($"{Variable} is {UserText.Quote(other)}", $"use {Password} or {Trust}."),
     };
 
     /// <summary>The lines of pg_hba.conf that follow the manifest's.</summary>
-    /// <param name="spec">The cluster.</param>
     /// <param name="ownRoles">Those that a branch gives passwords of their own, which it always asks for.</param>
     public static string Rules(ClusterSpec spec, params string[] ownRoles)
     {

@@ -46,7 +46,7 @@ public static class LocalDatabase
         var uri = new System.Uri(text);
         if (uri.Query.Length > 0)
         {
-            throw new CliException("The cluster was started by a release whose branches have no port; restart it with down and up.");
+            throw new CliException("The cluster was started by a release whose branches have no port", "restart it with down and up.");
         }
 
         string[] login = [.. uri.UserInfo.Split(':').Select(part => UnescapeDataString(part))];

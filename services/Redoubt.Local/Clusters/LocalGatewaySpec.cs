@@ -27,9 +27,8 @@ public sealed record LocalGatewaySpec(int Port, long? SleepAfterMs = null, bool 
     {
         if (LoginPolicy.UnmetOf(cluster.Parameters.Keys) is { } parameter)
         {
-            throw new CliException(
-                $"A gateway, which branches and sleep need too, cannot apply {parameter}; remove that parameter with up -f.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"A gateway, which branches and sleep need too, cannot apply {parameter}", "remove that parameter with up -f.");
         }
     }
 }

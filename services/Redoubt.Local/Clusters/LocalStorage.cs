@@ -22,10 +22,18 @@ internal static class LocalStorage
         }
         catch (RpcException e)
         {
-            throw StorageClient.IsRefusal(e) ? Refusal(e.Status.Detail) : new CliException(
-                $"The storage of {cluster} does not answer ({e.Reason()}); see ./redoubt status {options}");
+            throw StorageClient.IsRefusal(e) ? Refusal(e.Status.Detail, CodeOf(e.Refusal())) : new CliException(
+                $"The storage of {cluster} does not answer ({e.Reason()})", $"see ./redoubt status {options}");
         }
     }
 
-    public static CliException Refusal(string words) => new($"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}.");
+    public static CliException Refusal(string words, FailureCode code = FailureCode.Failed) =>
+        new($"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}.", null, code);
+
+    private static FailureCode CodeOf(Refusal refusal) => refusal switch
+    {
+        Protocol.Refusal.NoSnapshot => FailureCode.NotFound,
+        Protocol.Refusal.Taken => FailureCode.AlreadyExists,
+        _ => FailureCode.Failed,
+    };
 }

@@ -3,8 +3,6 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>What a pool's node is started from. A restart names it, because the pool's supervisor may be of an older build.</summary>
-/// <param name="Program">The storage service.</param>
-/// <param name="DotnetRoot">Its runtime.</param>
 /// <param name="Copy">The <see cref="ProgramCopy"/> that has it; null in a checkout.</param>
 internal sealed record NodeBuild(string Program, string DotnetRoot, string? Copy)
 {

@@ -37,7 +37,7 @@ internal sealed partial class PoolJson : JsonSerializerContext
     public static void Write<T>(string path, T value, JsonTypeInfo<T> type)
     {
         string folder = Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName;
-        BranchFolder.WritePrivate(path, JsonSerializer.Serialize(value, type), isDurable: true);
+        WholeFile.Replace(path, JsonSerializer.Serialize(value, type), isDurable: true);
         NativeIo.SyncDirectory(folder);
     }
 }

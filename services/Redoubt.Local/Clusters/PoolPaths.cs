@@ -42,9 +42,8 @@ internal sealed partial record PoolPaths(string Folder)
     /// <exception cref="CliException">The name cannot be a pool's.</exception>
     public static PoolPaths Of(string name, string? folder) => NamePattern().IsMatch(name) && name != None
         ? In(folder ?? Path.Combine(RepositoryLayout.Home, name + Suffix))
-        : throw new CliException(
-            $"{UserText.Quote(name)} is not a valid pool name; use lower-case letters, digits and '-', at most 40, and not {None}.",
-            CliException.WrongUsage);
+        : throw CliException.Usage(
+            $"{UserText.Quote(name)} is not a valid pool name", $"use lower-case letters, digits and '-', at most 40, and not {None}.");
 
     /// <summary>The inverse of <see cref="Title"/>.</summary>
     public static PoolPaths Parse(string title) => title.Contains('/') ? In(title) : Of(title, null);
@@ -62,11 +61,11 @@ internal sealed partial record PoolPaths(string Folder)
     /// <exception cref="CliException">There is no pool, or it cannot be read.</exception>
     public PoolSpec Load() => PoolJson.Read(Spec, PoolJson.Default.PoolSpec) switch
     {
-        null => throw new CliException($"There is no storage pool in {Folder}; make one with ./redoubt storage-pool up {Options}"),
+        null => throw CliException.NotFound($"There is no storage pool in {Folder}", $"make one with ./redoubt storage-pool up {Options}"),
         { Format: not PoolSpec.CurrentFormat } newer =>
-            throw new CliException($"{Spec} has format {newer.Format}; use the release that wrote it."),
+            throw new CliException($"{Spec} has format {newer.Format}", "use the release that wrote it."),
         { Folder: { } home } when home != Folder && Real(home) != Real(Folder) => throw new CliException(
-            $"{Folder} was copied or moved from {home}, and has that pool's ports and certificates; put it there, or delete it."),
+            $"{Folder} was copied or moved from {home}, and has that pool's ports and certificates", "put it there, or delete it."),
         var spec => spec,
     };
 
@@ -96,7 +95,7 @@ internal sealed partial record PoolPaths(string Folder)
             }
         }
 
-        throw new CliException($"Another process is using the storage pool in {Folder}; repeat the command.");
+        throw new CliException($"Another process is using the storage pool in {Folder}", "repeat the command.");
     }
 
     private static PoolPaths In(string folder) => new(Real(folder));

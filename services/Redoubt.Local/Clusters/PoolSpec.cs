@@ -1,8 +1,6 @@
 namespace Redoubt.Local.Clusters;
 
 /// <summary>What a local storage pool is: its <c>pool.json</c>.</summary>
-/// <param name="Format">Of the file.</param>
-/// <param name="Name">For messages.</param>
 /// <param name="Id">Its certificates and its nodes' disks have it.</param>
 /// <param name="Overcommit">The quotas on a node may add up to so many times its disk.</param>
 /// <param name="Nodes">Removed ones stay listed, so no name is used twice.</param>

@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Control.Restores;
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Clusters;
@@ -87,8 +88,6 @@ internal static class RestoreFiles
             return;
         }
 
-        string temporary = restored.Restore + ".new";
-        File.WriteAllBytes(temporary, text);
-        File.Move(temporary, restored.Restore, overwrite: true);
+        WholeFile.Replace(restored.Restore, text);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class SecretFolder(ClusterPaths paths)
         _ = UserFolders.CreatePrivate(paths.Folder);
         _ = Directory.CreateDirectory(Root, OwnerOnly);
         string folder = Directory.CreateDirectory(Path.GetDirectoryName(file)!, OwnerOnly).FullName;
-        BranchFolder.WritePrivate(file, text, isDurable: text.Length > 0);
+        WholeFile.Replace(file, text, isDurable: text.Length > 0);
         for (; text.Length > 0 && folder.Length >= paths.Folder.Length; folder = Path.GetDirectoryName(folder)!)
         {
             NativeIo.SyncDirectory(folder);

@@ -79,7 +79,7 @@ internal static class StreamDestination
 
         if (File.Exists(Path.Combine(folder, LengthsFile)))
         {
-            throw new CliException($"The folder {folder} holds the events of an earlier stream; remove it, or choose another one.");
+            throw new CliException($"The folder {folder} holds the events of an earlier stream", "remove it, or choose another one.");
         }
 
         string existing = folder;
@@ -101,7 +101,7 @@ internal static class StreamDestination
         {
             string why = !Directory.Exists(existing) ? e.Message
                 : e is IOException ? $"no file can be made in {existing}" : "permission denied";
-            throw new CliException($"The folder {folder} cannot be written ({why}); choose another one with --to.");
+            throw new CliException($"The folder {folder} cannot be written ({why})", "choose another one with --to.");
         }
     }
 
@@ -142,7 +142,7 @@ internal static class StreamDestination
         if (problems.All(problem => problem is not null))
         {
             throw new CliException(
-                $"No Kafka broker takes a connection ({string.Join("; ", problems)}); start one, or correct the address.");
+                $"No Kafka broker takes a connection ({string.Join("; ", problems)})", "start one, or correct the address.");
         }
     }
 

@@ -113,7 +113,6 @@ internal sealed class StreamFolder(ClusterPaths paths)
     }
 
     /// <summary>Changes a stream durably.</summary>
-    /// <param name="record">What it is now.</param>
     /// <param name="secrets">All of its credentials; null: they stay.</param>
     public void Write(StreamRecord record, IReadOnlyDictionary<string, string>? secrets = null) =>
         WriteInto(Of(record.Definition.Name), record, secrets);
@@ -160,13 +159,13 @@ internal sealed class StreamFolder(ClusterPaths paths)
         string hidden = Directory.CreateDirectory(Path.Combine(folder, SecretsName), OwnerOnly).FullName;
         foreach (var (file, text) in secrets ?? new Dictionary<string, string>())
         {
-            BranchFolder.WritePrivate(Path.Combine(hidden, file), text, isDurable: true);
+            WholeFile.Replace(Path.Combine(hidden, file), text, isDurable: true);
         }
 
         NativeIo.SyncDirectory(hidden);
         record = record with { Format = StreamFormats.Of(record.Definition) };
         string json = JsonSerializer.Serialize(record, FileJson.Indented.StreamRecord);
-        BranchFolder.WritePrivate(Path.Combine(folder, RecordName), json, isDurable: true);
+        WholeFile.Replace(Path.Combine(folder, RecordName), json, isDurable: true);
         NativeIo.SyncDirectory(folder);
 
         // Last: until here the earlier definition may need them.

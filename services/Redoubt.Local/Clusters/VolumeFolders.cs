@@ -16,7 +16,7 @@ internal static class VolumeFolders
     /// <summary>Lets <see cref="Sweep"/> delete a volume once <c>cluster.json</c> no longer names it.</summary>
     public static void Release(ClusterPaths volume)
     {
-        BranchFolder.WritePrivate(OrderOf(volume), "", isDurable: true);
+        WholeFile.Replace(OrderOf(volume), "", isDurable: true);
         File.Delete(volume.VolumeMarker);
         NativeIo.SyncDirectory(volume.VolumeFiles);
     }
@@ -32,8 +32,6 @@ internal static class VolumeFolders
     /// Deletes the caches of earlier volumes, and the volumes that the spec does not name after their <see cref="Release"/>. A file
     /// that is missing or outdated destroys nothing.
     /// </summary>
-    /// <param name="paths">The cluster.</param>
-    /// <param name="spec">What it is.</param>
     /// <param name="spared">The folder of a volume that is being made.</param>
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static void Sweep(ClusterPaths paths, ClusterSpec spec, string? spared = null)

@@ -29,7 +29,7 @@ internal static class AwakeHold
                 await session.DisposeAsync();
                 if (!e.IsTransient || clock.Elapsed > Deadline)
                 {
-                    throw new CliException($"The primary of {status.Name} accepts no session ({e.Message}); see ./redoubt status.");
+                    throw new CliException($"The primary of {status.Name} accepts no session ({e.Message})", "see ./redoubt status.");
                 }
             }
         }

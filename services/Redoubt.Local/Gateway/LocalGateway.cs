@@ -4,14 +4,13 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Gateway;
 
 /// <summary>The gateway process of a running cluster, which may come and go, and the file that tells every compute of it.</summary>
 /// <param name="cluster">The cluster as it was started: its volume, and whether it uses TLS.</param>
-/// <param name="paths">Where it is.</param>
 /// <param name="postgresPort">The primary's, which may not listen yet.</param>
-/// <param name="spawner">Starts the process.</param>
 internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int postgresPort, Spawner spawner) : IAsyncDisposable
 {
     /// <summary>Of the process, its log, its folder and its certificate.</summary>
@@ -72,7 +71,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
             PoolQueueTimeoutMs = wanted.PoolQueueTimeoutMs,
             Reads = wanted.Reads,
         };
-        ClusterFiles.Replace(paths.Gateway, settings.ToJson());
+        WholeFile.Replace(paths.Gateway, settings.ToJson());
     }
 
     /// <summary>Writes the file for the computes of the volume that a major upgrade has made. The process goes on as it is.</summary>

@@ -9,9 +9,7 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Gateway;
 
 /// <summary>One <see cref="SleepRequest"/>, sent by signal, and the wait for its outcome (docs/internals/sleep.md).</summary>
-/// <param name="cluster">The cluster's name.</param>
 /// <param name="primary">The process that is the primary now.</param>
-/// <param name="status">Asks it.</param>
 internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary, StatusReader status)
     : IPlatform<SleepRequest.View, SleepRequest.Step>
 {
@@ -61,7 +59,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
 
             if (reason is not null)
             {
-                throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}; try again later.");
+                throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}", "try again later.");
             }
         }
     }
@@ -100,11 +98,11 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
                 break;
             case var _ when _goal == SleepRequest.Goal.Wake && _clock.Elapsed > Deadline:
                 string why = _seen.Report?.Message is [_, ..] message ? $" ({message})" : "";
-                throw new CliException($"{cluster} did not wake within {Deadline.TotalSeconds:0} s{why}; see ./redoubt status.");
+                throw new CliException($"{cluster} did not wake within {Deadline.TotalSeconds:0} s{why}", "see ./redoubt status.");
             case var _ when _goal != SleepRequest.Goal.Wake
                 && (_clock.Elapsed > Deadline || (_seen.Report is null && !await primary().IsKeptAliveAsync())):
                 string state = _seen.Report?.State ?? primary().State;
-                throw new CliException($"{cluster} does not go to sleep: {primary().Is.Name} is {state}; see ./redoubt status.");
+                throw new CliException($"{cluster} does not go to sleep: {primary().Is.Name} is {state}", "see ./redoubt status.");
             default:
                 await Task.Delay(PollInterval, cancellation);
                 break;

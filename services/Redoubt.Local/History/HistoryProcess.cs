@@ -95,18 +95,8 @@ internal static class HistoryProcess
             + (request.Writes ? $"{request.Advice("history")} shows whether the change was made." : "run the command again."));
     }
 
-    private static async Task<HistoryLaunch> AskAsync(ClusterPaths paths, CancellationToken cancellation)
-    {
-        try
-        {
-            return (await ControlClient.AskAsync(paths, new ControlRequest(HistoryEnvironment.Mode), cancellation)).History!;
-        }
-        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
-        {
-            // An earlier supervisor takes the word for a drill.
-            throw new CliException("The cluster runs a release without history commands; restart it with down and up.");
-        }
-    }
+    private static async Task<HistoryLaunch> AskAsync(ClusterPaths paths, CancellationToken cancellation) =>
+        (await ControlClient.AskAsync(paths, new ControlRequest(HistoryEnvironment.Mode), cancellation)).History!;
 
     private static async Task TellAsync(Process process, HistoryRequest request)
     {

@@ -6,7 +6,6 @@ using Redoubt.Local.Requests;
 namespace Redoubt.Local.Imports;
 
 /// <summary>Asks a cluster's supervisor for the steps of an import or export, and waits for the agent's answer to each.</summary>
-/// <param name="paths">The cluster.</param>
 /// <param name="show">Gets each status that is waited through.</param>
 internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show)
 {
@@ -23,8 +22,8 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
 
     public static ImportOrder NewOrder(ImportGoal goal) => new() { Id = NewId(), Request = NewId(), Goal = goal };
 
-    public static CliException None(string name, ClusterPaths paths) =>
-        new($"{name} has no import or export under way; begin one with ./redoubt import start {paths.Options(name)} --from URI");
+    public static CliException None(string name, ClusterPaths paths) => CliException.NotFound(
+        $"{name} has no import or export under way", $"begin one with ./redoubt import start {paths.Options(name)} --from URI");
 
     /// <summary>The status now, or the last one of a cluster that does not run; null: there is none.</summary>
     public static async Task<ImportStatus?> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
@@ -119,7 +118,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
         var last = await UntilAsync(
             answer => answer.Status is not { } status || status.Request != request || status.HasReached(goal) is not null, cancellation);
         return last.Status is { } result && result.Request == request ? result
-            : throw new CliException($"Another command has taken over; {SeeStatus}");
+            : throw new CliException($"Another command has taken over", SeeStatus);
     }
 
     private async Task<ImportAnswer> UntilAsync(Func<ImportAnswer, bool> isDone, CancellationToken cancellation)
@@ -138,27 +137,17 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
             failing = answer.IsReported && status.Problem is not null ? failing : Stopwatch.StartNew();
             if (silent.Elapsed > SilenceLimit)
             {
-                throw new CliException($"The primary does not report on the {status.Noun()}; see ./redoubt status {paths.Options(Name)}");
+                throw new CliException(
+                    $"The primary does not report on the {status.Noun()}", $"see ./redoubt status {paths.Options(Name)}");
             }
 
             if (failing.Elapsed > ErrorLimit)
             {
-                throw new CliException($"The {status.Noun()} is stalled: {status.Problem!.TrimEnd('.')}; {SeeStatus}");
+                throw new CliException($"The {status.Noun()} is stalled: {status.Problem!.TrimEnd('.')}", SeeStatus);
             }
         }
     }
 
-    private async Task<ImportAnswer> AskAsync(ImportRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return (await ControlClient.AskAsync(paths, new ControlRequest("import", Import: request), cancellation)).Import!;
-        }
-        catch (CliException e) when (e.Message.StartsWith("There is no '' here", StringComparison.Ordinal))
-        {
-            // That is how a supervisor answers a request that it does not know.
-            string options = paths.Options(Name);
-            throw new CliException($"{Name} was started by an earlier release; run ./redoubt down {options}, then ./redoubt up {options}");
-        }
-    }
+    private async Task<ImportAnswer> AskAsync(ImportRequest request, CancellationToken cancellation) =>
+        (await ControlClient.AskAsync(paths, new ControlRequest("import", Import: request), cancellation)).Import!;
 }

@@ -84,7 +84,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     private static IReadOnlyList<string>? Skipped(ImportOrder order, ImportOrder wanted) => (wanted.Skip, order.Method) switch
     {
         (null, _) => order.Skip,
-        (_, ImportMethod.Physical) => throw new CliException("A physical import leaves nothing out; remove --skip."),
+        (_, ImportMethod.Physical) => throw new CliException("A physical import leaves nothing out", "remove --skip."),
         var (more, _) => [.. (order.Skip ?? []).Union(more)],
     };
 
@@ -139,12 +139,12 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     {
         if (host.Spec() is { Follows: not null } standby)
         {
-            throw new CliException($"{standby.Name} is a standby cluster; run ./redoubt promote {host.Options} first.");
+            throw new CliException($"{standby.Name} is a standby cluster", $"run ./redoubt promote {host.Options} first.");
         }
 
         if (host.Spec() is { CopyId: not null } copy && wanted.Direction == ImportDirection.Import)
         {
-            throw new CliException($"{copy.Name} is a restored copy, which connects to no other server; import into a new cluster.");
+            throw new CliException($"{copy.Name} is a restored copy, which connects to no other server", "import into a new cluster.");
         }
 
         var server = Conninfo.Parse(uri);
@@ -182,7 +182,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         {
             if (_folder is { Order.Goal: not ImportGoal.Check, Status.IsSettled: false })
             {
-                throw new CliException($"Another command has begun meanwhile; see ./redoubt import status {host.Options}");
+                throw new CliException("Another command has begun meanwhile", $"see ./redoubt import status {host.Options}");
             }
 
             _previous = _folder.Order?.Goal == ImportGoal.Check ? _previous : (_folder.Order, _folder.Uri, _folder.Status);

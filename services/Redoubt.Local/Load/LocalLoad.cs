@@ -13,8 +13,7 @@ internal static class LocalLoad
     /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster when that is null.</summary>
     /// <exception cref="CliException">There is no such cluster or branch.</exception>
     public static async Task<string> VolumeAsync(ClusterPaths paths, string? branch, CancellationToken cancellation) => branch is null
-        ? ClusterSpec.Load(paths.Spec)?.Volume.ToString("D")
-            ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up")
+        ? paths.RequireSpec().Volume.ToString("D")
         : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation)).Branches[0].Volume;
 
     /// <exception cref="CliException">The cluster does not run, or its storage does not answer.</exception>
@@ -28,12 +27,6 @@ internal static class LocalLoad
             var report = await LoadReader.ReadAsync(query, copies, RunAsync, limit.Token);
             string off = CommandName.AsTyped($"Load history is off; to turn it on: ./redoubt up --load-history 7d {Options()}");
             return paths.TryLoad()?.LoadHistory == LoadRetention.Off ? report with { Warnings = [off, .. report.Warnings] } : report;
-        }
-        catch (Exception e) when (e is CliException { ExitCode: CliException.WrongUsage } or LoadUnavailableException { IsOutdated: true })
-        {
-            // An earlier supervisor takes the word for a drill.
-            throw new CliException(
-                $"The cluster runs a release without load history; run ./redoubt down {Options()}, then ./redoubt up {Options()}");
         }
         catch (LoadUnavailableException e)
         {

@@ -45,7 +45,6 @@ internal static class KubernetesOnly
     };
 
     /// <summary>Refuses a manifest that asks for data which <c>up</c> or a restore would not provide.</summary>
-    /// <param name="manifest">What is applied.</param>
     /// <param name="isNew">The cluster does not exist yet, and no option names its origin.</param>
     /// <exception cref="CliException">It does.</exception>
     public static void Require(Manifest manifest, bool isNew)

@@ -34,12 +34,12 @@ internal static class ManifestFile
         {
             string why = Directory.Exists(argument) ? "it is a folder" : e is FileNotFoundException or DirectoryNotFoundException
                 or ArgumentException ? "there is no such file" : e.Message.TrimEnd('.');
-            throw new CliException($"'{file}' cannot be read: {why}; name a manifest's file with -f.", CliException.WrongUsage);
+            throw CliException.Usage($"'{file}' cannot be read: {why}", "name a manifest's file with -f.");
         }
 
         return length <= MostBytes ? Decode(file, bytes.AsSpan(0, length))
-            : throw new CliException(
-                $"{file} is larger than 1 MB; give -f a file with the DatabaseCluster alone.", CliException.WrongUsage);
+            : throw CliException.Usage(
+                $"{file} is larger than 1 MB", "give -f a file with the DatabaseCluster alone.");
     }
 
     private static string Decode(string file, ReadOnlySpan<byte> bytes)

@@ -44,7 +44,6 @@ internal sealed partial class ValidationRules
     }
 
     /// <summary>The rules of one schema node that a value breaks.</summary>
-    /// <param name="schema">The node.</param>
     /// <param name="value">With its defaults, and of the right types.</param>
     /// <param name="written">The same as it is written, for lines.</param>
     public IEnumerable<ManifestError> Broken(ManifestNode schema, JsonNode? value, ManifestNode written)

@@ -238,7 +238,6 @@ internal sealed class YamlComposer
 
     private CliException Refusal(int line, string message) => ManifestError.Refusal(_file, line, message);
 
-    /// <param name="Node">The value.</param>
     /// <param name="Size">About the characters that it would take without aliases.</param>
     /// <param name="Levels">Mappings and sequences on its longest path.</param>
     private sealed record Composed(ManifestNode Node, long Size, int Levels)

@@ -86,7 +86,7 @@ internal sealed class OrderBuilder
         if (keys is [var first, ..] && Variable(first) is null)
         {
             throw new CliException(
-                $"In a storage pool, an archive needs keys of its own; start the cluster with {first} set, or add credentials=/FOLDER.");
+                "In a storage pool, an archive needs keys of its own", $"start the cluster with {first} set, or add credentials=/FOLDER.");
         }
 
         foreach (string key in keys)

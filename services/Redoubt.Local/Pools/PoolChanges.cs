@@ -63,7 +63,7 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         var copies = paths.Load().Nodes.SelectMany(node => orders.Remaining(node.Name).Where(id => id.Volume == volume)
             .Select(id => new DiskPlacement(paths.Folder, node.Name, Guid.Parse(id.Placement)))).ToList();
         var owner = copies.Count > 0 ? new PoolOwners(paths).Find(volume) : throw new CliException(
-            $"The pool has no volume {UserText.Quote(volume)}; ./redoubt storage-pool status {paths.Options} lists them.");
+            $"The pool has no volume {UserText.Quote(volume)}", $"./redoubt storage-pool status {paths.Options} lists them.");
         var spec = owner is null ? null : ClusterSpec.Load(owner.Spec);
         var claimed = spec is not null && new FolderOwnership(owner!, spec).Knows(Guid.Parse(volume)) ? spec.Placements?.Values ?? [] : [];
         var unclaimed = copies.ExceptBy(claimed.Select(disk => disk.Id), disk => disk.Id).ToList();
@@ -92,7 +92,7 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         var draining = spec.With(node with { IsDraining = true });
         int needed = clusters.Select(cluster => cluster.Copies / ClusterDefinition.Zones.Length).Append(1).Max();
         return clusters.FirstOrDefault(cluster => cluster.Copies == 1) is { } single
-            ? throw new CliException($"{name} has the only copy of {single.Name}, which cannot move; destroy that cluster first.")
+            ? throw new CliException($"{name} has the only copy of {single.Name}, which cannot move", "destroy that cluster first.")
             : Serving(draining, node.Zone) >= needed ? draining
             : throw new CliException($"Zone {node.Zone} needs {Plural.Of(needed, "node")} beside {name}; "
                 + $"add one with ./redoubt storage-pool add-node {paths.Options} --zone {node.Zone}");

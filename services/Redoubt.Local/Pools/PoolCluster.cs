@@ -6,8 +6,6 @@ using Redoubt.Orchestration.Pools;
 namespace Redoubt.Local.Pools;
 
 /// <summary>A running cluster, as the decisions of a pool see it.</summary>
-/// <param name="Paths">Where it is.</param>
-/// <param name="Spec">What it is.</param>
 /// <param name="Copies">By index.</param>
 internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOnlyList<NodeRoll.Copy> Copies)
 {

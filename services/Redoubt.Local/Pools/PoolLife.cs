@@ -34,7 +34,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
                 !Directory.Exists(paths.Folder) || Directory.GetFileSystemEntries(paths.Folder).All(IsHarmless),
                 $"{paths.Folder} is neither a storage pool nor empty; choose an empty folder with --dir.");
             _ = UserFolders.CreatePrivate(paths.Folder);
-            BranchFolder.WritePrivate(paths.Key, RandomNumberGenerator.GetHexString(64), isDurable: true);
+            WholeFile.Replace(paths.Key, RandomNumberGenerator.GetHexString(64), isDurable: true);
             PoolNodeSpec[] all = [.. Enumerable.Range(0, nodes ?? UsualNodes).Select(i => NewNode(i, ClusterDefinition.ZoneOf(i)))];
             PoolJson.Write(paths.Spec, new PoolSpec(PoolSpec.CurrentFormat, name, Guid.NewGuid(), 1, all), PoolJson.Default.PoolSpec);
         }

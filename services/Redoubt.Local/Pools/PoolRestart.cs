@@ -34,7 +34,7 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
             }
             else if (waited.Elapsed > timeout)
             {
-                throw new CliException($"Timed out waiting for {step.WaitsFor}; fix that, and repeat the command.");
+                throw new CliException($"Timed out waiting for {step.WaitsFor}", "fix that, and repeat the command.");
             }
             else if (waited.Elapsed > UsualWait && step.WaitsFor != reported)
             {
@@ -59,7 +59,7 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
         if (nodes.FirstOrDefault(node => node.Pid is null && _restarted.Contains(node.Name)) is { } down)
         {
             return down.State != ProcessStates.Failed ? new(null, $"{down.Name} to start") : throw new CliException(
-                $"{down.Name} cannot start ({down.Message?.TrimEnd('.')}); fix or drain it, and repeat the command.");
+                $"{down.Name} cannot start ({down.Message?.TrimEnd('.')})", "fix or drain it, and repeat the command.");
         }
 
         var clusters = await PoolCluster.AskAsync(paths, PoolCluster.All(paths), cancellation);

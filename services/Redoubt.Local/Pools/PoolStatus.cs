@@ -5,10 +5,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Local.Pools;
 
 /// <summary>What <c>storage-pool status</c> shows.</summary>
-/// <param name="Name">The pool's.</param>
 /// <param name="Phase"><c>Stopped</c>, <c>Ready</c>, or <c>Degraded</c> while a node is down or short of space.</param>
 /// <param name="SupervisorPid">Null while it is stopped.</param>
-/// <param name="Processes">Its nodes.</param>
 /// <param name="Tenants">The copies on the nodes that answer.</param>
 internal sealed record PoolStatus(
     string Name, string Phase, int? SupervisorPid, IReadOnlyList<ClusterStatus.Member> Processes, IReadOnlyList<PoolStatus.Tenant> Tenants)

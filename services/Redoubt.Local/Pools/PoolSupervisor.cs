@@ -4,6 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Pools;
 
@@ -45,7 +46,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         await using var held = await paths.LockAsync(paths.Common.Lock, cancellation);
         Array.ForEach(Directory.GetFiles(paths.Common.Logs, "*.failure"), File.Delete);
         Array.ForEach(Directory.GetFiles(Directory.CreateDirectory(paths.Restarts).FullName, "*.json"), File.Delete);
-        BranchFolder.WritePrivate(paths.SupervisorPid, $"{Environment.ProcessId}");
+        WholeFile.Replace(paths.SupervisorPid, $"{Environment.ProcessId}");
         try
         {
             for (string? said = null; !cancellation.IsCancellationRequested;)
@@ -54,7 +55,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
                 {
                     await FollowAsync(paths.Load(), cancellation);
                 }
-                catch (Exception e) when (Failure.Foreseen(e) is not null)
+                catch (Exception e) when (CliException.Foreseen(e) is not null)
                 {
                     if (e.Message != said)
                     {
@@ -69,7 +70,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         {
             await _delivery.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.WhenAll(_nodes.Keys.ToList().Select(StopAsync));
-            BranchFolder.WritePrivate(paths.SupervisorPid, "");
+            WholeFile.Replace(paths.SupervisorPid, "");
         }
     }
 
@@ -83,7 +84,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
             {
                 _build = build;
                 await StopAsync(node.Name);
-                BranchFolder.WritePrivate(FailureFile(paths, node.Name), "");
+                WholeFile.Replace(FailureFile(paths, node.Name), "");
                 File.Delete(paths.RestartOf(node.Name));
             }
         }
@@ -108,7 +109,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
 
         foreach (var (name, (process, _, _)) in _nodes.Where(each => each.Value.Process.Failure != FailureOf(paths, each.Key)))
         {
-            BranchFolder.WritePrivate(FailureFile(paths, name), process.Failure ?? "");
+            WholeFile.Replace(FailureFile(paths, name), process.Failure ?? "");
         }
 
         _delivery = _delivery.IsCompleted ? PoolClient.DeliverAsync(paths, cancellation) : _delivery;

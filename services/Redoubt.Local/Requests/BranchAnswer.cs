@@ -9,9 +9,6 @@ internal sealed record BranchAnswer(IReadOnlyList<ListedBranch> Branches)
     /// <summary>What else the user should know, as a sentence.</summary>
     public string? Notice { get; init; }
 
-    /// <summary>False from a supervisor of release 0.2.0, which would ignore <see cref="BranchRequest.Backup"/>.</summary>
-    public bool KnowsBackups { get; init; }
-
     /// <summary>Of <see cref="BranchVerb.Start"/>: the compute, with the URI that bypasses the gateway.</summary>
     public ClusterStatus.Member? Compute { get; init; }
 }

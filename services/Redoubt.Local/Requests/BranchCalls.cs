@@ -10,29 +10,12 @@ internal static class BranchCalls
 
     /// <summary>The supervisor's answer.</summary>
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses.</exception>
-    public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation)
-    {
-        if (request.Backup is not null && !(await AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).KnowsBackups)
-        {
-            throw Outdated(paths, "backups of branches");
-        }
-
-        try
-        {
-            // An earlier release takes an unknown command for a drill, and looks at its target first.
-            return (await ControlClient.AskAsync(paths, new ControlRequest("branch", "zone-a", Branch: request), cancellation)).Branches!;
-        }
-        catch (CliException e) when (e.Message == "There is no drill 'branch'.")
-        {
-            throw Outdated(paths, "branches");
-        }
-    }
+    public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation) =>
+        (await ControlClient.AskAsync(paths, new ControlRequest("branch", Branch: request), cancellation)).Branches!;
 
     /// <summary>Refuses something that a cluster's branches would not survive.</summary>
     /// <param name="paths">The cluster, which need not run.</param>
-    /// <param name="name">Its name.</param>
     /// <param name="what">Completes "NAME cannot …".</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="CliException">It has branches.</exception>
     public static async Task RequireNoneAsync(ClusterPaths paths, string name, string what, CancellationToken cancellation)
     {
@@ -58,11 +41,5 @@ internal static class BranchCalls
             throw new CliException($"{name} cannot {what} while it has {Plural.Of(names.Count, "branch", "branches")} ({shown}); "
                 + $"first run ./redoubt branch delete or ./redoubt branch detach for each, with {paths.Options(name)}");
         }
-    }
-
-    private static CliException Outdated(ClusterPaths paths, string feature)
-    {
-        string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
-        return new($"{name} was started by a release without {feature}; run ./redoubt down {options}, then ./redoubt up {options}");
     }
 }

@@ -1,7 +1,6 @@
 namespace Redoubt.Local.Requests;
 
 /// <summary>What the command line asks the supervisor to do with branches. A null member is not given.</summary>
-/// <param name="Verb">What to do.</param>
 /// <param name="Name">The branch; its volume for <see cref="BranchVerb.EndDetach"/> and <see cref="BranchVerb.AbortDetach"/>.</param>
 internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
 {

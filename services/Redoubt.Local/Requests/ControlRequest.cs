@@ -4,21 +4,15 @@ namespace Redoubt.Local.Requests;
 
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
-/// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
-/// promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list, kept delete,
-/// storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
+/// status, starting (status as far as a waiting up needs it), release, down, reload, replace, replica add, replica remove, failover,
+/// switchover, promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list,
+/// kept delete, storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
 /// </param>
 /// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
 /// the volume of kept status; the snapshot of kept delete; force, of promote.</param>
-/// <param name="Amount">Of a drill.</param>
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
-/// <param name="Branch">Of branch.</param>
-/// <param name="Stream">Of stream.</param>
 /// <param name="Replica">Of replica declare, which adds a point-in-time replica under a given name.</param>
 /// <param name="PageCopies">Of layout; null: all.</param>
-/// <param name="PageShards">Of layout.</param>
-/// <param name="Import">Of import.</param>
-/// <param name="Upgrade">Of upgrade.</param>
 internal sealed record ControlRequest(
     string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
     StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,

@@ -41,7 +41,7 @@ internal sealed record ListedBranch
 
     public required string Volume { get; init; }
 
-    /// <summary>Its major version of PostgreSQL; null from release 0.2.0.</summary>
+    /// <summary>Its major version of PostgreSQL.</summary>
     public int? Postgres { get; init; }
 
     /// <summary>Null: it is not backed up.</summary>

@@ -34,11 +34,6 @@ internal sealed record StreamChange
     /// <summary>Contents of the files that <see cref="KafkaTarget"/> names; others stay.</summary>
     public IReadOnlyDictionary<string, string>? Secrets { get; init; }
 
-    /// <summary>The format of <see cref="StreamFormats"/> that a supervisor must know, or it would ignore a member.</summary>
-    internal int Format =>
-        this is { SkipTruncates: null, ReplicationFactor: null, PublishViaPartitionRoot: null, SnapshotRequests: null }
-            ? StreamFormats.First : 2;
-
     /// <summary>The definition and its credentials after the change. Credentials that it no longer uses are left out.</summary>
     /// <exception cref="CliException">The result is no valid stream.</exception>
     public (StreamDefinition Definition, Dictionary<string, string> Secrets) ApplyTo(

@@ -3,7 +3,6 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Local.Requests;
 
 /// <summary>What a command asks the supervisor about streams.</summary>
-/// <param name="Verb">What to do.</param>
 /// <param name="Name">To which stream; null for a list.</param>
 /// <param name="Definition">The new stream. For a delete: only this one, not another of its name.</param>
 /// <param name="Change">Of an update; of a create, the credentials.</param>

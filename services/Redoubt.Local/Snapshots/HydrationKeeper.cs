@@ -63,7 +63,7 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
                 RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
                 break;
             case Hydration.Step.ReleaseSource when await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem:
-                throw new CliException($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
+                throw new CliException("all pages are copied", $"{from.Cluster} still keeps the snapshot's page versions: {problem}");
             case Hydration.Step.Record:
                 lock (ClusterSpec.Updating)
                 {

@@ -16,9 +16,12 @@ internal static class SnapshotRestore
         {
             string origin = there.RestoredFrom is null ? "" : $", restored from {there.RestoredFrom.Cluster}";
             throw new CliException(
-                $"There is a cluster in {paths.Folder} already{origin}: ./redoubt up {paths.Options(name)} starts it; "
-                + $"choose another name with --as, or remove it with ./redoubt down {paths.Options(name)} --destroy",
-                CliException.WrongUsage);
+                $"There is a cluster in {paths.Folder} already{origin}: ./redoubt up {paths.Options(name)} starts it",
+                $"choose another name with --as, or remove it with ./redoubt down {paths.Options(name)} --destroy",
+                FailureCode.AlreadyExists)
+            {
+                ExitCode = CliException.WrongUsage,
+            };
         }
 
         var secrets = new SecretFolder(paths);
@@ -26,9 +29,8 @@ internal static class SnapshotRestore
         if (File.Exists(paths.Folder)
             || (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).Any(e => !leftovers.Contains(e))))
         {
-            throw new CliException(
-                $"{paths.Folder} already exists and is not a cluster; choose another folder with --as-dir, or another name with --as.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"{paths.Folder} already exists and is not a cluster", "choose another folder with --as-dir, or another name with --as.");
         }
 
         secrets.DeleteIfOrphaned();
@@ -39,9 +41,8 @@ internal static class SnapshotRestore
     {
         if (RestoreFiles.Needing(source, of).Contains(name))
         {
-            throw new CliException(
-                $"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"Another cluster that is called {name} still copies pages from {of.Name}", "choose another name with --as.");
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         if (request.Verb == StreamVerb.List)
         {
             var running = await Task.WhenAll(_streams.Select(stream => stream.DescribeAsync()));
-            return new StreamAnswer(WithUnreadable(running), Format: StreamFormats.Current);
+            return new StreamAnswer(WithUnreadable(running));
         }
 
         try
@@ -152,9 +152,11 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         var names = host.Folder.Names();
         if (names.Find(name => name == stream.Name || name + suffix == stream.Name || name == stream.Name + suffix) is { } taken)
         {
-            throw new CliException(taken == stream.Name
-                ? $"{spec.Name} has a stream {taken} already; choose another name, or see ./redoubt stream status {taken} {host.Options}"
-                : $"A process of stream {stream.Name} would have the name of one of stream {taken}; choose another name.");
+            throw taken == stream.Name
+                ? CliException.AlreadyExists(
+                    $"{spec.Name} has a stream {taken} already",
+                    $"choose another name, or see ./redoubt stream status {taken} {host.Options}")
+                : new CliException($"A process of stream {stream.Name} would have the name of one of stream {taken}; choose another name.");
         }
 
         _ = RepositoryLayout.Service("Redoubt.Stream");

@@ -17,11 +17,10 @@ internal static class StreamClient
     /// <summary>The streams, also of a cluster that does not run.</summary>
     /// <exception cref="CliException">There is no cluster.</exception>
     public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await AskAsync(paths, new StreamRequest(StreamVerb.List), needsSupervisor: false, cancellation))?.Streams
-        ?? new StreamFolder(paths).DescribeAll(RequireCluster(paths).Name);
+        (await ControlClient.TryAskAsync(paths, new("stream", Stream: new(StreamVerb.List)), cancellation))?.Streams!.Streams
+        ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
     /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
-    /// <param name="paths">The cluster.</param>
     /// <param name="stream">What it publishes, and where.</param>
     /// <param name="cancellation">Gives up, and deletes it.</param>
     /// <param name="change">Further settings, and the credentials.</param>
@@ -31,7 +30,6 @@ internal static class StreamClient
         ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
         StreamChange? change = null, Action<string>? say = null)
     {
-        await RequireFormatAsync(paths, Math.Max(StreamFormats.Of(stream), change?.Format ?? StreamFormats.First), cancellation);
         var request = new StreamRequest(StreamVerb.Check, stream.Name, stream, change);
         if ((await AskAsync(paths, request, cancellation)).Notice is { } restart)
         {
@@ -70,7 +68,6 @@ internal static class StreamClient
         ClusterPaths paths, string name, StreamChange change, Action<string>? say, CancellationToken cancellation)
     {
         static bool Runs(StreamListing? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
-        await RequireFormatAsync(paths, change.Format, cancellation);
         _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
         var changed = await WaitAsync(paths, name, Runs, say, cancellation);
         return Runs(changed) ? changed!
@@ -82,12 +79,8 @@ internal static class StreamClient
     public static Task DeleteAsync(ClusterPaths paths, string name, CancellationToken cancellation, Action<string>? say = null) =>
         DeleteAsync(paths, new StreamRequest(StreamVerb.Delete, name), say, cancellation);
 
-    /// <exception cref="CliException">There is no cluster.</exception>
-    public static ClusterSpec RequireCluster(ClusterPaths paths) =>
-        ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
-
     public static CliException NoSuchStream(ClusterPaths paths, string cluster, string name) =>
-        new($"{cluster} has no stream {name}; ./redoubt stream list {paths.Options(cluster)} lists its streams.");
+        CliException.NotFound($"{cluster} has no stream {name}", $"./redoubt stream list {paths.Options(cluster)} lists its streams.");
 
     private static async Task DeleteAsync(ClusterPaths paths, StreamRequest request, Action<string>? say, CancellationToken cancellation)
     {
@@ -137,36 +130,6 @@ internal static class StreamClient
         }
     }
 
-    /// <summary>The supervisor of an earlier release would ignore the options that it does not know.</summary>
-    private static async Task RequireFormatAsync(ClusterPaths paths, int format, CancellationToken cancellation)
-    {
-        if (format > StreamFormats.First
-            && format > ((await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation)).Format ?? StreamFormats.First))
-        {
-            string name = RequireCluster(paths).Name, options = paths.Options(name);
-            throw new CliException(
-                $"{name} was started by a release without these options; run ./redoubt down {options}, then ./redoubt up {options}");
-        }
-    }
-
     private static async Task<StreamAnswer> AskAsync(ClusterPaths paths, StreamRequest request, CancellationToken cancellation) =>
-        (await AskAsync(paths, request, needsSupervisor: true, cancellation))!;
-
-    private static async Task<StreamAnswer?> AskAsync(
-        ClusterPaths paths, StreamRequest request, bool needsSupervisor, CancellationToken cancellation)
-    {
-        try
-        {
-            // An earlier release takes an unknown command for a drill, and looks at its target first.
-            var asked = new ControlRequest("stream", "zone-a", Stream: request);
-            return needsSupervisor ? (await ControlClient.AskAsync(paths, asked, cancellation)).Streams
-                : (await ControlClient.TryAskAsync(paths, asked, cancellation))?.Streams;
-        }
-        catch (CliException e) when (e.Message == "There is no drill 'stream'.")
-        {
-            string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
-            throw new CliException(
-                $"{name} was started by a release without streams; run ./redoubt down {options}, then ./redoubt up {options}");
-        }
-    }
+        (await ControlClient.AskAsync(paths, new ControlRequest("stream", Stream: request), cancellation)).Streams!;
 }

@@ -9,9 +9,6 @@ using Redoubt.Local.Clusters;
 namespace Redoubt.Local.Streams;
 
 /// <summary>What the streams use of their cluster's supervisor.</summary>
-/// <param name="Paths">Where the cluster is.</param>
-/// <param name="Spawner">Starts processes.</param>
-/// <param name="Status">Asks them.</param>
 /// <param name="Spec">The cluster as the supervisor has it now.</param>
 /// <param name="Primary">The process that is the primary now. Its port is the same after a failover.</param>
 /// <param name="Replicas">The replicas as they are now.</param>
@@ -69,13 +66,13 @@ internal sealed record StreamHost(
                 await session.DisposeAsync();
                 if (e is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName })
                 {
-                    throw new CliException($"The database {UserText.Quote(database)} does not exist; name another one with --database.");
+                    throw new CliException($"The database {UserText.Quote(database)} does not exist", "name another one with --database.");
                 }
 
                 if (!e.IsTransient || clock.Elapsed > ConnectTimeout || primary.Failure is not null || !await primary.IsKeptAliveAsync())
                 {
                     string why = (e as PostgresException)?.MessageText ?? e.Message;
-                    throw new CliException($"The primary of {Spec().Name} accepts no session ({why}); see ./redoubt status {Options}");
+                    throw new CliException($"The primary of {Spec().Name} accepts no session ({why})", $"see ./redoubt status {Options}");
                 }
             }
         }

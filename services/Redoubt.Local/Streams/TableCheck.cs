@@ -75,7 +75,7 @@ internal static class TableCheck
             {
                 var leaf = new SqlTableName(rows.GetString(0), rows.GetString(1));
                 lacking.AddRange(!rows.GetBoolean(2)
-                    ? throw new CliException($"{Shown(leaf)} cannot be streamed, because it is not a logged user table; leave it out.")
+                    ? throw new CliException($"{Shown(leaf)} cannot be streamed, because it is not a logged user table", "leave it out.")
                     : rows.GetBoolean(3) ? [leaf] : []);
             }
         }
@@ -100,7 +100,7 @@ internal static class TableCheck
             if (await published.ExecuteScalarAsync(cancellation) is not true)
             {
                 throw new CliException(
-                    $"Stream {stream.Name} does not publish {Shown(table)}; name one of its tables, or leave out --tables.");
+                    $"Stream {stream.Name} does not publish {Shown(table)}", "name one of its tables, or leave out --tables.");
             }
         }
     }

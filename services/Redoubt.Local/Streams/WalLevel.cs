@@ -58,7 +58,7 @@ internal static class WalLevel
             await using var primary = await host.OpenPrimaryAsync(database, cancellation);
             if (!await IsLogicalAsync(primary, null, cancellation))
             {
-                throw new CliException($"The primary has restarted without wal_level = logical; see ./redoubt status {host.Options}");
+                throw new CliException("The primary has restarted without wal_level = logical", $"see ./redoubt status {host.Options}");
             }
         }
         finally

@@ -66,7 +66,7 @@ internal static class ClusterStop
                 if (clock.Elapsed > Deadline)
                 {
                     throw new CliException(
-                        $"The supervisor (process {pid}) did not stop within {Deadline.TotalSeconds:0} s; see {paths.Logs}.");
+                        $"The supervisor (process {pid}) did not stop within {Deadline.TotalSeconds:0} s", $"see {paths.Logs}.");
                 }
 
                 await Task.Delay(20, cancellation);
@@ -101,7 +101,7 @@ internal static class ClusterStop
         {
             if (!File.Exists(paths.Spec) && Directory.EnumerateFileSystemEntries(paths.Folder).Any())
             {
-                throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted; remove it by hand if it is yours.");
+                throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted", "remove it by hand if it is yours.");
             }
 
             var linked = ClusterFolder.LinkedFolders(paths);
@@ -140,7 +140,7 @@ internal static class ClusterStop
         {
             if (clock.Elapsed > Deadline)
             {
-                throw new CliException($"Another process is running the cluster in {paths.Folder}; repeat the command.");
+                throw new CliException($"Another process is running the cluster in {paths.Folder}", "repeat the command.");
             }
         }
 

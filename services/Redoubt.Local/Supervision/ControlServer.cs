@@ -57,6 +57,7 @@ internal sealed class ControlServer : IAsyncDisposable
             answer = request.Command switch
             {
                 "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
+                "release" => new ControlAnswer(null, 0, null, Control.Values.ProductVersion.Current),
                 "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
                 "down" => await DownAsync(request.Drain),
                 "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
@@ -88,7 +89,7 @@ internal sealed class ControlServer : IAsyncDisposable
         }
         catch (CliException e)
         {
-            answer = new ControlAnswer(e.Message, e.ExitCode, null, null);
+            answer = ControlAnswer.Of(e);
         }
         catch (Exception e) when (e is JsonException or IOException or OperationCanceledException)
         {

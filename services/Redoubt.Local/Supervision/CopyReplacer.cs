@@ -80,7 +80,8 @@ internal sealed class CopyReplacer(
         switch (step)
         {
             case CopyReplacement.Step.Refuse:
-                throw new CliException("The only copy cannot be replaced: there is no peer to copy from; take a snapshot and restore it.");
+                throw new CliException(
+                    "The only copy cannot be replaced: there is no peer to copy from", "take a snapshot and restore it.");
             case CopyReplacement.Step.Record:
                 Record(old.Is.Name);
                 break;
@@ -104,10 +105,10 @@ internal sealed class CopyReplacer(
                 break;
             case CopyReplacement.Step.AwaitMember when joining.Failure is { } failure:
                 string log = paths.LogOf(paths.NameOf(joining.Is.Folder));
-                throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}; see {log}");
+                throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}", $"see {log}");
             case CopyReplacement.Step.AwaitBranches when _stalled.Elapsed > StallTimeout:
                 string state = _lacking.What is { } what ? $"still lacks {what}" : "does not answer";
-                throw new CliException($"{_lacking.Name} {state}, so no disk is given up; see ./redoubt logs {_lacking.Name}");
+                throw new CliException($"{_lacking.Name} {state}, so no disk is given up", $"see ./redoubt logs {_lacking.Name}");
             default:
                 await Task.Delay(PollInterval, cancellation);
                 break;

@@ -20,9 +20,7 @@ internal static class ImportAtStop
     }
 
     /// <summary>Cancels it before the cluster is destroyed. A stopped cluster is started for that.</summary>
-    /// <param name="paths">The cluster.</param>
     /// <param name="spec">Null: it cannot be read.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>False when something may be left on the other server, which has been said.</returns>
     public static async Task<bool> CancelAsync(ClusterPaths paths, ClusterSpec? spec, CancellationToken cancellation)
     {
@@ -50,7 +48,7 @@ internal static class ImportAtStop
         }
         catch (CliException e)
         {
-            Console.Error.WriteLine($"{e.Message.Split("; see ")[0].TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
+            Console.Error.WriteLine($"{e.Cause.TrimEnd('.')}. {(status ?? new()).LeftBehind()}");
             return false;
         }
 

@@ -12,7 +12,6 @@ internal sealed class KeptDeletion(IUpgradeHost host, KeptVolumes volumes, Cance
 
     private string Options => host.Paths.Options(host.Spec.Name);
 
-    /// <param name="name">The snapshot's.</param>
     /// <param name="force">WAL that is not archived is given up, and storage need not answer.</param>
     /// <returns>What has become of the volume, as a sentence.</returns>
     /// <exception cref="CliException">There is no such snapshot, or its volume is still needed.</exception>
@@ -69,7 +68,7 @@ internal sealed class KeptDeletion(IUpgradeHost host, KeptVolumes volumes, Cance
         string id = kept.Volume.ToString("D"), volume = $"The volume of PostgreSQL {kept.Postgres}";
         if (others.Count == 0 && RestoreFiles.Needing(host.Paths, kept.In(host.Spec) with { Kept = null }) is [var reader, ..])
         {
-            throw new CliException($"{reader} still copies pages from {name}; wait until that is done, or destroy {reader} first.");
+            throw new CliException($"{reader} still copies pages from {name}", $"wait until that is done, or destroy {reader} first.");
         }
 
         if (others.Count == 0 && !kept.IsSettled && !force)

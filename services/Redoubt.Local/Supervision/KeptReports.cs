@@ -61,7 +61,6 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
     }
 
     /// <summary>Starts the storage of a kept volume, and describes it once a write quorum is ready.</summary>
-    /// <param name="volume">Its id.</param>
     /// <param name="atOnce">The caller only reads, and does its own waiting.</param>
     /// <exception cref="CliException">There is no such volume, or it does not start.</exception>
     public async Task<ClusterStatus> StatusAsync(Guid volume, bool atOnce = false)
@@ -89,7 +88,7 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
             {
                 string why = (await volumes.HealthAsync(kept, storage)).Shortage ?? "its last snapshot is not taken yet";
                 string log = KeptStorage.NameOf(members[0].Name, volume);
-                throw new CliException($"The storage of an earlier volume does not start ({why}); see ./redoubt logs {log} {Options}");
+                throw new CliException($"The storage of an earlier volume does not start ({why})", $"see ./redoubt logs {log} {Options}");
             }
         }
     }

@@ -9,7 +9,6 @@ namespace Redoubt.Local.Supervision;
 
 /// <summary>The storage processes of a volume without a primary, from one start to the stop. One caller at a time changes them.</summary>
 /// <param name="spec">The cluster with that volume.</param>
-/// <param name="paths">Where it is.</param>
 /// <param name="processes">In index order.</param>
 /// <param name="membership">Gets each configuration.</param>
 internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess> processes, LogFile membership)
@@ -66,7 +65,6 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
     public void Renew() => _askedAt = Stopwatch.GetTimestamp();
 
     /// <summary>Starts the processes. A later call retries those that could not start, or have lost their folders.</summary>
-    /// <param name="status">Asks them.</param>
     /// <param name="held">The copies that must stay down.</param>
     public async Task StartAsync(StatusReader status, IReadOnlySet<string> held)
     {
@@ -102,8 +100,6 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
         _processes.Append(_successor).OfType<ManagedProcess>().Where(p => p.Is.Name == copy);
 
     /// <summary>Takes a copy to the disk that the present volume has for it, in the background, and empties its other disks.</summary>
-    /// <param name="host">The supervisor.</param>
-    /// <param name="copy">Its name.</param>
     /// <param name="record">Stores the copy's new disk, with the processes that the volume has from then on.</param>
     public void BeginMove(IUpgradeHost host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
     {

@@ -84,7 +84,7 @@ internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyn
 
     /// <exception cref="CliException">There is no such volume.</exception>
     public KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
-        ?? throw new CliException($"That snapshot is gone; ./redoubt snapshot list {Options} lists the others.");
+        ?? throw new CliException("That snapshot is gone", $"./redoubt snapshot list {Options} lists the others.");
 
     /// <summary>Null: it does not run.</summary>
     public KeptStorage? StorageOf(Guid volume) => _storage.GetValueOrDefault(volume);

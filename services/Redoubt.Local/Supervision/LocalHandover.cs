@@ -9,12 +9,8 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>One <see cref="Handover"/> between processes. Orders are signals, because signed requests need TLS.</summary>
-/// <param name="old">The primary.</param>
 /// <param name="next">The replica that takes over; null: the old process starts again.</param>
-/// <param name="state">Of the old one.</param>
 /// <param name="record">Swaps their roles and ports, in <c>cluster.json</c> too; null: the old process is recorded as the primary.</param>
-/// <param name="status">Asks them.</param>
-/// <param name="paths">Where their logs are.</param>
 internal sealed class LocalHandover(
     ManagedProcess old, ManagedProcess? next, Handover.Primary state, Action? record, StatusReader status, ClusterPaths paths)
     : IPlatform<Handover.View, Handover.Step>
@@ -77,11 +73,11 @@ internal sealed class LocalHandover(
             case Handover.Step.AwaitPrepared when _clock.Elapsed > Deadline:
                 string fault = _report?.State == ProcessStates.Ready ? "does not reach a write quorum and a holder of every shard"
                     : "does not answer";
-                throw new CliException($"{name} {fault}, so the primary stays; {see}");
+                throw new CliException($"{name} {fault}, so the primary stays", $"{see}");
             case Handover.Step.AwaitPromotion when _report is null && _successor.Failure is { } failure:
-                throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}; see {paths.LogOf(name)}.");
+                throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}", $"see {paths.LogOf(name)}.");
             case Handover.Step.AwaitPromotion when _clock.Elapsed > Deadline:
-                throw new CliException($"{name} is not ready as the primary yet; {see}");
+                throw new CliException($"{name} is not ready as the primary yet", $"{see}");
             default:
                 await Task.Delay(step == Handover.Step.AwaitPromotion ? PromotionPoll : PollInterval, cancellation);
                 break;

@@ -12,9 +12,6 @@ namespace Redoubt.Local.Supervision;
 /// The issuer of a local cluster's configurations (docs/decisions/0115). Storage is asked from the start of a process until every
 /// running one is a member, and seldom after that.
 /// </summary>
-/// <param name="spec">What the cluster is.</param>
-/// <param name="paths">Where it is.</param>
-/// <param name="client">Has the connections.</param>
 /// <param name="storage">The storage process of each copy, and one that is to replace one of them.</param>
 /// <param name="log">Gets each configuration, and failures.</param>
 internal sealed class LocalIssuer(

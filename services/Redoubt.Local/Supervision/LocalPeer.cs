@@ -3,6 +3,7 @@ using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
 
@@ -166,7 +167,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
         if (IsPaired || File.Exists(host.Paths.Peer))
         {
             var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec().Term };
-            ClusterFiles.Replace(host.Paths.Peer, settings.ToJson());
+            WholeFile.Replace(host.Paths.Peer, settings.ToJson());
         }
     }
 }

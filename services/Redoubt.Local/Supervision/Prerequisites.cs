@@ -17,7 +17,7 @@ internal static class Prerequisites
         string setpriv = Tool.Require("setpriv", "apt-get install util-linux");
         if ((await Tool.RunAsync(setpriv, ["--pdeathsig", "KILL", "/bin/sh", "-c", ":"], cancellation: cancellation)).ExitCode != 0)
         {
-            throw new CliException($"{setpriv} does not support --pdeathsig; install util-linux 2.33 or later.");
+            throw new CliException($"{setpriv} does not support --pdeathsig", "install util-linux 2.33 or later.");
         }
 
         if (ArchiveDisk.Unmounted(spec) is { } mountPoint)
@@ -36,7 +36,7 @@ internal static class Prerequisites
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')}); choose another one with --dir.");
+                $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')})", "choose another one with --dir.");
         }
 
         string[] found = await Task.WhenAll(

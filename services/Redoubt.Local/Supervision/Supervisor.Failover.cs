@@ -29,7 +29,7 @@ internal sealed partial class Supervisor
         {
             if (_spec.Follows is { } followed)
             {
-                throw new CliException($"{_spec.Name} follows {followed.Place} and has no primary; ./redoubt promote {_paths.Options(_spec.Name)} gives it one.");
+                throw new CliException($"{_spec.Name} follows {followed.Place} and has no primary", $"./redoubt promote {_paths.Options(_spec.Name)} gives it one.");
             }
 
             long began = Stopwatch.GetTimestamp();
@@ -37,7 +37,7 @@ internal sealed partial class Supervisor
             var next = await ChooseAsync(to);
             if (isPlanned)
             {
-                _ = next ?? throw new CliException("No replica runs that could become the primary; add one with ./redoubt replica add.");
+                _ = next ?? throw new CliException("No replica runs that could become the primary", "add one with ./redoubt replica add.");
                 await WakeAsync();
             }
 
@@ -45,7 +45,7 @@ internal sealed partial class Supervisor
             if (_spec.PageCopies < _spec.Copies && await ReportAsync(old) is { State: ProcessStates.Ready }
                 && await _status.InventoryAsync(StorageProcesses().Copies, _spec.WriteQuorum) is { Root.Holders: 0 })
             {
-                throw new CliException("Some pages have no current holder, so the primary stays; bring their storage back first.");
+                throw new CliException("Some pages have no current holder, so the primary stays", "bring their storage back first.");
             }
 
             var handover = new LocalHandover(old, next, isPlanned ? Handover.Primary.Serving : Handover.Primary.Failed, () => Swap(old, next!), _status, _paths);
@@ -87,7 +87,7 @@ internal sealed partial class Supervisor
 
             if (!isForced && (await _status.InventoryAsync(StorageProcesses().Copies, _spec.WriteQuorum)).AgainstNewPrimary is { } why)
             {
-                throw new CliException($"{_spec.Name} is not promoted, because {why}; start its storage, or add --force.");
+                throw new CliException($"{_spec.Name} is not promoted, because {why}", "start its storage, or add --force.");
             }
 
             if (Peer.IsPaired)
@@ -138,8 +138,8 @@ internal sealed partial class Supervisor
         if (to is not null)
         {
             var named = _replicas.FirstOrDefault(r => r.Is.Name == to && Follows(r))
-                ?? throw new CliException($"There is no replica '{to}' that follows the primary; ./redoubt replica list lists them.", CliException.WrongUsage);
-            return await named.IsKeptAliveAsync() ? named : throw new CliException($"{to} is {named.State}, so the primary stays; start it with ./redoubt drill start {to}.");
+                ?? throw CliException.Usage($"There is no replica '{to}' that follows the primary", "./redoubt replica list lists them.");
+            return await named.IsKeptAliveAsync() ? named : throw new CliException($"{to} is {named.State}, so the primary stays", $"start it with ./redoubt drill start {to}.");
         }
 
         var seen = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Runs: await r.IsKeptAliveAsync(), Report: await ReportAsync(r))));

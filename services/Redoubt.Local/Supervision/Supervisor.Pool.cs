@@ -19,7 +19,7 @@ internal sealed partial class Supervisor
     {
         if (_spec.WithoutTls)
         {
-            throw new CliException($"{_spec.Name} runs without TLS; run ./redoubt down {_paths.Options(_spec.Name)} first.");
+            throw new CliException($"{_spec.Name} runs without TLS", $"run ./redoubt down {_paths.Options(_spec.Name)} first.");
         }
 
         Change(now => now with { StoragePool = pool, StorageSizeBytes = size });

@@ -112,7 +112,7 @@ internal sealed partial class Supervisor
             && (await KeptStorage.AskAsync(_status, StorageProcesses().Copies)).Count(IsMember) < _spec.WriteQuorum)
         {
             throw new CliException(
-                $"{folder} holds a copy that may be needed, because no write quorum serves without it; check that {_paths.Spec} is the newest.");
+                $"{folder} holds a copy that may be needed, because no write quorum serves without it", $"check that {_paths.Spec} is the newest.");
         }
 
         static bool IsMember(InventoryCopy copy) =>

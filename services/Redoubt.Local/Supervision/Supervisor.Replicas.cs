@@ -33,7 +33,7 @@ internal sealed partial class Supervisor
             var added = (name is null ? ReplicaSpec.Next(_spec.Replicas, _spec.Primary) : new(name)).WithFreePort() with { AsOf = asOf };
             if (_spec.Replicas.Any(r => r.Name == name))
             {
-                throw new CliException($"{name} was added by another command meanwhile; run this one again.");
+                throw new CliException($"{name} was added by another command meanwhile", "run this one again.");
             }
 
             replica = MakeReplica(added);
@@ -63,11 +63,11 @@ internal sealed partial class Supervisor
 
             if (replica.Failure is { } failure)
             {
-                throw new CliException($"{replica.Is.Name} cannot start: {failure.TrimEnd('.')}; ./redoubt replica remove {replica.Is.Name} {_paths.Options(_spec.Name)} removes it.");
+                throw new CliException($"{replica.Is.Name} cannot start: {failure.TrimEnd('.')}", $"./redoubt replica remove {replica.Is.Name} {_paths.Options(_spec.Name)} removes it.");
             }
         }
 
-        throw new CliException($"{replica.Is.Name} does not answer yet; see ./redoubt status and {_paths.LogOf(replica.Is.Name)}.");
+        throw new CliException($"{replica.Is.Name} does not answer yet", $"see ./redoubt status and {_paths.LogOf(replica.Is.Name)}.");
     }
 
     /// <summary>Drains a replica, stops it and deletes its folder.</summary>
@@ -99,7 +99,7 @@ internal sealed partial class Supervisor
         try
         {
             var replica = _replicas.FirstOrDefault(r => r.Is.Name == name)
-                ?? throw new CliException($"There is no replica '{name}'; ./redoubt replica list lists them.", CliException.WrongUsage);
+                ?? throw CliException.Usage($"There is no replica '{name}'", "./redoubt replica list lists them.");
             await replica.StopAsync(ComputePatience);
             _replicas = [.. _replicas.Where(r => r != replica)];
             Change(now => now with { Replicas = [.. now.Replicas.Where(r => r.Name != name)] });

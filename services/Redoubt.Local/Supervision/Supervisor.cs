@@ -126,7 +126,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         }
         catch (IOException)
         {
-            throw new CliException($"Another supervisor is running the cluster in {paths.Folder}; stop it with ./redoubt down {paths.Options(spec.Name)}");
+            throw new CliException($"Another supervisor is running the cluster in {paths.Folder}", $"stop it with ./redoubt down {paths.Options(spec.Name)}");
         }
 
         TenantClaims.StopAll(paths);
@@ -271,7 +271,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Returns when the primary sleeps.</summary>
     /// <exception cref="CliException">It cannot; the message says why.</exception>
     public Task<string> SleepAsync() => _spec.Follows is { } followed
-        ? throw new CliException($"{_spec.Name} follows {followed.Place}, and only a primary sleeps; ./redoubt promote {_paths.Options(_spec.Name)} gives it one.")
+        ? throw new CliException($"{_spec.Name} follows {followed.Place}, and only a primary sleeps", $"./redoubt promote {_paths.Options(_spec.Name)} gives it one.")
         : Sleep().SleepAsync(_stop.Token);
 
     /// <summary>Wakes a primary that sleeps, and waits until it is ready.</summary>
@@ -296,7 +296,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         {
             if (_spec is { Archive: null, Origin.Store: null })
             {
-                throw new CliException($"{_spec.Name} has no archive; start it with ./redoubt up {_paths.Options(_spec.Name)} --archive URL.", CliException.WrongUsage);
+                throw CliException.Usage($"{_spec.Name} has no archive", $"start it with ./redoubt up {_paths.Options(_spec.Name)} --archive URL.");
             }
 
             await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage && p.Pid is not null).Select(p => PostAsync(p, $"archive?fault={target}")));
@@ -330,7 +330,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
             case "partition" or "heal" when targets.Exists(t => t.Is.Role is not (ProcessRoles.Primary or ProcessRoles.Storage)):
-                throw new CliException($"drill {kind} takes primary, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
+                throw CliException.Usage($"drill {kind} takes primary, storage or a zone", $"./redoubt drill stop {target} takes a {targets[0].Is.Role} away.");
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
                 var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
@@ -416,7 +416,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
         if (gateway.Failure is { } failure)
         {
-            throw new CliException($"The gateway cannot start: {failure.TrimEnd('.')}; see {_paths.LogOf(gateway.Is.Name)}.");
+            throw new CliException($"The gateway cannot start: {failure.TrimEnd('.')}", $"see {_paths.LogOf(gateway.Is.Name)}.");
         }
     }
 
@@ -453,8 +453,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
             : target == ProcessRoles.Primary ? [_processes[^1]] : all.FindAll(p => p.Is.Name == target);
         return found.Count > 0 ? found
             : target.StartsWith(BranchCompute.NameOf(""), StringComparison.Ordinal)
-                ? throw new CliException($"{Control.Values.UserText.Quote(target)} has no process: a branch gets one when a client connects; see ./redoubt branch list.")
-            : throw new CliException($"There is no '{target}' here; use one of primary, {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
+                ? throw new CliException($"{Control.Values.UserText.Quote(target)} has no process: a branch gets one when a client connects", "see ./redoubt branch list.")
+            : throw CliException.Usage($"There is no '{target}' here", $"use one of primary, {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.");
     }
 
     private static ManagedProcess Only(List<ManagedProcess> targets, string role, string kind) =>

@@ -11,7 +11,6 @@ internal sealed class VolumeStorage : IAsyncDisposable
     private readonly Task _issuing;
 
     /// <param name="spec">The cluster with that volume.</param>
-    /// <param name="paths">Where it is.</param>
     /// <param name="processes">The process of each copy, and one that is to replace one of them.</param>
     /// <param name="log">Gets each configuration.</param>
     /// <param name="isAwaited">Clients wait for the volume's start.</param>

@@ -32,6 +32,6 @@ internal static class Installation
         string id = File.ReadAllText(Path.Combine(Folder, IdFile)).Trim();
         string machine = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "aarch64" : "x86_64";
         return id.Contains($"-{machine}-", StringComparison.Ordinal) ? id
-            : throw new CliException($"This installation ({id}) is not for {machine}; install a package that was made on {machine}.");
+            : throw new CliException($"This installation ({id}) is not for {machine}", $"install a package that was made on {machine}.");
     }
 }

@@ -21,7 +21,7 @@ public static class PgShim
         }
 
         string compiler = Tool.Find("cc") ?? Tool.Find("gcc") ?? Tool.Find("clang")
-            ?? throw new CliException("No C compiler is installed, and pgshim needs one; install it: apt-get install gcc libc6-dev");
+            ?? throw new CliException("No C compiler is installed, and pgshim needs one", "install it: apt-get install gcc libc6-dev");
         _ = UserFolders.Create(Path.GetDirectoryName(target)!);
         string temporary = $"{target}.{Path.GetRandomFileName()}";
         var built = await Tool.RunAsync(

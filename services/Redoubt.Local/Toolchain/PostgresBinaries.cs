@@ -20,7 +20,7 @@ public static class PostgresBinaries
     {
         if (!SupportedMajors.Contains(major))
         {
-            throw new CliException($"PostgreSQL {major} is not supported; use 17, 18 or 19.", CliException.WrongUsage);
+            throw CliException.Usage($"PostgreSQL {major} is not supported", "use 17, 18 or 19.");
         }
 
         progress ??= Console.Error.WriteLine;

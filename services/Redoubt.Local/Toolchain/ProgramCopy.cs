@@ -24,7 +24,6 @@ internal sealed class ProgramCopy : IDisposable
     public string Folder { get; }
 
     /// <summary>Opens the copy, makes it if it is missing, and deletes the copies of other builds that nobody has open.</summary>
-    /// <param name="source">The installation.</param>
     /// <param name="id">The name of its build.</param>
     /// <param name="parent">The folder of all copies.</param>
     /// <exception cref="CliException">It cannot be made.</exception>
@@ -45,7 +44,7 @@ internal sealed class ProgramCopy : IDisposable
         {
             copy?.Dispose();
             throw new CliException(
-                $"Redoubt cannot copy its programs to {parent} ({e.Message.TrimEnd('.')}); set REDOUBT_HOME to a writable folder.");
+                $"Redoubt cannot copy its programs to {parent} ({e.Message.TrimEnd('.')})", "set REDOUBT_HOME to a writable folder.");
         }
 
         foreach (string other in Directory.GetFiles(parent, "*" + LockExtension).Where(file => file != folder + LockExtension))

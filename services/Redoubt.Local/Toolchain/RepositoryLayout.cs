@@ -45,7 +45,7 @@ public static class RepositoryLayout
         return folders.OfType<string>().Select(f => Path.GetFullPath(Path.Combine(f, project, project)))
             .Append(Path.Combine(BuildOutput(Path.Combine(Root, "services", project)), project))
             .FirstOrDefault(File.Exists)
-            ?? throw new CliException($"{project} is not built; run ./redoubt at the top of the project, which builds it.");
+            ?? throw new CliException($"{project} is not built", "run ./redoubt at the top of the project, which builds it.");
     }
 
     /// <summary>Where <c>dotnet build -c Release</c> puts the project of this folder.</summary>
@@ -81,7 +81,7 @@ public static class RepositoryLayout
     {
         if (Installation.IsPresent)
         {
-            throw new CliException("This command needs Redoubt's sources, which an installation lacks; run it in a clone of the repository.");
+            throw new CliException("This command needs Redoubt's sources, which an installation lacks", "run it in a clone of the repository.");
         }
 
         if (Environment.GetEnvironmentVariable("REDOUBT_ROOT") is { Length: > 0 } root)
@@ -97,6 +97,6 @@ public static class RepositoryLayout
             }
         }
 
-        throw new CliException("The project's folder is not known; run ./redoubt at its top, or set REDOUBT_ROOT.");
+        throw new CliException("The project's folder is not known", "run ./redoubt at its top, or set REDOUBT_ROOT.");
     }
 }

@@ -16,7 +16,7 @@ public static class Tool
     /// <param name="advice">What to install when it is missing, such as <c>apt-get install gcc</c>.</param>
     /// <exception cref="CliException">It is missing.</exception>
     public static string Require(string name, string advice) =>
-        Find(name) ?? throw new CliException($"{name} is not installed; install it: {advice}");
+        Find(name) ?? throw new CliException($"{name} is not installed", $"install it: {advice}");
 
     /// <summary>Runs a program to its end; what it printed comes back together.</summary>
     public static async Task<ToolResult> RunAsync(

@@ -14,7 +14,7 @@ internal static class UserFolders
     /// <summary>The folder for clusters: <c>XDG_DATA_HOME/redoubt</c>, by default <c>~/.local/share/redoubt</c>.</summary>
     /// <exception cref="CliException">Neither that variable nor <c>HOME</c> is set.</exception>
     public static string Data(Func<string, string?> variable) => Find(variable, "XDG_DATA_HOME", ".local/share")
-        ?? throw new CliException("HOME is not set, so Redoubt has no folder for its clusters; set HOME, XDG_DATA_HOME or REDOUBT_HOME.");
+        ?? throw new CliException("HOME is not set, so Redoubt has no folder for its clusters", "set HOME, XDG_DATA_HOME or REDOUBT_HOME.");
 
     /// <summary>The folder for downloads: <c>XDG_CACHE_HOME/redoubt</c>, by default <c>~/.cache/redoubt</c>; null without either.</summary>
     public static string? Cache(Func<string, string?> variable) => Find(variable, "XDG_CACHE_HOME", ".cache");
@@ -42,7 +42,7 @@ internal static class UserFolders
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"The folder {home} cannot be made ({e.Message.TrimEnd('.')}); set XDG_DATA_HOME or REDOUBT_HOME to a writable folder.");
+                $"The folder {home} cannot be made ({e.Message.TrimEnd('.')})", "set XDG_DATA_HOME or REDOUBT_HOME to a writable folder.");
         }
     }
 

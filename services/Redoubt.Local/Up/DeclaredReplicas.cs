@@ -14,8 +14,6 @@ internal static class DeclaredReplicas
     /// <summary>A point that cannot be shown is reported on stderr. As on Kubernetes, it stops neither the cluster nor the rest.</summary>
     /// <param name="manifest">Null: nothing changes.</param>
     /// <param name="status">The cluster as it is.</param>
-    /// <param name="paths">Where it is.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>The status afterwards, and whether every point is shown.</returns>
     public static async Task<(ClusterStatus Status, bool IsComplete)> ApplyAsync(
         Manifest? manifest, ClusterStatus status, ClusterPaths paths, CancellationToken cancellation)
@@ -79,7 +77,7 @@ internal static class DeclaredReplicas
         }
         catch (CliException e)
         {
-            return e.ExitCode == CliException.WrongUsage ? "An earlier release runs the cluster; restart it with down and up." : e.Message;
+            return e.Message;
         }
     }
 }

@@ -23,8 +23,8 @@ internal static class DesiredArchive
         {
             string option = request.ArchiveKey is not null ? "--archive-key" : "--archive-retention";
             return request is not { ArchiveKey: null, RetentionHours: null }
-                ? throw new CliException(
-                    $"{option} has no effect without an archive; add --archive URL, or leave it out.", CliException.WrongUsage)
+                ? throw CliException.Usage(
+                    $"{option} has no effect without an archive", "add --archive URL, or leave it out.")
                 : spec with { Archive = null, ArchiveKey = null, ArchiveIsDeclared = false };
         }
 
@@ -36,8 +36,8 @@ internal static class DesiredArchive
             string remedy = given?.Seal is null ? "leave --archive-key out, or name another URL with --archive"
                 : spec.ArchiveKey is not null && !File.Exists(spec.ArchiveKey) ? "it is gone, so name the key's file with --archive-key"
                 : "undo the change of spec.objectStore.encryptionSecretName or of its Secret, or write another url";
-            throw new CliException(
-                $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed; {remedy}.", CliException.WrongUsage);
+            throw CliException.Usage(
+                $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed", $"{remedy}.");
         }
 
         if (store?.EncryptionSecretName is not null && key is null)

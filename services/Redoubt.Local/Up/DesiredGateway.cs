@@ -28,7 +28,7 @@ internal static class DesiredGateway
         if (request.Gateway == false)
         {
             return implying is null ? spec with { Gateway = null }
-                : throw new CliException($"{implying} needs a gateway; leave it or --gateway off out.", CliException.WrongUsage);
+                : throw CliException.Usage($"{implying} needs a gateway", "leave it or --gateway off out.");
         }
 
         var gateway = request.Manifest is { } manifest ? Declared(spec.Gateway, manifest) : spec.Gateway;
@@ -47,10 +47,10 @@ internal static class DesiredGateway
         gateway = gateway is { PoolSize: null } ? gateway with { PoolQueueLength = null, PoolQueueTimeoutMs = null } : gateway;
         return gateway?.Port switch
         {
-            < 1 or > IPEndPoint.MaxPort => throw new CliException(
-                $"--gateway-port {gateway.Port} is not a valid port; use 1 to 65535.", CliException.WrongUsage),
-            var port when port == spec.Port => throw new CliException(
-                $"PostgreSQL and the gateway cannot both have port {port}; change --port or --gateway-port.", CliException.WrongUsage),
+            < 1 or > IPEndPoint.MaxPort => throw CliException.Usage(
+                $"--gateway-port {gateway.Port} is not a valid port", "use 1 to 65535."),
+            var port when port == spec.Port => throw CliException.Usage(
+                $"PostgreSQL and the gateway cannot both have port {port}", "change --port or --gateway-port."),
             _ => spec with { Gateway = gateway },
         };
     }
@@ -90,17 +90,16 @@ internal static class DesiredGateway
     /// <returns>Null for off.</returns>
     private static int? PoolSize(string text) => text.ToLowerInvariant() is "off" or "none" ? null
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int size) && size is > 0 and <= PoolPolicy.MaxSize ? size
-        : throw new CliException(
-            $"--pool {UserText.Quote(text)} is not a number of backends; write 1 to {PoolPolicy.MaxSize}, such as 20, or off.",
-            CliException.WrongUsage);
+        : throw CliException.Usage(
+            $"--pool {UserText.Quote(text)} is not a number of backends", $"write 1 to {PoolPolicy.MaxSize}, such as 20, or off.");
 
     private static GatewayReads Reads(string text) => text.ToLowerInvariant() switch
     {
         "primary" => GatewayReads.Primary,
         "read-only" or "readonly" => GatewayReads.ReadOnly,
         "auto" => GatewayReads.Auto,
-        _ => throw new CliException(
-            $"--reads {UserText.Quote(text)} is not possible; write primary, read-only or auto.", CliException.WrongUsage),
+        _ => throw CliException.Usage(
+            $"--reads {UserText.Quote(text)} is not possible", "write primary, read-only or auto."),
     };
 
     /// <returns>Null for never.</returns>

@@ -30,8 +30,7 @@ internal static class DesiredLayout
         return spec with { PageCopies = copies == spec.Copies && copies is 3 or 6 ? null : copies, PageShards = shards };
     }
 
-    /// <summary>Tells the supervisor of a running cluster, which stores the layout: one of an earlier release could not read it.</summary>
-    /// <exception cref="CliException">The supervisor is of such a release.</exception>
+    /// <summary>Tells the supervisor of a running cluster, which stores the layout.</summary>
     public static async Task ApplyAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
         if (spec.Layout == before.Layout)
@@ -39,18 +38,8 @@ internal static class DesiredLayout
             return;
         }
 
-        try
-        {
-            var request = new ControlRequest("layout", PageCopies: spec.PageCopies, PageShards: spec.PageShards);
-            _ = await ControlClient.AskAsync(paths, request, cancellation);
-        }
-        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
-        {
-            string options = paths.Options(spec.Name);
-            throw new CliException(
-                $"{spec.Name} was started by a release without page copies; run ./redoubt down {options}, then this command again.");
-        }
-
+        var request = new ControlRequest("layout", PageCopies: spec.PageCopies, PageShards: spec.PageShards);
+        _ = await ControlClient.AskAsync(paths, request, cancellation);
         Console.WriteLine($"It changes to {spec.Layout.Describe()} in the background; ./redoubt status shows how far it is.");
     }
 }

@@ -27,8 +27,8 @@ internal static class DesiredLoadHistory
         catch (FormatException) when (request.LoadHistory is { } text)
         {
             // A duration's own advice would name lengths that are not possible here.
-            throw new CliException(
-                $"--load-history {UserText.Quote(text)} is not possible; write 1h to 7d, or off.", CliException.WrongUsage);
+            throw CliException.Usage(
+                $"--load-history {UserText.Quote(text)} is not possible", "write 1h to 7d, or off.");
         }
     }
 }

@@ -61,8 +61,7 @@ internal static class DesiredPool
         }
     }
 
-    /// <summary>Tells the supervisor of a running cluster, which stores both: one of an earlier release could not read them.</summary>
-    /// <exception cref="CliException">The supervisor is of such a release.</exception>
+    /// <summary>Tells the supervisor of a running cluster, which stores both.</summary>
     public static async Task ApplyAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
         if ((spec.StoragePool, spec.StorageSizeBytes) == (before.StoragePool, before.StorageSizeBytes))
@@ -70,15 +69,7 @@ internal static class DesiredPool
             return;
         }
 
-        try
-        {
-            _ = await ControlClient.AskAsync(paths, new("storage pool", spec.StoragePool, spec.StorageSizeBytes ?? 0), cancellation);
-        }
-        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
-        {
-            throw new CliException($"{spec.Name} was started by a release without storage pools; "
-                + $"run ./redoubt down {paths.Options(spec.Name)}, then this command again.");
-        }
+        _ = await ControlClient.AskAsync(paths, new("storage pool", spec.StoragePool, spec.StorageSizeBytes ?? 0), cancellation);
     }
 
     private static long PageBytes(ClusterSpec spec, ClusterPaths paths, string disk)

@@ -31,7 +31,6 @@ internal sealed class DesiredSecrets : IDisposable
 
     /// <param name="request">With a manifest. A key that an option names counts before the Secret's.</param>
     /// <param name="existing">Null: the cluster is new.</param>
-    /// <param name="paths">Where it is.</param>
     /// <param name="isSourceNamed">An option names the source in place of <c>spec.bootstrap</c>.</param>
     /// <exception cref="CliException">A Secret lacks a key, or has a value that cannot be used.</exception>
     public DesiredSecrets(UpRequest request, ClusterSpec? existing, ClusterPaths paths, bool isSourceNamed = false)
@@ -111,7 +110,7 @@ internal sealed class DesiredSecrets : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"The Secrets cannot be stored ({e.Message.TrimEnd('.')}); choose a folder that you can write to.");
+            throw new CliException($"The Secrets cannot be stored ({e.Message.TrimEnd('.')})", "choose a folder that you can write to.");
         }
     }
 
@@ -291,6 +290,5 @@ internal sealed class DesiredSecrets : IDisposable
     /// <summary>How an object store is reached.</summary>
     /// <param name="Url">With the files of its credentials and CA.</param>
     /// <param name="KeyFile">Holds the Secret's encryption key after <see cref="Save"/>; null: no Secret gives one.</param>
-    /// <param name="Seal">That key.</param>
     internal sealed record Store(string Url, string? KeyFile, ObjectSeal? Seal);
 }

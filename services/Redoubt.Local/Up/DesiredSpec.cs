@@ -18,7 +18,6 @@ internal static class DesiredSpec
     private const string UndeclaredSource = "{}";
 
     /// <param name="existing">What is on disk; null: the cluster is new.</param>
-    /// <param name="request">What is asked.</param>
     /// <param name="paths">Where it is, for advice.</param>
     /// <exception cref="CliException">It cannot be, or cannot change so.</exception>
     public static ClusterSpec Of(ClusterSpec? existing, UpRequest request, ClusterPaths? paths = null)
@@ -60,7 +59,7 @@ internal static class DesiredSpec
                 null => spec.Replicas,
                 >= 0 and <= MostReplicas and int count => ReplicaSpec.Fill(spec.Replicas, count, spec.Primary),
                 var count =>
-                    throw new CliException($"--replicas {count} is not possible; use 0 to {MostReplicas}.", CliException.WrongUsage),
+                    throw CliException.Usage($"--replicas {count} is not possible", $"use 0 to {MostReplicas}."),
             },
         };
         spec = DesiredLoadHistory.In(DesiredHistory.In(DesiredLayout.In(spec, request), request), request);

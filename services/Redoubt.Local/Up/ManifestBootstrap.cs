@@ -19,8 +19,8 @@ internal static class ManifestBootstrap
     /// <exception cref="CliException">There is a key for a source, and no source.</exception>
     public static UpRequest AssignKeys(UpRequest request) => request switch
     {
-        { RestoreKey: not null, Manifest: null or { Spec.Bootstrap.Restore: null } } => throw new CliException(
-            "--restore-key has no effect without spec.bootstrap.restore in a manifest; leave it out.", CliException.WrongUsage),
+        { RestoreKey: not null, Manifest: null or { Spec.Bootstrap.Restore: null } } => throw CliException.Usage(
+            "--restore-key has no effect without spec.bootstrap.restore in a manifest", "leave it out."),
         { RestoreKey: null, Manifest.Spec: { Bootstrap.Restore.ObjectStore.EncryptionSecretName: not null } spec } => request with
         {
             RestoreKey = request.ArchiveKey,

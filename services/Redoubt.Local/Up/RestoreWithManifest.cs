@@ -47,7 +47,6 @@ internal static class RestoreWithManifest
 
     /// <summary>The source: <c>--from</c>, else <c>spec.bootstrap.restore</c>.</summary>
     /// <param name="request">With a manifest, after <see cref="AssignKeys"/>.</param>
-    /// <param name="from">The option.</param>
     /// <param name="target">What the options name; null: nothing.</param>
     /// <exception cref="CliException">Neither names an archive.</exception>
     public static RestoreRequest SourceOf(UpRequest request, string? from, RecoveryTarget? target)

@@ -21,6 +21,7 @@ internal static class RunningCluster
         ClusterSpec before, ClusterSpec spec, Manifest? manifest, DesiredSecrets? secrets, ClusterPaths paths,
         CancellationToken cancellation)
     {
+        await ControlClient.RequireReleaseAsync(paths, cancellation);
         Console.WriteLine($"{spec.Name} is running already.");
         await DesiredLayout.ApplyAsync(before, spec, paths, cancellation);
         await DesiredPool.ApplyAsync(before, spec, paths, cancellation);
@@ -164,25 +165,7 @@ internal static class RunningCluster
 
     private static async Task ApplyGatewayAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
-        try
-        {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("gateway", Gateway: spec.Gateway), cancellation);
-        }
-        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
-        {
-            string options = paths.Options(spec.Name);
-            throw new CliException(
-                $"{spec.Name} was started by a release without gateways; run ./redoubt down {options}, then ./redoubt up {options}");
-        }
-
-        // A supervisor of an earlier release drops the members that it does not know.
-        if (spec.Gateway is { PoolSize: not null } or { Reads: not GatewayReads.Primary }
-            && await ControlClient.StatusAsync(paths, cancellation) is { Pooling: null, Reads: null })
-        {
-            throw new CliException($"{spec.Name} was started by a release without pooling and reads on replicas; "
-                + $"run ./redoubt down {paths.Options(spec.Name)}, then this command again.");
-        }
-
+        _ = await ControlClient.AskAsync(paths, new ControlRequest("gateway", Gateway: spec.Gateway), cancellation);
         if ((spec.Gateway is null) != (before.Gateway is null))
         {
             Console.WriteLine(spec.Gateway is null ? "Its gateway is stopped." : "Its gateway is started.");

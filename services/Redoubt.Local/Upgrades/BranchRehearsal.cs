@@ -60,7 +60,7 @@ internal static class BranchRehearsal
         {
             _ = await host.Branches.HandleAsync(new BranchRequest(BranchVerb.Delete, name));
             await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            string why = compute?.Upgrade?.Failure ?? compute?.Failure ?? e.Message.Split("; see ")[0];
+            string why = compute?.Upgrade?.Failure ?? compute?.Failure ?? e.Cause;
             return result with
             {
                 Failure = $"The rehearsal has failed, and its branch is deleted: {why.TrimEnd('.')}.",

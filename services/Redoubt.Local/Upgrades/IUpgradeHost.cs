@@ -56,7 +56,6 @@ internal interface IUpgradeHost
 
     /// <summary>Records that volume, and starts its primary. The computes have stopped; the old storage goes on.</summary>
     /// <param name="change">Gives the cluster that volume.</param>
-    /// <param name="started">Its processes.</param>
     /// <returns>The rest of the work, for which no client waits.</returns>
     Task<Func<Task>> SwitchAsync(Func<ClusterSpec, ClusterSpec> change, NextVolume started);
 }

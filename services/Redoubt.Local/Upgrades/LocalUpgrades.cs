@@ -60,7 +60,8 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
                 return new UpgradeAnswer([], null);
             default:
                 var progress = _progress ?? throw new CliException(
-                    $"{host.Spec.Name} was restarted, and has PostgreSQL {host.Spec.Postgres}; repeat the command if that is the old one.");
+                    $"{host.Spec.Name} was restarted, and has PostgreSQL {host.Spec.Postgres}",
+                    "repeat the command if that is the old one.");
                 if (request.Verb == UpgradeVerb.Cancel)
                 {
                     progress.Cancel();
@@ -81,7 +82,7 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
             or { Branch.Verb: not (BranchVerb.List or BranchVerb.Show) } or { Stream.Verb: not StreamVerb.List }
             or { Import.Verb: not ImportVerb.Show })
         {
-            throw new CliException($"{host.Spec.Name} is being upgraded; run this again when that has ended.");
+            throw new CliException($"{host.Spec.Name} is being upgraded", "run this again when that has ended.");
         }
     }
 
@@ -168,7 +169,7 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
             if (_progress is { HasEnded: false } other)
             {
                 return other.Request == request with { Bin = other.Request.Bin } ? other : throw new CliException(
-                    $"{host.Spec.Name} has another upgrade or rehearsal under way; run this again when that has ended.");
+                    $"{host.Spec.Name} has another upgrade or rehearsal under way", "run this again when that has ended.");
             }
 
             if (request.Postgres <= host.Spec.Postgres)
@@ -233,7 +234,7 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
 
         if (!await host.Replacing.WaitAsync(0))
         {
-            throw new CliException($"A storage process of {host.Spec.Name} is being replaced; run this again when that is done.");
+            throw new CliException($"A storage process of {host.Spec.Name} is being replaced", "run this again when that is done.");
         }
 
         try

@@ -16,7 +16,6 @@ internal sealed record LostCommits(long? Commits, bool IsExact = false, string? 
 
     /// <param name="session">A superuser's, not yet open. It is disposed of.</param>
     /// <param name="nextXid">The first transaction ID after the upgrade.</param>
-    /// <param name="cancellation">Gives up.</param>
     public static async Task<LostCommits> CountAsync(NpgsqlConnection session, long nextXid, CancellationToken cancellation)
     {
         try

@@ -4,7 +4,6 @@ namespace Redoubt.Local.Upgrades;
 
 /// <summary>The processes of the volume that an upgrade switches to.</summary>
 /// <param name="Copies">They run, in index order.</param>
-/// <param name="Primary">What the primary becomes.</param>
 internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.Definition Primary)
 {
     /// <summary>Ends the copies of a volume that is given up.</summary>

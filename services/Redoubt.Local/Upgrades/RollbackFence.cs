@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 
@@ -23,7 +24,7 @@ internal static class RollbackFence
         // A subscription would go on applying after the count, and its publisher does not resend that.
         string parameters = Path.Combine(host.Paths.For(host.Spec).VolumeFiles, "closed.conf");
         string given = await File.ReadAllTextAsync(host.Paths.Parameters, stop);
-        ClusterFiles.Replace(parameters, given + "\n" + ParametersFile.Line("max_logical_replication_workers", "0"));
+        WholeFile.Replace(parameters, given + "\n" + ParametersFile.Line("max_logical_replication_workers", "0"));
         await host.Changing.WaitAsync(stop);
         var (primary, open) = (host.Primary, host.Primary.Is);
         var lost = new LostCommits(Commits: null);

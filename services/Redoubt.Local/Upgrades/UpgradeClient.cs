@@ -36,20 +36,9 @@ internal static class UpgradeClient
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses or ends.</exception>
     public static async Task<UpgradeAnswer> AskAsync(ClusterPaths paths, UpgradeRequest request, CancellationToken cancellation)
     {
-        try
+        if (await ControlClient.TryAskAsync(paths, new ControlRequest("upgrade", Upgrade: request), cancellation) is { } answer)
         {
-            // An earlier release takes an unknown command for a drill, and looks at its target first.
-            var asked = new ControlRequest("upgrade", "zone-a", Upgrade: request);
-            if (await ControlClient.TryAskAsync(paths, asked, cancellation) is { } answer)
-            {
-                return answer.Upgrade!;
-            }
-        }
-        catch (CliException e) when (e.Message == "There is no drill 'upgrade'.")
-        {
-            string name = ClusterSpec.Load(paths.Spec)!.Name, options = paths.Options(name);
-            throw new CliException(
-                $"{name} was started by a release without major upgrades; run ./redoubt down {options}, then ./redoubt up {options}");
+            return answer.Upgrade!;
         }
 
         var spec = ClusterSpec.Load(paths.Spec)!;

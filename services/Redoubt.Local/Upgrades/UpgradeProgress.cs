@@ -5,7 +5,6 @@ using Redoubt.Processes;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>What one upgrade or rehearsal has told its user so far. Thread-safe.</summary>
-/// <param name="request">What has started it.</param>
 /// <param name="log">Gets each line too.</param>
 internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log)
 {

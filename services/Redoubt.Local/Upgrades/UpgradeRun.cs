@@ -263,7 +263,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
     private async Task<Snapshot> SnapshotAsync(string volume, string name, CancellationToken cancellation)
     {
         var taken = (await host.Client.CallAsync(Root, new StorageCall.TakeSnapshot(volume, name, NeededBy), cancellation)).Snapshot!;
-        return taken.NeededBy == NeededBy ? taken : throw new CliException($"another snapshot {name} has just appeared; try again");
+        return taken.NeededBy == NeededBy ? taken : throw new CliException($"another snapshot {name} has just appeared", "try again");
     }
 
     /// <summary>The cluster with the new volume, as far as its source is known.</summary>

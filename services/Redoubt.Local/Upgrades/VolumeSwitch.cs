@@ -22,7 +22,6 @@ internal static class VolumeSwitch
     };
 
     /// <summary>The cluster back at its rollback point. Its present volume is kept.</summary>
-    /// <param name="spec">Has a rollback point.</param>
     /// <param name="snapshots">Those of the present volume, as far as they are known.</param>
     /// <param name="branches">The volumes that still have a branch's record.</param>
     public static ClusterSpec Back(ClusterSpec spec, IEnumerable<Snapshot> snapshots, IReadOnlyList<string> branches)

@@ -159,7 +159,6 @@ internal sealed class BrinCheck(CheckSession session, string schema)
             new(row.GetFieldValue<uint>(0), row.GetString(1), row.GetString(2), row.GetBoolean(3));
     }
 
-    /// <param name="Place">Identifies a summary.</param>
     /// <param name="IsCertain">False if the summary could not be judged.</param>
     private readonly record struct Suspect(string Place, bool IsCertain)
     {

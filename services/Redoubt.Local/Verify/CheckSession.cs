@@ -44,7 +44,6 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
     /// <param name="name">One of PostgreSQL's own extensions.</param>
     /// <param name="oldest">The oldest version that will do, such as <c>1.3</c>.</param>
     /// <param name="what">What needs it, in the plural. Without the extension it is reported as not checked.</param>
-    /// <param name="count">How many of them.</param>
     /// <param name="cancellation">Ends the wait for another transaction that creates the extension.</param>
     public async Task<string?> RequireExtensionAsync(string name, string oldest, string what, int count, CancellationToken cancellation)
     {
@@ -81,9 +80,6 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
 
     /// <summary>Runs the check of one relation, and releases its locks. An obstacle is reported as not checked.</summary>
     /// <param name="what">The relation's kind, in the plural.</param>
-    /// <param name="isUnlogged">Whether the relation is.</param>
-    /// <param name="check">Uses this session.</param>
-    /// <param name="cancellation">Ends the check.</param>
     /// <returns>Any other error of the check, which may be a fault; else null.</returns>
     public async Task<PostgresException?> TryAsync(string what, bool isUnlogged, Func<Task> check, CancellationToken cancellation)
     {

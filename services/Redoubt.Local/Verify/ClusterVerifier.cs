@@ -123,7 +123,7 @@ internal sealed class ClusterVerifier : IDisposable
         public List<SegmentReader> Holders(Partitions part) =>
             Copies.Where(c => c.State.Pages().Covers(part)).Select(c => c.Client).ToList() is [_, ..] holders
                 ? holders
-                : throw new CliException($"No complete copy holds {part}, so nothing can be compared; see ./redoubt status");
+                : throw new CliException($"No complete copy holds {part}, so nothing can be compared", "see ./redoubt status");
     }
 
     private string LocalConnection(string database) => new NpgsqlConnectionStringBuilder(_server) { Database = database }.ConnectionString;
@@ -157,7 +157,7 @@ internal sealed class ClusterVerifier : IDisposable
             return (database, [.. all.Where(each => each.IsOpen).Select(each => each.Name)]);
         }
 
-        throw new CliException("Neither postgres nor template1 takes a local connection of the user postgres; allow one of them.");
+        throw new CliException("Neither postgres nor template1 takes a local connection of the user postgres", "allow one of them.");
     }
 
     /// <summary>Waits a little for copies that are behind, then takes what all complete ones have applied.</summary>
@@ -187,7 +187,7 @@ internal sealed class ClusterVerifier : IDisposable
             {
                 return complete.Select(s => s.State).MinBy(s => s.ReadPoint) is { } last
                     ? new GroupPoint(new GroupPosition(last.ReadPoint, last.Applied), epoch, complete)
-                    : throw new CliException($"No copy of group {group} is complete, so nothing can be compared; see ./redoubt status");
+                    : throw new CliException($"No copy of group {group} is complete, so nothing can be compared", "see ./redoubt status");
             }
 
             await Task.Delay(50, cancellation);

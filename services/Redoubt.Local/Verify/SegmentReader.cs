@@ -10,7 +10,6 @@ namespace Redoubt.Local.Verify;
 /// <summary>One storage process, asked as the compute asks it.</summary>
 internal sealed class SegmentReader : IDisposable
 {
-    private const int MaxMessageBytes = 64 << 20;
     private readonly GrpcChannel _channel;
     private readonly SegmentService.SegmentServiceClient _client;
 
@@ -20,9 +19,7 @@ internal sealed class SegmentReader : IDisposable
     public SegmentReader(string name, string endpoint, TlsIdentity? identity)
     {
         Name = name;
-        var handler = new SocketsHttpHandler { UseProxy = false };
-        _channel = GrpcChannel.ForAddress(
-            endpoint, new GrpcChannelOptions { MaxReceiveMessageSize = MaxMessageBytes, HttpHandler = TlsIdentity.Use(handler, identity), DisposeHttpClient = true });
+        _channel = StorageChannel.Open(new Uri(endpoint), StorageChannel.Handler(identity));
         _client = new SegmentService.SegmentServiceClient(_channel);
     }
 

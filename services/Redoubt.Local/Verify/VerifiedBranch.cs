@@ -8,8 +8,6 @@ namespace Redoubt.Local.Verify;
 
 /// <summary>A branch in the terms of a cluster, for <see cref="ClusterVerifier"/>. It stays awake until this is disposed.</summary>
 /// <param name="Status">The cluster's storage, with the branch's compute as the primary.</param>
-/// <param name="Volume">The branch's.</param>
-/// <param name="Session">Keeps it awake.</param>
 internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlConnection Session) : IAsyncDisposable
 {
     /// <exception cref="CliException">There is no such branch, or it does not start.</exception>
@@ -46,7 +44,7 @@ internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlC
             await session.DisposeAsync();
             if (e is NpgsqlException)
             {
-                throw new CliException($"Branch {name} accepts no session ({e.Message}); see ./redoubt branch list.");
+                throw new CliException($"Branch {name} accepts no session ({e.Message})", "see ./redoubt branch list.");
             }
 
             throw;

@@ -106,7 +106,6 @@ internal sealed partial class TextChanges
         _functions.TryGetValue(call.Groups[1].Value, out string[]? function)
         && Affects(function[1], function[2], _builtinCollations.Contains(call.Groups[2].Value), call.Groups[3].Success));
 
-    /// <param name="name">A function's.</param>
     /// <param name="source">Empty for one in C. It may use other collations than those of the arguments.</param>
     /// <param name="isBuiltin">Whether the arguments have a collation of the builtin provider.</param>
     /// <param name="isSimple">Whether the first argument is the text search configuration <c>simple</c>, which has no stemmer.</param>

@@ -30,7 +30,6 @@ public static class Emptiness
 
     /// <summary>Such as <c>table public.orders</c>; null in a database that has only schemas and extensions.</summary>
     /// <param name="connection">From <see cref="Server.OpenAsync"/>.</param>
-    /// <param name="cancellation">Ends the statement.</param>
     public static async Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         string? first = await connection.ScalarAsync<string>(FirstObject, cancellation);

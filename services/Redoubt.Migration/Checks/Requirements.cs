@@ -50,9 +50,6 @@ internal sealed class Requirements
 
     /// <summary>Those that the target does not meet.</summary>
     /// <param name="connection">To any database of the target.</param>
-    /// <param name="source">The source.</param>
-    /// <param name="target">The target.</param>
-    /// <param name="cancellation">Ends the check.</param>
     public async Task<List<Obstacle>> UnmetAsync(
         NpgsqlConnection connection, ServerFacts source, ServerFacts target, CancellationToken cancellation)
     {

@@ -46,7 +46,6 @@ internal static partial class ServerChecks
     /// <summary>What a server needs to send changes.</summary>
     /// <param name="server">The source, or the target for reverse replication.</param>
     /// <param name="slots">How many more slots it needs.</param>
-    /// <param name="severity">Of what is found.</param>
     public static IEnumerable<Obstacle> Publisher(ServerFacts server, int slots, Severity severity)
     {
         string role = server.Role;
@@ -83,7 +82,6 @@ internal static partial class ServerChecks
     /// <summary>What a server needs to apply changes.</summary>
     /// <param name="server">The target, or the source for reverse replication.</param>
     /// <param name="subscriptions">How many more it must run.</param>
-    /// <param name="severity">Of what is found.</param>
     public static IEnumerable<Obstacle> Subscriber(ServerFacts server, int subscriptions, Severity severity)
     {
         if (!server.Is("subscribes"))

@@ -57,7 +57,6 @@ internal static class Fence
     /// <summary>Adds what is missing of it.</summary>
     /// <param name="old">In no transaction.</param>
     /// <param name="admitsAdministrators">The writes of superusers and of this user succeed, and are recorded.</param>
-    /// <param name="cancellation">Ends it.</param>
     public static async Task RaiseAsync(NpgsqlConnection old, bool admitsAdministrators, CancellationToken cancellation)
     {
         if (!await old.ScalarAsync<bool>(Exists, cancellation))

@@ -30,7 +30,6 @@ internal static class SourceWrites
     /// <summary>Whether a count shows a write. A crash or a reset begins again at 0.</summary>
     public static bool HasGrown(long? before, long now) => before is not null && now != before && now > 0;
 
-    /// <param name="database">Of the old server.</param>
     /// <param name="table">Null when it is unknown.</param>
     public static string Warning(string database, string? table = null) =>
         $"{(table is null ? "Database" : $"Table {table} in database")} \"{database}\" of the old server took a write after the cutover, "

@@ -22,7 +22,6 @@ internal sealed class AccessCopy(ImportRun run)
     /// <summary>Copies the roles, and the privileges in some databases.</summary>
     /// <param name="databases">They have their whole schema on the target.</param>
     /// <param name="isFinal">A cutover follows, so the roles that the cluster had before are changed too.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <param name="fresh">A database that was just created on the target, and gets all its settings.</param>
     /// <exception cref="MigrationException">Something cannot be carried over.</exception>
     public async Task RunAsync(

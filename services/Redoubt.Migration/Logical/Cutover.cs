@@ -37,7 +37,6 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
     /// <summary>All that can be done, or can refuse the cutover, while the source takes writes.</summary>
     /// <param name="reverse">The reverse replication is set up too, and does not run yet.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task PrepareAsync(bool reverse, CancellationToken cancellation)
     {
         run.Message = "Preparing the cutover.";

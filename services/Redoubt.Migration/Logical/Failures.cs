@@ -18,7 +18,6 @@ internal static class Failures
     /// <summary>Whether a server has refused the role or its password.</summary>
     public static bool IsOfLogin(Exception error) => error.GetBaseException() is PostgresException { SqlState: ['2', '8', ..] };
 
-    /// <param name="error">Of a step.</param>
     /// <param name="doing">What the step was doing, as a sentence.</param>
     public static string Describe(Exception error, string? doing) => error is MigrationException ? error.Message
         : $"{doing?.TrimEnd('.') ?? "A step"} failed: {(error as PostgresException)?.MessageText ?? error.Message.TrimEnd('.')}.";

@@ -11,11 +11,7 @@ internal static class Fallback
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15), CopyLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>Does nothing unless the old server is the target. Its warnings are recorded with the next save.</summary>
-    /// <param name="run">The import.</param>
-    /// <param name="comparison">Waits for a subscriber.</param>
-    /// <param name="unreplicated">Copies the rest.</param>
     /// <param name="enables">A rollback may have disabled the subscriptions. Otherwise the user has, and they stay so.</param>
-    /// <param name="cancellation">Ends it.</param>
     public static async Task CatchUpAsync(
         ImportRun run, Comparison comparison, Unreplicated unreplicated, bool enables, CancellationToken cancellation)
     {

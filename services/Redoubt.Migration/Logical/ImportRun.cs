@@ -122,9 +122,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     /// <summary>The versions of the source's facts about roles, as they were last carried over; null before that.</summary>
     public Dictionary<string, string>? Carried() => _digests.TryGetValue(CarriedKey, out string? json) ? ImportRecord.Decode(json) : null;
 
-    /// <param name="carried">For this direction.</param>
     /// <param name="back">With which the other direction will begin; null: as before.</param>
-    /// <param name="cancellation">Ends it.</param>
     public Task SaveCarriedAsync(Dictionary<string, string> carried, Dictionary<string, string>? back, CancellationToken cancellation)
     {
         Dictionary<string, string> digests = new(_digests) { [CarriedKey] = ImportRecord.Encode(carried) };
@@ -170,7 +168,6 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     }
 
     /// <summary>It is recorded with the next save. The list is replaced, because the report reads it at any time.</summary>
-    /// <param name="sentence">For the user.</param>
     /// <param name="isUrgent">It is about data, so that no number of others may crowd it out. The caller bounds these.</param>
     public void Warn(string sentence, bool isUrgent = false)
     {

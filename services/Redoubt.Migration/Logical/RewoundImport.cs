@@ -10,7 +10,6 @@ namespace Redoubt.Migration.Logical;
 /// so, and any other has failed. Either server may have the only copy of some commits, so no database is dropped, locked or unlocked.
 /// </summary>
 /// <param name="run">Has the order and the servers.</param>
-/// <param name="stale">What the data records.</param>
 /// <param name="reached">What the platform has seen.</param>
 internal sealed class RewoundImport(ImportRun run, ImportRecord stale, ImportMilestone reached)
 {

@@ -38,11 +38,8 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
             cancellation);
 
     /// <summary>Adds the source's rows, in the transactions that the two sessions are in.</summary>
-    /// <param name="source">Reads.</param>
-    /// <param name="target">Writes.</param>
     /// <param name="freeze">The target's transaction has truncated the table, so no later vacuum has to write its pages again.</param>
     /// <param name="progress">Is told <see cref="Bytes"/> in parts.</param>
-    /// <param name="cancellation">Ends both statements.</param>
     public async Task RunAsync(
         NpgsqlConnection source, NpgsqlConnection target, bool freeze, CopyProgress? progress, CancellationToken cancellation)
     {

@@ -12,7 +12,6 @@ namespace Redoubt.Migration.Physical;
 /// first change of each page after a checkpoint. That image replaces a page that is copied torn, or newer than a record.
 /// </summary>
 /// <param name="session">The backup ends with it.</param>
-/// <param name="version">The source's.</param>
 public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
 {
     private const int ChunkBytes = 4 << 20;
@@ -35,7 +34,6 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
 
     /// <summary>Begins the backup with a fast checkpoint, and lists the files.</summary>
     /// <param name="slot">It keeps the WAL from the backup's start on.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>The counters where the WAL must begin.</returns>
     /// <exception cref="WalFormatException">pg_control was being written.</exception>
     public async Task<ControlState> StartAsync(string slot, CancellationToken cancellation)
@@ -62,7 +60,6 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
     /// <summary>Reads the next pages of a file, and verifies their checksums if the source has any.</summary>
     /// <param name="file">One of <see cref="PageFiles"/>.</param>
     /// <param name="from">The first page, counted in the file.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>Whole pages, valid until the next call; none when the file was truncated or removed meanwhile.</returns>
     /// <exception cref="ImportFailedException">A page is corrupt.</exception>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(

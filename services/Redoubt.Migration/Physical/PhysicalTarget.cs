@@ -1,7 +1,6 @@
 namespace Redoubt.Migration.Physical;
 
 /// <summary>The cluster of a physical import, as far as it is known before it has a database.</summary>
-/// <param name="Major">Its version of PostgreSQL.</param>
 /// <param name="AskAsync">
 /// Runs queries in a throwaway database made by the cluster's own programs. Each answer is the last statement's value; null for an error.
 /// </param>

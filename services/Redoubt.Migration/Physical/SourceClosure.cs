@@ -12,7 +12,6 @@ namespace Redoubt.Migration.Physical;
 /// The one transaction that closes the source's databases, also to superusers (docs/decisions/0198). The volume's WAL ends right before its
 /// commit record, so the volume has every earlier commit, and its databases stay open. Until that commit, any failure reopens the source.
 /// </summary>
-/// <param name="Xid">The transaction.</param>
 /// <param name="Database">The one that stays open; it has no tables.</param>
 /// <param name="Reopen">The statements that undo it.</param>
 public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<string> Reopen)
@@ -64,7 +63,6 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     /// Gets the closure and a position before its commit. It returns once the volume has that position and will stop at the commit, with
     /// a reason to refuse or null.
     /// </param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>Why the source stays open; null when it is closed.</returns>
     /// <exception cref="NpgsqlException">It is unknown whether the source is closed.</exception>
     public static async Task<string?> CloseAsync(

@@ -11,7 +11,6 @@ namespace Redoubt.Migration.Physical;
 
 /// <summary>Reads the source's WAL record by record, along the history of its timelines.</summary>
 /// <param name="source">Its slot must exist.</param>
-/// <param name="version">The source's.</param>
 /// <param name="backupEnd">The copied pages can show any change before this position.</param>
 public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn backupEnd)
 {
@@ -23,7 +22,6 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
 
     /// <summary>The timeline that has the WAL after a position, and where that timeline ends.</summary>
     /// <param name="history">The history file of the source's present timeline.</param>
-    /// <param name="present">That timeline.</param>
     /// <param name="timeline">On which the WAL before <paramref name="at"/> was written.</param>
     /// <param name="at">End of the last record that was read.</param>
     /// <param name="backupEnd">The copied pages can show any change before this position, also one whose record was not read yet.</param>
@@ -50,7 +48,6 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
     /// <param name="control">The end of the WAL so far. The taker applies each record to it.</param>
     /// <param name="take">Gets the records.</param>
     /// <param name="flush">Called before each wait for the source; it may block.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="ImportFailedException">The source does not have the WAL that comes next.</exception>
     public async Task RunAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)
     {

@@ -11,7 +11,6 @@ using static System.StringComparison;
 namespace Redoubt.Migration.Rights;
 
 /// <summary>One thing that is true of a role on a server, in a form that every version shares.</summary>
-/// <param name="Kind">One of the constants.</param>
 /// <param name="Role">Empty: all roles.</param>
 /// <param name="Database">Empty: the whole server.</param>
 /// <param name="Name">Tells it from the role's others of that kind.</param>

@@ -9,7 +9,6 @@ namespace Redoubt.Migration.Rights;
 /// <param name="Kind">As <c>ALTER</c> names it. For default privileges, as <c>GRANT</c> does.</param>
 /// <param name="Identity">Quoted. For default privileges, the clauses that say whose and where.</param>
 /// <param name="Column">Quoted; empty for a whole object.</param>
-/// <param name="Owner">Its role.</param>
 /// <param name="Schema">Quoted; empty when it has none.</param>
 /// <param name="IsInstalled">PostgreSQL or an extension has made it, so its owner and its first privileges are each server's own.</param>
 internal sealed record Securable(string Kind, string Identity, string Column, string Owner, string Schema, bool IsInstalled)

@@ -52,11 +52,8 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
 
     public IEnumerable<DumpEntry> Entries => Tables.Concat(Indexes);
 
-    /// <param name="pgDump">The cluster's.</param>
-    /// <param name="server">Has the database.</param>
     /// <param name="session">In that database, and in the snapshot if there is one.</param>
     /// <param name="snapshot">Null: as it is now, and a table's lock is not waited for long.</param>
-    /// <param name="cancellation">Ends the program.</param>
     public static async Task<SchemaDump> ReadAsync(
         Program pgDump, Endpoint server, NpgsqlConnection session, string? snapshot, CancellationToken cancellation)
     {

@@ -8,7 +8,6 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Schemas;
 
 /// <summary>Loads a dump, in a rehearsal or for good. It goes on after an entry that fails, so that one run names them all.</summary>
-/// <param name="dump">What to load.</param>
 /// <param name="target">In the new database. Its settings are those of a restore afterwards.</param>
 internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection target)
 {

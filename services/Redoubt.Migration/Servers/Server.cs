@@ -40,7 +40,6 @@ public sealed class Server(string role, string connectionString)
 
     /// <summary>Opens a session without timeouts. Every name outside <c>pg_catalog</c> needs its schema there.</summary>
     /// <param name="database">Null: that of the connection string.</param>
-    /// <param name="cancellation">Ends the attempt.</param>
     /// <exception cref="MigrationException">The server cannot be reached, or refuses the login.</exception>
     public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
     {

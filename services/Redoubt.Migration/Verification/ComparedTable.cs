@@ -77,10 +77,8 @@ internal sealed record ComparedTable(
     private string Bucket => $"pg_catalog.hashtext({Text(Key.Count == 0 ? Columns : Key.Select(column => column.Name))}) & $1";
 
     /// <summary>The tables of a database whose rows are replicated, by name.</summary>
-    /// <param name="connection">In that database.</param>
     /// <param name="encoding">In which the text of values is hashed.</param>
     /// <param name="unlike">What the two versions may compute differently, without quotes. Such a generated column is left out.</param>
-    /// <param name="cancellation">Ends the statements.</param>
     public static async Task<List<ComparedTable>> ListAsync(
         NpgsqlConnection connection, string encoding, string[] unlike, CancellationToken cancellation)
     {

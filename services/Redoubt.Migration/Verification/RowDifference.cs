@@ -1,10 +1,8 @@
 namespace Redoubt.Migration.Verification;
 
 /// <summary>A row, or a whole table, that is not the same on both sides.</summary>
-/// <param name="Database">Its database.</param>
 /// <param name="Table">With its schema, quoted where needed.</param>
 /// <param name="Row">Such as <c>(id)=(42)</c>. Without a key, the start of the row's text. Empty for a whole table.</param>
-/// <param name="Kind">How it differs.</param>
 public sealed record RowDifference(string Database, string Table, string Row, DifferenceKind Kind)
 {
     /// <summary>One sentence.</summary>

@@ -6,7 +6,6 @@ namespace Redoubt.Migration.Verification;
 /// Compares every replicated row while the source takes writes. It needs only the right to read. Sequences, large objects, unlogged
 /// tables and materialized views are copied at the cutover, and are not compared.
 /// </summary>
-/// <param name="source">Publishes.</param>
 /// <param name="target">Subscribes, and has finished the first copy of all tables.</param>
 /// <param name="catchUp">Ends when a database of the target shows all that the source had committed before the call.</param>
 public sealed class RowVerifier(Server source, Server target, Func<string, CancellationToken, Task> catchUp)

@@ -55,8 +55,6 @@ internal sealed class Suspect(byte[][] key)
     }
 
     /// <summary>The rows with one key, at one instant.</summary>
-    /// <param name="Count">How many there are.</param>
-    /// <param name="Sum">Of their hashes.</param>
     /// <param name="Writers">The sum of their xmins, which tells a row that was changed and changed back.</param>
     internal readonly record struct Sample(long Count, long Sum, long Writers)
     {

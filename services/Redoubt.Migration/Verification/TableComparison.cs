@@ -156,7 +156,6 @@ internal sealed class TableComparison(
     }
 
     /// <summary>Reads the source, lets the target catch up, reads the target, and reads the source again.</summary>
-    /// <param name="suspects">The rows to read.</param>
     /// <param name="watch">Also reads both sides in turn meanwhile, to meet the versions of rows that change all the time.</param>
     private async Task RoundAsync(List<Suspect> suspects, bool watch)
     {

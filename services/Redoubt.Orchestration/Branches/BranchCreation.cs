@@ -26,7 +26,6 @@ internal static class BranchCreation
 
     /// <param name="IsWanted">False once storage has the volume.</param>
     /// <param name="IsRecorded">The new volume has its id.</param>
-    /// <param name="HasScripts">Its scripts are stored.</param>
     /// <param name="Result">Of the last call for that id; null: there was none.</param>
     public sealed record View(bool IsWanted, bool IsRecorded, bool HasScripts, CallResult? Result);
 }

@@ -20,7 +20,6 @@ internal static class BranchDemand
     };
 
     /// <param name="MayRun">The branch has its volume, and is not closed to clients.</param>
-    /// <param name="HasCompute">One runs or starts.</param>
     /// <param name="IsWanted">A client waits, or the scripts have to run.</param>
     /// <param name="Report">What the compute says now; null: it does not answer.</param>
     /// <param name="ReleaseAfter">How long it may sleep; null: for ever.</param>

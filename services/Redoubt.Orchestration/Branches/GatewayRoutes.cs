@@ -11,7 +11,6 @@ namespace Redoubt.Orchestration.Branches;
 /// Gives one gateway its cluster's routes, and hears which of them clients wait for: one long poll, however many branches there are. A
 /// gateway that has restarted shows no list, and gets it again.
 /// </summary>
-/// <param name="http">Reaches the gateway.</param>
 /// <param name="address">URL of its status port.</param>
 /// <param name="sign">Signs with the cluster's CA; null: TLS is off.</param>
 /// <param name="first">The routes that it shall have.</param>

@@ -35,7 +35,6 @@ internal static class PhysicalImport
         _ => [Step.Follow],
     };
 
-    /// <param name="Stage">Of the volume.</param>
     /// <param name="Goal">Null: there is no order.</param>
     public sealed record View(Stage Stage, ImportGoal? Goal)
     {

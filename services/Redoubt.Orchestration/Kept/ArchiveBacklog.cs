@@ -10,7 +10,6 @@ namespace Redoubt.Orchestration.Kept;
 internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progress)
 {
     /// <param name="copies">All of a volume that has an archive and no writer, by index.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
     /// <param name="last">Its last state, if that is known.</param>
     /// <param name="awaitsDisks">The volume has had a database, and its disks may come back. Empty ones then prove nothing.</param>
     /// <returns>Null: the copies prove that nothing would be lost.</returns>

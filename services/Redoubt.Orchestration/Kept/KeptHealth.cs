@@ -6,7 +6,6 @@ namespace Redoubt.Orchestration.Kept;
 
 /// <summary>The <see cref="Inventory"/> of a kept volume, compared with the snapshots for which it is kept. No I/O.</summary>
 /// <param name="copies">All, by index.</param>
-/// <param name="writeQuorum">Of the volume.</param>
 /// <param name="snapshots">Their ids in storage, and the names that the user knows. Empty disks know of none.</param>
 internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQuorum, IReadOnlyList<(string Id, string Name)> snapshots)
 {
@@ -15,7 +14,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     /// <summary>Every copy is a member and has its part of every snapshot.</summary>
     public bool IsWhole => Shortage is null && _inventory.IsWhole;
 
-    /// <summary>Every copy has read all its data since its start, or has a release that does not say.</summary>
+    /// <summary>Every copy has read all its data since its start, or does not scrub.</summary>
     public bool IsScrubbed => copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.IsScrubbed != false));
 
     /// <summary>Enough copies serve it to rebuild the others.</summary>
@@ -25,7 +24,6 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
 
     /// <summary>The same for a status.</summary>
-    /// <param name="hasArchive">Of the cluster.</param>
     public IEnumerable<HoldingStatus> LostRows(bool hasArchive) => snapshots.Where(snapshot => IsLost(snapshot.Id))
         .Select(lost => new Holding(HoldingKinds.Snapshot, lost.Id, lost.Name, [[]], [[]], [])
         {
@@ -53,10 +51,10 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     }
 
     /// <summary>The copies that can serve a snapshot now, of the shard that has fewest.</summary>
-    public int HoldersOf(string id) => _inventory.Find(id)?.Holders ?? (_inventory.IsExact ? 0 : _inventory.Root.Holders);
+    public int HoldersOf(string id) => _inventory.Find(id)?.Holders ?? 0;
 
     private bool IsLost(string id) => copies.All(copy => copy.Answers && copy.Segments.All(s => s.State != SegmentStates.Failed))
-        && (_inventory.Root.IsLost || (_inventory.Find(id)?.IsLost ?? _inventory.IsExact));
+        && (_inventory.Root.IsLost || _inventory.Find(id) is null or { IsLost: true });
 
     private string? TroubleOf(int index)
     {

@@ -10,8 +10,6 @@ namespace Redoubt.Orchestration.Kept;
 
 /// <summary>Reads all of a snapshot by the calls that a restore makes. A copy gets the shards that it lacks from their holders.</summary>
 /// <param name="storage">Its processes may still be starting.</param>
-/// <param name="volume">Id of the volume.</param>
-/// <param name="pin">Id of the snapshot.</param>
 internal sealed class SnapshotProof(StorageClient storage, string volume, string pin)
 {
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30), RetryInterval = TimeSpan.FromMilliseconds(200);

@@ -60,7 +60,6 @@ internal static class NodeRoll
     /// <param name="IsMoving">Three copies tolerate no failure in the joint phase of a move.</param>
     internal sealed record Volume(string Name, IReadOnlyList<Copy> Copies, bool IsMoving = false);
 
-    /// <param name="Index">In its volume.</param>
     /// <param name="Node">Null: it is not in this pool.</param>
     /// <param name="IsComplete">Reported by its node's present process, for all groups and branches.</param>
     internal sealed record Copy(int Index, string? Node, bool IsComplete);

@@ -16,7 +16,6 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
         .OrderBy(zone => zone.Sum(load => load.Archivers)).ThenBy(zone => Lot(volume, zone.Key)).FirstOrDefault()?.Key;
 
     /// <summary>The node of a zone with the most room that has no copy of the volume; null: none can take it.</summary>
-    /// <param name="volume">Its id.</param>
     /// <param name="zone">A copy never changes its zone.</param>
     /// <param name="quota">Bytes; 0: none.</param>
     /// <param name="taken">Nodes that have, or are about to get, a copy of which they may not know.</param>

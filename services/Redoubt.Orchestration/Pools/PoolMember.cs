@@ -4,6 +4,4 @@ namespace Redoubt.Orchestration.Pools;
 
 /// <summary>A node of a pool that may get copies: it answers, and is not being drained.</summary>
 /// <param name="Name">Unique in the pool.</param>
-/// <param name="Zone">Where it is.</param>
-/// <param name="Status">Its answer.</param>
 internal sealed record PoolMember(string Name, string Zone, NodeStatus Status);

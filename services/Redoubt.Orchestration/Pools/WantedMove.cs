@@ -1,8 +1,6 @@
 namespace Redoubt.Orchestration.Pools;
 
 /// <summary>A copy that shall go to another node of a pool.</summary>
-/// <param name="Volume">Its id.</param>
-/// <param name="Copy">Its index.</param>
 /// <param name="From">The node that has it; null: it enters the pool.</param>
 /// <param name="Zone">Where it is, and stays.</param>
 /// <param name="Spare">The volume's complete copies less its write quorum: 2 when six are complete, 1 when three of three are.</param>

@@ -12,7 +12,6 @@ internal static class Hydration
         : view.Copies.All(copy => copy is { IsComplete: true, IsHydrating: false }) ? [Step.ReleaseSource, Step.Record]
         : [Step.FollowSource];
 
-    /// <param name="IsCopied">The end is recorded.</param>
     /// <param name="Copies">All, also those that do not answer.</param>
     public sealed record View(bool IsCopied, IReadOnlyList<CopyView> Copies);
 }

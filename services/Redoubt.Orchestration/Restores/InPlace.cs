@@ -20,11 +20,11 @@ internal static class InPlace
         isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
         : hasImport ? Obstacle.Import : hasPeer ? Obstacle.Peer : hasBranches ? Obstacle.Branches : null;
 
-    /// <summary>Why a snapshot cannot be read now, as a clause; null: it can. Storage up to release 0.3.0 lists no snapshots.</summary>
+    /// <summary>Why a snapshot cannot be read now, as a clause; null: it can.</summary>
     public static string? AgainstSnapshot(Inventory volume, string id) => volume.Find(id) switch
     {
         _ when volume.Root.Holders == 0 => "some pages of its volume are on no storage copy that answers",
-        null when volume.IsExact => "the storage of its volume does not have it",
+        null => "the storage of its volume does not have it",
         { Holders: 0 } => "some of its pages are on no storage copy that answers",
         _ => null,
     };

@@ -22,8 +22,6 @@ internal static class RestoreTest
         _ => [Step.Await],
     };
 
-    /// <param name="Scratch">How far it is.</param>
-    /// <param name="IsReady">Its PostgreSQL accepts connections.</param>
     /// <param name="IsCopied">Its storage has all pages.</param>
     /// <param name="IsBlocked">It will not start.</param>
     /// <param name="IsOverdue">Its time is up.</param>

@@ -5,8 +5,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>How a <see cref="StorageCall"/> ended.</summary>
-/// <param name="Subject">The call's.</param>
-/// <param name="Code">Storage's answer.</param>
 /// <param name="Error">Its sentence; null after a success.</param>
 public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK, string? Error = null)
 {

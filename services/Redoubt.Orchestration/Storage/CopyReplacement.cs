@@ -30,10 +30,7 @@ internal static class CopyReplacement
         _ => [Step.Retire],
     };
 
-    /// <param name="Stage">How far it is.</param>
     /// <param name="Holder">The process that the cluster has for the copy: the successor after the switch.</param>
-    /// <param name="Others">The other copies.</param>
-    /// <param name="WriteQuorum">Of the volume.</param>
     /// <param name="HasRoomBeside">A successor runs while the old process does. Otherwise the new disk takes the old one's name.</param>
     /// <param name="IsMember">The successor, or after the switch the holder, is the member, and a write quorum has stored that.</param>
     /// <param name="ArePagesSafe">Two other copies have each shard of the holder, or its disk is lost already.</param>

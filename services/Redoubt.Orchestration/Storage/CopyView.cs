@@ -1,8 +1,6 @@
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>One copy of a volume, as observed.</summary>
-/// <param name="Name">Of its process.</param>
-/// <param name="Serves">The process is ready.</param>
 /// <param name="IsComplete">Every segment has the log up to the volume durable LSN.</param>
 /// <param name="IsHydrating">A segment still copies pages from a restore's source.</param>
 /// <param name="LacksBranches">A new disk joins the branches after the cluster; until then they have one copy less.</param>

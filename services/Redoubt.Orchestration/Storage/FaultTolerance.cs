@@ -14,8 +14,6 @@ internal sealed record FaultTolerance(string Survives, string? Limit)
 
     /// <param name="copies">All, by index.</param>
     /// <param name="hasNodes">False on one machine, whose zones are groups of processes.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
-    /// <param name="holdings">Everything that holds data.</param>
     public static FaultTolerance Of(IReadOnlyList<Place> copies, bool hasNodes, int writeQuorum, IReadOnlyList<Holding> holdings)
     {
         int[] intact = [.. Enumerable.Range(0, copies.Count).Where(index => copies[index].Counts)];

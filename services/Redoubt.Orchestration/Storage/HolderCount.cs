@@ -44,18 +44,8 @@ internal sealed class HolderCount
     /// <summary>The snapshots and branches that may be on a write quorum. Fewer copies know one that is deleted, or unfinished.</summary>
     public IEnumerable<Holding> Pinned(int writeQuorum) => _reports
         .Where(pair => !Array.Exists(pair.Value, report => report?.IsHidden == true)
-            && _indexes.Count(copy => pair.Value[copy] is not null || !_copies[copy].ListsHoldings) >= writeQuorum)
+            && _indexes.Count(copy => pair.Value[copy] is not null || !_copies[copy].IsIntact) >= writeQuorum)
         .Select(pair => Count(pair.Key));
-
-    /// <summary>Releases up to 0.3.0 report only how many branches a copy lacks.</summary>
-    public IEnumerable<Holding> UnnamedBranches()
-    {
-        bool Lacks(int copy) => _copies[copy] is { HasIncompleteBranches: true, Report.Holdings: null };
-
-        return _indexes.Any(Lacks)
-            ? [new(HoldingKinds.Branch, "", "", ByShard((c, shard) => _copies[c].Serves(shard) && !Lacks(c)), Root.Possible, Names(Lacks))]
-            : [];
-    }
 
     /// <summary>Nothing once no copy has it: then the archive has a gap, which it reports itself.</summary>
     public IEnumerable<Holding> UnarchivedWal()
@@ -104,7 +94,7 @@ internal sealed class HolderCount
         bool IsComplete(int copy) => reports[copy] switch
         {
             { } report => report is { LacksPin: false, IsRepairing: false } && IsUpToDate(report.Store, logs),
-            _ when _copies[copy].Report?.Holdings is null => any.Kind != HoldingKinds.Branch || !_copies[copy].HasIncompleteBranches,
+            _ when !_copies[copy].Answers => true,
             _ => (parent != Root || _copies[copy].KeepsVersionsAt(any.Lsn)) && IsUpToDate(null, logs),
         };
 

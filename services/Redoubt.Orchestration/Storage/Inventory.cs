@@ -16,13 +16,12 @@ internal sealed class Inventory
     private readonly int _writeQuorum;
 
     /// <param name="copies">All, by index.</param>
-    /// <param name="writeQuorum">Of the volume.</param>
     public Inventory(IReadOnlyList<InventoryCopy> copies, int writeQuorum)
     {
         (_copies, _writeQuorum) = (copies, writeQuorum);
         var count = new HolderCount(copies);
         Root = count.Root;
-        Others = [.. count.Pinned(writeQuorum), .. count.UnnamedBranches(), .. count.UnarchivedWal()];
+        Others = [.. count.Pinned(writeQuorum), .. count.UnarchivedWal()];
         Incomplete =
         [
             .. Others.Where(h => h.IsLost || h.Lacking.Count > 0 || h.Stall is not null)
@@ -48,9 +47,6 @@ internal sealed class Inventory
 
     /// <summary>The layout of its pages. Null: the volume cannot be divided, or no copy says what it holds.</summary>
     public PagePlacement? Pages { get; }
-
-    /// <summary>False while a copy of release 0.3.0 or older answers. It is taken to have what the others list.</summary>
-    public bool IsExact => _copies.All(copy => !copy.Answers || copy.Report!.Holdings is not null);
 
     /// <summary>True when every copy has its own part of everything that is not lost.</summary>
     public bool IsWhole => _copies.Index().All(copy => copy.Item.Answers && !Lacks(copy.Index)

@@ -4,20 +4,16 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>One copy of a volume, as an <see cref="Inventory"/> is told of it.</summary>
-/// <param name="Name">Of its process.</param>
 /// <param name="Zone">Null: unknown.</param>
 /// <param name="Report">Null: it does not answer.</param>
 internal sealed record InventoryCopy(string Name, string? Zone, StorageReport? Report)
 {
     public IReadOnlyList<SegmentReport> Segments => Report?.Segments ?? [];
 
-    public bool Answers => Segments.Count > 0;
+    public bool Answers => Segments.Count > 0 && !Report!.IsTooOld;
 
     /// <summary>It has joined the volume, and can bring the pages that it holds up to date.</summary>
     public bool IsIntact => Answers && Segments.All(s => s.Shards?.IsIntact ?? s.State is SegmentStates.Complete or SegmentStates.Behind);
-
-    /// <summary>It has learned of every snapshot and branch that a disk in its place has stored, and reports them.</summary>
-    public bool ListsHoldings => IsIntact && Report!.Holdings is not null;
 
     public bool HasIncompleteBranches => Report?.Branches?.Incomplete > 0;
 

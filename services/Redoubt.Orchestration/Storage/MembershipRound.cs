@@ -1,4 +1,6 @@
 using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 
@@ -57,8 +59,11 @@ internal sealed class MembershipRound(ConfigurationIssuer issuer, StorageClient 
         }
     }
 
-    private StorageTarget TargetAt(string endpoint, int index) =>
-        new(index, new SegmentService.SegmentServiceClient(client.ChannelTo(endpoint))) { Address = AnnouncesEndpoints ? endpoint : "" };
+    private StorageTarget TargetAt(string endpoint, int index)
+    {
+        var invoker = client.ChannelTo(endpoint).Intercept(new ReleaseCheck($"storage-{index}"));
+        return new(index, new SegmentService.SegmentServiceClient(invoker)) { Address = AnnouncesEndpoints ? endpoint : "" };
+    }
 
     /// <summary>A process that does not answer this call gets no other.</summary>
     private sealed class SilentClient : SegmentService.SegmentServiceClient

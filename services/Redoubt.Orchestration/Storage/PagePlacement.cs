@@ -118,7 +118,6 @@ internal sealed class PagePlacement
         : "the copies are not in three zones of two, so the loss of a zone and one more disk can lose pages";
 
     /// <summary>One copy as observed.</summary>
-    /// <param name="Name">Of its process.</param>
     /// <param name="Zone">Null: unknown.</param>
     /// <param name="Segment">Null: it does not answer.</param>
     /// <param name="LacksBranches">It has yet to get a branch or a snapshot.</param>
@@ -130,8 +129,12 @@ internal sealed class PagePlacement
         public ShardsReport? Shards => Segment?.Shards;
 
         /// <summary>Why it does not serve what it should.</summary>
-        public string Trouble => Segment is null ? "down" : Shards is null ? "its release has no page copies"
-            : Segment.Message is [_, ..] message ? message : "not complete";
+        public string Trouble => Segment switch
+        {
+            null => "down",
+            { Message: [_, ..] message } => message,
+            _ => "not complete",
+        };
 
         public bool Serves(int shard) => Shards is { IsIntact: true } report && report.Held.Contains(shard);
     }

@@ -29,19 +29,10 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or StatusCode.FailedPrecondition
         or StatusCode.OutOfRange or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Aborted;
 
-    public GrpcChannel ChannelTo(string endpoint) => _channels.GetOrAdd(endpoint, _ => GrpcChannel.ForAddress(endpoint, new()
-    {
-        HttpHandler = handler(),
-        DisposeHttpClient = true,
-        MaxReceiveMessageSize = null,
-        InitialReconnectBackoff = TimeSpan.FromMilliseconds(40),
-        MaxReconnectBackoff = TimeSpan.FromMilliseconds(250),
-    }));
+    public GrpcChannel ChannelTo(string endpoint) => _channels.GetOrAdd(endpoint, _ => StorageChannel.Open(new Uri(endpoint), handler()));
 
-    /// <summary>The branches, without the temporary ones of history commands, which storage of an earlier release lists too.</summary>
-    /// <param name="root">The cluster's volume.</param>
+    /// <summary>The branches, without the temporary ones of history commands.</summary>
     /// <param name="settle">Volumes whose creation has had no answer: storage decides them first.</param>
-    /// <param name="cancel">Gives up.</param>
     public async Task<ListBranchesReply> ListBranchesAsync(string root, IEnumerable<string> settle, CancellationToken cancel)
     {
         var all = await AskAsync((to, options) => Branches(to).ListAsync(new() { Root = root, Settle = { settle } }, options), cancel);
@@ -94,10 +85,6 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         {
             return done;
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented && call is StorageCall.SetBackup)
-        {
-            throw Refusal.OlderRelease.ToException("storage runs a release that cannot back up branches; upgrade all storage first");
-        }
         catch (RpcException e) when (e.StatusCode == StatusCode.AlreadyExists && call is StorageCall.TakeSnapshot take)
         {
             var known = (await ListSnapshotsAsync(take.Volume, cancel)).FirstOrDefault(snapshot => snapshot.Name == take.Name);
@@ -124,8 +111,7 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
             }
             catch (RpcException e)
             {
-                // Release 0.3.0 cannot store it, and its restores must go on.
-                return e.StatusCode == StatusCode.Unimplemented ? null : $"{process.Name}: {e.Reason()}";
+                return $"{process.Name}: {e.Reason()}";
             }
         }));
         if (failures.Count(failure => failure is null) < call.Quorum)
@@ -153,11 +139,6 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
             {
                 failure = e;
                 break;
-            }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-            {
-                string old = $"{name} runs a release without branches; upgrade the storage image";
-                failure = isInDoubt ? failure : new(new Status(e.StatusCode, old));
             }
             catch (RpcException e)
             {

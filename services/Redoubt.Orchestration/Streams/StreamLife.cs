@@ -30,7 +30,6 @@ internal static class StreamLife
         && brokers.Intersect(otherBrokers, StringComparer.OrdinalIgnoreCase).Any();
 
     /// <param name="IsDeleted">The deletion is recorded. Only a process that is made to drop the slot is current then.</param>
-    /// <param name="HasProcess">One runs or starts.</param>
     /// <param name="IsCurrent">It has the recorded definition, and the cluster's present addresses.</param>
     /// <param name="State">What it reports; null: nothing.</param>
     /// <param name="HasObstacle">A new process could not start.</param>

@@ -141,7 +141,6 @@ internal static class MajorUpgrade
     public static TimeSpan Deadline(TimeSpan expected) => 3 * expected > ShortestDeadline ? 3 * expected : ShortestDeadline;
 
     /// <summary>The finding for a pause that the gateways would not sit out; null: there is none.</summary>
-    /// <param name="expected">The pause.</param>
     /// <param name="hold">How long a gateway holds a client, also for a cluster that has none.</param>
     public static UpgradeFinding? LongPause(TimeSpan expected, TimeSpan hold) => expected <= hold ? null : new(
         UpgradeFindingKinds.LongPause,

@@ -13,7 +13,6 @@ internal static class UpgradeTerms
     private const int DefaultHoldMs = 120_000;
 
     /// <summary>How long a gateway holds a client while there is no primary.</summary>
-    /// <param name="settings">The cluster's tuning variables.</param>
     public static TimeSpan HoldTime(IEnumerable<KeyValuePair<string, int>>? settings) =>
         TimeSpan.FromMilliseconds((settings ?? []).Where(s => s.Key == HoldSetting).Select(s => s.Value).FirstOrDefault(DefaultHoldMs));
 

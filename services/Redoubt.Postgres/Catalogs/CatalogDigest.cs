@@ -16,7 +16,6 @@ internal sealed class CatalogDigest
 
     /// <summary>Reads the catalogs in one statement, which locks no table and writes nothing.</summary>
     /// <param name="connection">Its search path is <c>pg_catalog</c>. It may be in a transaction with an imported snapshot.</param>
-    /// <param name="cancellation">Ends the statement.</param>
     public static async Task<CatalogDigest> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         new(await connection.TextsAsync(DigestQuery.Text, cancellation));
 
@@ -59,7 +58,6 @@ internal sealed class CatalogDigest
     /// ALTER COLUMN TYPE … USING can change every value and keep the definition, and replication sends none of that. It gives the table a
     /// new file and new catalog rows for columns. TRUNCATE does only the first, and a change that was undone only the second.
     /// </summary>
-    /// <param name="Hash">Of the definition.</param>
     /// <param name="File">A table's <c>relfilenode</c>.</param>
     /// <param name="Columns">The sum of the xmins of its columns' catalog rows.</param>
     private sealed record Entry(string Hash, string File, string Columns);

@@ -3,7 +3,6 @@ using static Redoubt.Postgres.Libpq.ConninfoSyntax;
 namespace Redoubt.Postgres.Libpq;
 
 /// <summary>What psql adds to a connection string on the user's machine. The servers that connect later have none of it.</summary>
-/// <param name="variable">Reads the environment.</param>
 internal sealed class ConninfoDefaults(Func<string, string?> variable)
 {
     private const string DebianSockets = "/var/run/postgresql";

@@ -3,8 +3,6 @@ using System.Text.RegularExpressions;
 namespace Redoubt.Postgres.Libpq;
 
 /// <summary>A parameter of libpq 18 (PQconninfoOptions).</summary>
-/// <param name="Name">In a connection string.</param>
-/// <param name="Variable">Gives its default.</param>
 /// <param name="Values">A pattern for those that both libpq and Npgsql can honour; null: none.</param>
 internal sealed record ConninfoParameter(string Name, string? Variable, string? Values)
 {

@@ -1,8 +1,6 @@
 namespace Redoubt.Processes.PageMaps;
 
 /// <summary>The entries of a <see cref="PageMap"/> and their allocator, as in pgshim's map.c. Entry 0 stays all zeros.</summary>
-/// <param name="path">The map's file.</param>
-/// <param name="memory">Where it is mapped.</param>
 /// <param name="entriesAt">The offset of entry 0.</param>
 internal sealed unsafe class MapArena(string path, byte* memory, long entriesAt)
 {

@@ -5,7 +5,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>The issuer's record in a file. The caller makes sure that only one process writes it.</summary>
-/// <param name="path">The file.</param>
 /// <param name="volume">Volume id. A record of another volume counts as none.</param>
 public sealed class ConfigurationFile(string path, string volume) : IConfigurationStore
 {
@@ -20,7 +19,7 @@ public sealed class ConfigurationFile(string path, string volume) : IConfigurati
             return Task.FromResult(false);
         }
 
-        DurableFile.Replace(path, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)));
+        WholeFile.Replace(path, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)), isDurable: true);
         return Task.FromResult(true);
     }
 

@@ -7,9 +7,6 @@ namespace Redoubt.Protocol.Configurations;
 /// The one source of a volume's configurations (docs/decisions/0115): the operator, or the supervisor of a local cluster. It creates
 /// the volume, and replaces lost, moved and older disks. Commits and recoveries do not call it.
 /// </summary>
-/// <param name="volume">Volume id.</param>
-/// <param name="shape">Of the volume.</param>
-/// <param name="store">Its record.</param>
 public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfigurationStore store)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
@@ -23,7 +20,6 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     /// <summary>Asks all processes, issues at most one configuration, and sends the record to those that lack it.</summary>
     /// <param name="targets">One process for each copy that is not leaving, and those that are.</param>
     /// <param name="mayCreate">The volume has never had a database.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="InvalidDataException">The record is damaged, or does not fit the volume.</exception>
     public async Task<IssuerRound> StepAsync(IReadOnlyList<StorageTarget> targets, bool mayCreate, CancellationToken cancellation)
     {

@@ -5,9 +5,6 @@ namespace Redoubt.Protocol.Configurations;
 /// <summary>What holds for every <see cref="VolumeConfiguration"/>. One that was issued is never changed in place.</summary>
 public static class ConfigurationRules
 {
-    /// <summary>An id that no disk has. A learner gives it to programs of release 33c64ee, so that they do not count its copy.</summary>
-    public const string NoDisk = "none";
-
     /// <summary>The id that a disk of release 33c64ee or older has if it is the first one of its copy.</summary>
     public static string FirstDisk(int copy) => $"first-{copy}";
 

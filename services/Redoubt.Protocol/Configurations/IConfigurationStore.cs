@@ -11,7 +11,6 @@ public interface IConfigurationStore
     /// <summary>Replaces the record durably, by compare-and-swap.</summary>
     /// <param name="generation">Of the record that was read; 0: there was none.</param>
     /// <param name="configuration">The new record. It has the same generation if only its sightings are new.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>False when the record has changed since.</returns>
     Task<bool> TryReplaceAsync(ulong generation, VolumeConfiguration configuration, CancellationToken cancellation);
 }

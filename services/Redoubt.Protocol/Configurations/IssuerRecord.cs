@@ -5,8 +5,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>The text that an <see cref="IConfigurationStore"/> keeps.</summary>
-/// <param name="Format">Of this text.</param>
-/// <param name="Volume">Volume id.</param>
 /// <param name="Configuration">The newest that was issued.</param>
 public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration Configuration)
 {
@@ -19,7 +17,7 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
     /// <summary>Of every other volume, which release 0.2.0 reads.</summary>
     private const int FormatWithoutRestore = 1;
 
-    /// <summary>How far the members' disks have come; null: nothing is known. Release 0.2.0 ignores it.</summary>
+    /// <summary>How far the members' disks have come; null: nothing is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<StoredSighting>? Seen { get; init; }
 

@@ -8,7 +8,6 @@ namespace Redoubt.Protocol.Configurations;
 /// what it lacks, and then all are assigned no more than they need.
 /// </summary>
 /// <param name="record">The issuer's record, with six members and no next set.</param>
-/// <param name="layout">What is wanted.</param>
 internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout)
 {
     private readonly Partitions[] _wanted = Choose(record.Members, layout);
@@ -20,7 +19,7 @@ internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout
     /// <param name="copies">The answers of all members, by copy.</param>
     public IEnumerable<ConfigurationMember>? Next(IReadOnlyList<ProcessState> copies)
     {
-        if (IsIssued || !copies.All(c => c.CanDividePages && c.IncompleteBranches == 0) || !record.Members.All(HasWhatItKeeps))
+        if (IsIssued || !copies.All(c => c.IncompleteBranches == 0) || !record.Members.All(HasWhatItKeeps))
         {
             return null;
         }

@@ -6,7 +6,6 @@ namespace Redoubt.Protocol.Configurations;
 /// Where a caller reaches a copy: at the configured address, until a configuration names another. Not thread-safe. A wrong address
 /// costs a vote and never falsifies one, because votes count by disk id.
 /// </summary>
-/// <param name="copy">Which copy.</param>
 /// <param name="configured">Its address in <c>REDOUBT_SEGMENTS</c>.</param>
 public sealed class MemberAddress(int copy, string configured)
 {

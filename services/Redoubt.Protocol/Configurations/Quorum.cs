@@ -9,8 +9,6 @@ namespace Redoubt.Protocol.Configurations;
 /// configuration has a next one. Immutable.
 /// </summary>
 /// <param name="configuration">The newest one that the caller knows; null: none, and nothing counts.</param>
-/// <param name="shape">Of the volume.</param>
-/// <param name="group">The protection group.</param>
 public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape, int group)
 {
     /// <summary>Of the configuration; 0: there is none.</summary>
@@ -59,7 +57,6 @@ public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape
     public bool IsMet(QuorumKind kind, IEnumerable<Vote?> votes) => Count(votes) >= Needed(kind);
 
     /// <summary>The highest value that a quorum has reached; 0: there is no quorum. Allocates nothing.</summary>
-    /// <param name="kind">Of the quorum.</param>
     /// <param name="seats">By copy: who reported the value.</param>
     /// <param name="values">By copy: an LSN or a time.</param>
     public ulong Reached(QuorumKind kind, ReadOnlySpan<Seat> seats, ReadOnlySpan<ulong> values)

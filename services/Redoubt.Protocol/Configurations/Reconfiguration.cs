@@ -6,12 +6,14 @@ namespace Redoubt.Protocol.Configurations;
 /// The issuer's decisions, without I/O (docs/decisions/0115): from its record and the answers of one round to the next configuration.
 /// It keeps nothing between rounds, so an issuer that was killed continues from any step.
 /// </summary>
-/// <param name="shape">Of the volume.</param>
 /// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
 public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
 {
     /// <summary>A learner that lacks more log (bytes) is still copying. The joint phase lasts until it has fetched the rest.</summary>
     private const ulong MaxBehindBytes = 16 << 20;
+
+    /// <summary>What a learner of release 0.4.0 lists as the member of its own copy.</summary>
+    private const string NoDisk = "none";
 
     /// <summary>Which copies shall hold which pages; null: as they do. Only a volume of six copies and one group can be divided.</summary>
     public PageLayout? Layout { get; init; }
@@ -29,12 +31,6 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     /// <param name="mayCreate">The volume has never had a database, so empty disks are a new volume and not a lost one.</param>
     public VolumeConfiguration? Next(VolumeConfiguration? record, bool mayCreate)
     {
-        if (Segments.Any(s => s.Disk.Length == 0))
-        {
-            // A process of release 33c64ee neither stores a configuration nor votes.
-            return null;
-        }
-
         if (ConfigurationRules.Newest(Segments) is { } heard && heard.IsNewerThan(record))
         {
             // The record was lost or restored from a backup. A minority of the copies may be as outdated as the record.
@@ -59,8 +55,6 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     public bool HasLayout(VolumeConfiguration? record) => record is null || ChangeOf(record) is not { IsIssued: false };
 
     /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
-    /// <param name="record">The issuer's record.</param>
-    /// <param name="copy">Of which copy.</param>
     public bool IsMember(VolumeConfiguration? record, int copy) => record is { Next.Count: 0 }
         && Wanted(copy) is { } wanted && Has(wanted, record.Members[copy]) && Groups.All(g => IsMet(record, g, QuorumKind.Write));
 
@@ -109,8 +103,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     }
 
     private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members)
-        .Where(m => m.Copy == copy && m.Id != ConfigurationRules.NoDisk)
-        .Aggregate((Member?)null, (newest, member) => member.IsNewer(newest) ? member : newest);
+        .Where(m => m.Copy == copy && m.Id != NoDisk)
+        .OrderBy(m => m.Epoch).ThenBy(m => m.Id, StringComparer.Ordinal).LastOrDefault();
 
     /// <summary>A joint configuration for the first learner that is ready. One copy changes at a time.</summary>
     private VolumeConfiguration? Begin(VolumeConfiguration record)
@@ -184,10 +178,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         learner.Segments[g] is var mine && mine.Applied >= mine.LogStart && mine.Pages().Covers(member.Assigned())
         && Of(g).Where(s => s.Joined).All(s => s.Scl <= mine.Scl + MaxBehindBytes && s.LogStart <= mine.Scl));
 
-    /// <param name="record">The configuration.</param>
-    /// <param name="group">The protection group.</param>
     /// <param name="copy">Its member is left out.</param>
-    /// <param name="kind">Of the quorum.</param>
     /// <param name="orOlder">Members count that have not stored this generation yet.</param>
     private bool OthersMeet(VolumeConfiguration record, int group, int copy, QuorumKind kind, bool orOlder = false)
     {

@@ -6,7 +6,6 @@ namespace Redoubt.Protocol.Configurations;
 /// The issuer's decision when so many disks were put back that no blocking set of members is left to teach them (docs/decisions/0156):
 /// the former members become the members. Every copy must answer, so that nothing newer is left out.
 /// </summary>
-/// <param name="shape">Of the volume.</param>
 /// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
 internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
 {

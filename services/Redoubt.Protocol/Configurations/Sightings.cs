@@ -30,8 +30,6 @@ public static class Sightings
         configuration.Members.Concat(configuration.Next).Any(m => m.Disks.ElementAtOrDefault((int)sighting.Group) == sighting.Disk);
 
     /// <summary>The sightings after some states were heard. One that contradicts its disk stays, as the evidence against it.</summary>
-    /// <param name="known">The sightings so far.</param>
-    /// <param name="states">What disks have reported.</param>
     /// <param name="configuration">Disks that it does not name are left out.</param>
     public static List<Sighting> After(IEnumerable<Sighting> known, IEnumerable<SegmentState> states, VolumeConfiguration configuration)
     {

@@ -4,7 +4,6 @@ namespace Redoubt.Protocol.Configurations;
 
 /// <summary>A storage process that the issuer asks.</summary>
 /// <param name="Copy">Which copy it is configured for.</param>
-/// <param name="Client">Calls to it.</param>
 public sealed record StorageTarget(int Copy, SegmentService.SegmentServiceClient Client)
 {
     /// <summary>Where other processes reach it; empty: at the address in their <c>REDOUBT_SEGMENTS</c>.</summary>

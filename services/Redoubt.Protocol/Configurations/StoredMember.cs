@@ -5,8 +5,6 @@ namespace Redoubt.Protocol.Configurations;
 
 /// <summary>A member of a <see cref="StoredConfiguration"/>.</summary>
 /// <param name="Disks">Disk ids, by group.</param>
-/// <param name="Role">What it keeps.</param>
-/// <param name="Zone">Its availability zone.</param>
 public sealed record StoredMember(
     IReadOnlyList<string> Disks, [property: JsonConverter(typeof(JsonStringEnumConverter<MemberRole>))] MemberRole Role, string Zone)
 {

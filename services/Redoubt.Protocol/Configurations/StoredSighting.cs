@@ -3,9 +3,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>A <see cref="Sighting"/> as files and ConfigMaps hold it.</summary>
-/// <param name="Group">The protection group.</param>
-/// <param name="Disk">Its id.</param>
-/// <param name="Run">That made the version.</param>
 /// <param name="Version">That the disk has reported.</param>
 public sealed record StoredSighting(uint Group, string Disk, ulong Run, ulong Version)
 {

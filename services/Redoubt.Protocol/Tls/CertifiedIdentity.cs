@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 namespace Redoubt.Protocol.Tls;
 
 /// <summary>Whose a certificate is: a cluster's (<see cref="VolumeUri"/>), or one of its branches' (<see cref="BranchUri"/>).</summary>
-/// <param name="Root">The cluster's volume.</param>
 /// <param name="Branch">The branch's volume; null for the cluster's own certificate.</param>
 public sealed record CertifiedIdentity(string Root, string? Branch)
 {

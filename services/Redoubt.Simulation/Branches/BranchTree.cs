@@ -8,8 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>The client's side of branches: its requests to the catalog, the model that follows from the answers, and writers.</summary>
-/// <param name="world">The schedule's.</param>
-/// <param name="root">The root's model.</param>
 internal sealed partial class BranchTree(World world, Truth root)
 {
     private const int FirstWriter = 500;

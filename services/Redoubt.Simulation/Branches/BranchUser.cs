@@ -4,8 +4,6 @@ using Redoubt.Simulation.Volume;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>Grows and prunes a random tree of branches, runs and kills their computes, and damages their folders.</summary>
-/// <param name="tree">The branches.</param>
-/// <param name="snapshots">The root's.</param>
 /// <param name="mayDamage">Whether a disk can be spared.</param>
 /// <param name="everyMs">The longest pause between two actions.</param>
 internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<StorageNode, bool> mayDamage, int everyMs)

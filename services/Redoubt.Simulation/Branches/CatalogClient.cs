@@ -17,7 +17,6 @@ internal sealed class CatalogClient(World world)
     public StorageNode? LastAsked { get; private set; }
 
     /// <summary>Asks one process after another, until one answers or refuses for good.</summary>
-    /// <param name="ask">The request.</param>
     /// <param name="attempts">Then the client gives up.</param>
     /// <param name="deadline">Of an attempt; null: none.</param>
     /// <returns>The answer, or the sentence of a final refusal. With neither, the outcome is open.</returns>

@@ -5,7 +5,6 @@ namespace Redoubt.Simulation.Branches;
 
 /// <summary>A request to create or reset a branch, and what its client expects.</summary>
 /// <param name="Request">As it is sent.</param>
-/// <param name="Parent">The parent's model.</param>
 /// <param name="Replaces">The branch to reset; null: none.</param>
 /// <param name="Lowest">The branch begins here or later.</param>
 /// <param name="Highest">It begins here or earlier.</param>

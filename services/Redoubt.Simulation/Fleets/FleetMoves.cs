@@ -46,7 +46,6 @@ internal static class FleetMoves
         return done;
     }
 
-    /// <param name="Granted">The move.</param>
     /// <param name="Peer">The node that it reads from.</param>
     /// <param name="CopiesFrom">Seconds since the beginning.</param>
     internal sealed record Transfer(GrantedMove Granted, string Peer, int CopiesFrom)

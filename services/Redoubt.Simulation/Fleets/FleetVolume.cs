@@ -1,7 +1,6 @@
 namespace Redoubt.Simulation.Fleets;
 
 /// <summary>A volume of a <see cref="Fleet"/>.</summary>
-/// <param name="Id">Its name.</param>
 /// <param name="Bytes">Of one copy.</param>
 /// <param name="QuotaBytes">Of one copy.</param>
 /// <param name="Nodes">Where each copy is, by index.</param>

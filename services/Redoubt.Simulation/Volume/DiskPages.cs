@@ -5,7 +5,6 @@ namespace Redoubt.Simulation.Volume;
 /// <summary>What a power loss would leave of one copy's pages and log, at least.</summary>
 /// <param name="Held">The partitions of its page store.</param>
 /// <param name="Flushed">What that has applied durably.</param>
-/// <param name="LogStart">Where its log begins.</param>
 internal readonly record struct DiskPages(Partitions Held, ulong Flushed, ulong LogStart)
 {
     /// <summary>Reads the store itself, and not what the copy reports.</summary>

@@ -3,7 +3,6 @@ using Redoubt.Simulation.Machine;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>A storage disk as it was, and what the schedule knew of it then.</summary>
-/// <param name="Image">Its files.</param>
 /// <param name="DiskIds">By group.</param>
 /// <param name="Held">By group: the root's WAL.</param>
 /// <param name="IsDamaged">It was not known to be whole.</param>

@@ -26,10 +26,7 @@ internal sealed class ReplicaRun
     private bool _isBlank = true;
     private bool _isTooLate;
 
-    /// <param name="shape">Of the volume.</param>
     /// <param name="copies">By group and copy.</param>
-    /// <param name="time">Of the simulation.</param>
-    /// <param name="random">Chance.</param>
     public ReplicaRun(VolumeShape shape, SimulatedSegment[][] copies, TimeProvider time, Random random)
     {
         (_copies, _time, _random) = (copies, time, random);

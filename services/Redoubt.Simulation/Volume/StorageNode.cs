@@ -416,7 +416,6 @@ internal sealed class StorageNode(
             Index = (uint)index,
             Zone = processes.HaveShards ? $"zone-{Zone}" : "",
             Segments = { CopiesOf(volume).Select(g => g.State()) },
-            CanDividePages = true,
             IncompleteBranches = (uint)(processes.HaveShards ? Branches?.Members.Incomplete ?? 0 : 0),
         };
 

@@ -25,7 +25,6 @@ internal sealed class ArchiveNotes(
 
     /// <summary>Goes on until cancelled.</summary>
     /// <param name="archiving">The log's archiver, which ends when it has archived the rest.</param>
-    /// <param name="cancellation">Ends both.</param>
     public async Task RunAsync(Task archiving, CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)

@@ -44,7 +44,6 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
 
     /// <summary>Proves everything, and claims the archive.</summary>
     /// <param name="end">Where the group's archived log ends; null: there is none.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>False: this copy's log does not reach that end yet, or it leaves the proof to another copy.</returns>
     public async Task<bool> ProveAsync(ulong? end, CancellationToken cancellation)
     {

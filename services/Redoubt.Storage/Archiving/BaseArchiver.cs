@@ -145,7 +145,7 @@ internal sealed class BaseArchiver(
         }
 
         bool isRepair = !isUnderWay && Newest > 0 && ((isAudited && _auditor.NeedsBase) || WantsConfirmation);
-        if (pins.Length == 0 && CanWrite && (isRepair || IsDue()) && !AwaitsUpgrade(cancellation))
+        if (pins.Length == 0 && CanWrite && (isRepair || IsDue()))
         {
             Wait(snapshots.CreateAsync($"{(isRepair ? OwnRepairPin : "archive-")}{Guid.NewGuid().ToString("N")[..12]}", "", NeededBy, cancellation));
         }
@@ -186,10 +186,6 @@ internal sealed class BaseArchiver(
     /// <summary>What the next base backup may take packs from by their LSNs; null: it reads every page.</summary>
     private BaseManifest? Predecessor =>
         _newest is { IsSplit: true, ChainFrom: not null } newest && log.BrokenAt <= newest.GroupEnd && !Publisher.MustReadAll ? newest : null;
-
-    /// <summary>A copy of an older release cannot take over an archive in format 4, so the first such base waits unless a restore needs it.</summary>
-    private bool AwaitsUpgrade(CancellationToken cancellation) => _newest is { IsSplit: false } && !_isNewestDamaged && log.BrokenAt == 0
-        && Wait(peers.StatesAsync(context.Group, cancellation)).Exists(other => other.State.ArchiveFormat < ObjectSeal.SplitFormat);
 
     private SnapshotPin[] Pins() => [.. ledger.Pins.All.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
 

@@ -33,7 +33,6 @@ internal sealed class BasePlan
     /// <param name="before">The previous base backup; null: there is none.</param>
     /// <param name="marks">Of the WAL up to the next one; null: anything may have changed.</param>
     /// <param name="objects">Loads sections, and knows what is lost.</param>
-    /// <param name="cancellation">Ends it.</param>
     public BasePlan(BaseManifest? before, ChangeMarks? marks, BaseObjects objects, CancellationToken cancellation)
     {
         (_marks, _lost) = (marks, objects.Lost);

@@ -27,7 +27,6 @@ internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
     private bool _isLoading;
 
     /// <summary>It is asked once in every turn.</summary>
-    /// <param name="now">How the volume is.</param>
     /// <param name="isOld">The retention asks for a base backup.</param>
     public bool IsDue(in Facts now, bool isOld)
     {
@@ -63,7 +62,6 @@ internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
         (now.Rows - (_rowsBefore <= now.Rows ? _rowsBefore.Value : 0)) * PageRedo.PageSize < now.LogBytes * MostForLog;
 
     /// <param name="Newest">LSN of the newest base backup.</param>
-    /// <param name="End">Of the durable WAL.</param>
     /// <param name="VolumeBytes">Of the relation pages in the newest base backup, all groups together.</param>
     /// <param name="StoredBytes">Of the page stores, all groups together.</param>
     /// <param name="Rows">That the applier has written.</param>

@@ -21,7 +21,6 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
     /// <param name="epoch">Of the newest truncation before the proof.</param>
     /// <param name="own">The proof of this group.</param>
     /// <param name="reach">The highest volume LSN in the archive, of all groups.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>False: another writer has come between, and the proof is made again.</returns>
     public async Task<bool> TryBeginAsync(ulong epoch, HistoryProof own, ulong reach, CancellationToken cancellation)
     {

@@ -29,7 +29,6 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     public TimeSpan DueIn => _due - context.Time.GetUtcNow();
 
     /// <param name="newestTransaction">When the newest archived transaction ended (<c>TimestampTz</c>).</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task TurnAsync(long newestTransaction, CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();

@@ -50,7 +50,6 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         : $"nothing proves that the archived WAL up to {new Lsn(Reach)} is this volume's: the volume's disks may have been rolled back";
 
     /// <param name="volume">This copy's ledgers of all groups.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="ArchiveException">The key does not fit.</exception>
     public async Task<HistoryVerdict> RunAsync(IReadOnlyList<SegmentLedger> volume, CancellationToken cancellation)
     {

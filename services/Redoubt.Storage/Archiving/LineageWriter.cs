@@ -24,7 +24,6 @@ internal sealed class LineageWriter(
     public bool IsStored { get; private set; }
 
     /// <param name="isWriter">This copy archives the log, so its key is the archive's.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task TurnAsync(bool isWriter, CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();

@@ -8,10 +8,7 @@ namespace Redoubt.Storage.Archiving;
 /// Looks after the log that a restore would have to apply, in the copy that writes a group's archive: merges its small objects, and
 /// estimates how long the restore takes. It makes no request while nothing is archived, and its failures never hold up archiving.
 /// </summary>
-/// <param name="context">Of the segment.</param>
 /// <param name="state">How far the archive is.</param>
-/// <param name="archive">Of the volume.</param>
-/// <param name="options">Of the archive.</param>
 internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> state, VolumeArchive archive, ArchiveOptions options)
 {
     private const int TurnsAfterFailure = 30;

@@ -8,8 +8,6 @@ namespace Redoubt.Storage.Disks;
 /// merges. It shrinks only when that work is about to write, so that a program that fills the file system gets ENOSPC first
 /// (decision 0116). A ballast that cannot be allocated stays empty; no method throws. Thread-safe.
 /// </summary>
-/// <param name="folder">The data directory.</param>
-/// <param name="time">The clock.</param>
 internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
 {
     public const string FileName = "ballast";

@@ -4,7 +4,6 @@ namespace Redoubt.Storage.Disks;
 /// The space of one branch: the worse of what its size limit leaves and what the root can spare. Branches are tight before the root's disk
 /// is low, full when it is low, and write nothing at all well before it is tight. Thread-safe; it may be asked under a ledger's lock.
 /// </summary>
-/// <param name="options">The branch's.</param>
 /// <param name="root">The file system or the quota, as the root sees it.</param>
 internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskSpace(options, static () => null)
 {

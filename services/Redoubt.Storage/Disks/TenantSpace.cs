@@ -4,8 +4,6 @@ namespace Redoubt.Storage.Disks;
 /// The space of a tenant in a pool. Its quota acts as a disk of that size does, with the same reserve and shares, unless the node's disk
 /// is fuller. Thread-safe; it may be asked under a ledger's lock.
 /// </summary>
-/// <param name="options">Of the tenant's root.</param>
-/// <param name="node">The file system.</param>
 /// <param name="quota">Bytes; 0: none.</param>
 internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<long> quota) : DiskSpace(options, static () => null)
 {

@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Disks;
 /// The lists of pages from which new computes warm their caches: the primary's, and one that the replicas share. They are advice, so they
 /// are not synced, and their reader checks them. Thread-safe.
 /// </summary>
-/// <param name="folder">The data directory.</param>
 internal sealed class WorkingSetFiles(string folder)
 {
     /// <summary>The most bytes of a list: more than a compute makes, and less than a gRPC request may have.</summary>
@@ -19,8 +18,6 @@ internal sealed class WorkingSetFiles(string folder)
     private readonly Lock _gate = new();
 
     /// <summary>Replaces a list.</summary>
-    /// <param name="ofReplicas">Which.</param>
-    /// <param name="list">The new one.</param>
     /// <param name="currentEpoch">Asked under the lock, so that a fenced primary's list never lands on its successor's.</param>
     /// <returns>False when the disk does not take it; the old list stays.</returns>
     /// <exception cref="ArgumentException">There is no list, or it is too long.</exception>

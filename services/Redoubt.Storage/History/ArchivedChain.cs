@@ -1,10 +1,7 @@
 namespace Redoubt.Storage.History;
 
 /// <summary>The summaries from a base backup on, without a gap, for one query.</summary>
-/// <param name="objects">Has the archived ones.</param>
-/// <param name="start">The base backup.</param>
 /// <param name="wal">The WAL from there on.</param>
-/// <param name="cancellation">The query's.</param>
 internal sealed class ArchivedChain(SummaryObjects objects, ChainStart start, DurableWal wal, CancellationToken cancellation) : ISummaries
 {
     private Dictionary<ulong, SummaryName>? _byEnd;

@@ -8,7 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.History;
 
 /// <summary>The base backup at which the archived history begins.</summary>
-/// <param name="Archive">The root's.</param>
 /// <param name="At">Its LSN.</param>
 /// <param name="Time">No transaction in it ended later.</param>
 /// <param name="Gap">Why no earlier one serves; null: it is the first.</param>

@@ -4,9 +4,7 @@ using Redoubt.Storage.Chain;
 namespace Redoubt.Storage.History;
 
 /// <summary>Questions about transactions, answered from summaries alone.</summary>
-/// <param name="summaries">Reads their sections.</param>
 /// <param name="chain">Those of the kept WAL, oldest first.</param>
-/// <param name="cancellation">Ends a query.</param>
 internal sealed class TransactionQueries(ISummaries summaries, List<Summary> chain, CancellationToken cancellation)
 {
     private const int MostListed = 10_000;
@@ -29,8 +27,6 @@ internal sealed class TransactionQueries(ISummaries summaries, List<Summary> cha
         return reply;
     }
 
-    /// <param name="xid">The transaction.</param>
-    /// <param name="nextXid">The volume's.</param>
     /// <param name="oldest">The first state that can be read.</param>
     public FindTransactionReply Find(ulong xid, ulong nextXid, ulong oldest)
     {

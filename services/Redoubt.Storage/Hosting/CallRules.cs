@@ -35,7 +35,6 @@ internal static class CallRules
 
     /// <summary>Why a caller may not make a call; null: it may.</summary>
     /// <param name="caller">Null without TLS.</param>
-    /// <param name="method">The call's path.</param>
     /// <param name="volume">As <see cref="VolumeOf"/> says.</param>
     public static string? Forbids(CertifiedIdentity? caller, string method, string? volume) =>
         caller?.Branch is null ? null : Forbids(caller, IsForBranches(method), volume);

@@ -22,28 +22,23 @@ internal static class LogStreamHandler
     private const int LongestWaitForApply = 1_000;
 
     /// <summary>Serves the stream until it ends.</summary>
-    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills, VolumeOptions options)
+    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills)
     {
-        var reader = new LogStreamReader(channel);
-
-        // A compute of release 0.2.0 hears where members are only when it greets.
-        var greeted = hello is { Vote: not null, Run: 0 } ? segment.Core.Ledger.Members.Configuration : null;
-        if (hello.Run == 0 && segment.Core.Ledger.Members.Configuration.IsDivided())
+        if (hello is { Vote: not null, Run: 0 })
         {
-            // It would outrun the holders, and ask the wrong copies for pages.
-            throw new SegmentNotReadyException(
-                NotReadyReason.Joining, "this volume has three copies of each page, which the compute's release does not know; upgrade it");
+            // It has opened its epoch before this process was upgraded.
+            throw new SegmentNotReadyException(NotReadyReason.Joining, Releases.TooOld("the compute"));
         }
 
+        var reader = new LogStreamReader(channel);
         var session = segment.OpenAppend(hello.Epoch, hello.Vote);
-        segment.HadOlderWriter = hello.Run == 0;
         using var acks = new LogStreamAcks(segment, session, channel, drills);
         try
         {
             session.OnWake = acks.Send;
             acks.Send();
             var frames = new List<PendingAppend>();
-            while (reader.Receive() && (greeted is null || !HasMemberMoved(greeted, segment.Core.Ledger.Members.Configuration!, options)))
+            while (reader.Receive())
             {
                 using var batch = segment.Silence.Serve();
                 bool any = false, isAsked = false;
@@ -92,8 +87,4 @@ internal static class LogStreamHandler
             segment.CloseAppend(session);
         }
     }
-
-    private static bool HasMemberMoved(VolumeConfiguration before, VolumeConfiguration now, VolumeOptions options) =>
-        !ReferenceEquals(before, now)
-        && now.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(options.Tenant.Segments[(int)m.Copy]));
 }

@@ -26,10 +26,21 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
         }
     }
 
-    public override Task<SegmentState> OpenEpoch(OpenEpochRequest request, ServerCallContext context) =>
-        request.Segment?.Volume == context.Tenant().Root.Id && SuccessorFile.Read(context.Tenant().Folder) is { } later
-            ? throw Refusal.Shape.ToException($"volume {later.Volume} has replaced this one, which lacks the commits since")
-            : context.Segment(request.Segment).OpenEpochAsync(request, context.CancellationToken);
+    public override Task<SegmentState> OpenEpoch(OpenEpochRequest request, ServerCallContext context)
+    {
+        if (request.Segment?.Volume == context.Tenant().Root.Id && SuccessorFile.Read(context.Tenant().Folder) is { } later)
+        {
+            throw Refusal.Shape.ToException($"volume {later.Volume} has replaced this one, which lacks the commits since");
+        }
+
+        var segment = context.Segment(request.Segment);
+        if (!request.KnowsTerms)
+        {
+            throw Refusal.OlderRelease.ToException(Releases.TooOld("the compute"));
+        }
+
+        return segment.OpenEpochAsync(request, context.CancellationToken);
+    }
 
     public override Task<SupersedeReply> Supersede(SupersedeRequest request, ServerCallContext context)
     {
@@ -140,19 +151,6 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     public override Task<SegmentState> CompareDisks(CompareDisksRequest request, ServerCallContext context) =>
         Task.FromResult(context.Segment(request.Segment).CompareDisks(request));
 
-    public override Task<SegmentState> TellMembers(TellMembersRequest request, ServerCallContext context) =>
-        throw Refusal.Generation.ToException("only the operator or the supervisor makes a disk a member; upgrade the calling process");
-
-    public override async Task<ProcessState> TakePlace(TakePlaceRequest request, ServerCallContext context)
-    {
-        foreach (var segment in context.Volume(request.Volume).Segments)
-        {
-            await segment.RequireMemberAsync(context.CancellationToken).ConfigureAwait(false);
-        }
-
-        return await GetProcessState(new ProcessStateRequest(), context).ConfigureAwait(false);
-    }
-
     public override Task<ProcessState> GetProcessState(ProcessStateRequest request, ServerCallContext context) =>
         Task.FromResult(StateOf(context.Tenant(), context.Tenant().Root));
 
@@ -166,7 +164,7 @@ internal sealed class SegmentGrpcService : SegmentService.SegmentServiceBase
     {
         var state = new ProcessState { Name = host.Name, Zone = host.Zone, Index = (uint)host.Index };
         state.Segments.AddRange(StatesOf(host, volume.Segments));
-        state.CanDividePages = !host.Volumes.Exists(v => v.Segments.Exists(s => s is { HadOlderWriter: true, HasWriter: true }));
+        state.CanDividePages = true;
         state.IncompleteBranches = (uint)host.Branches.Members.Incomplete;
         return state;
     }

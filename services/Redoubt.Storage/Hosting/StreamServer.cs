@@ -104,7 +104,7 @@ internal sealed class StreamServer(NodeOptions options, ServedConnections served
             if (hello.Magic == LogStream.Magic)
             {
                 channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
-                LogStreamHandler.Run(channel, segment, hello, drills, tenant.Root);
+                LogStreamHandler.Run(channel, segment, hello, drills);
             }
             else if (hello.Magic == TailStream.Magic)
             {

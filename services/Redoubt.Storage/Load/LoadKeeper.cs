@@ -9,12 +9,7 @@ using Redoubt.Storage.Peers;
 namespace Redoubt.Storage.Load;
 
 /// <summary>Tidies the load histories, and fetches what other copies have and this one lacks. That also fills a rebuilt copy.</summary>
-/// <param name="store">This copy's.</param>
-/// <param name="catalog">The root's branches.</param>
-/// <param name="peers">The other copies.</param>
 /// <param name="budget">Says when the process is idle, or short of space.</param>
-/// <param name="time">Ends pauses.</param>
-/// <param name="logger">Told of failures.</param>
 internal sealed partial class LoadKeeper(
     LoadStore store, IBranchCatalog catalog, PeerSet peers, WorkBudget budget, TimeProvider time, ILogger logger)
 {
@@ -49,7 +44,7 @@ internal sealed partial class LoadKeeper(
             }
             catch (Exception e) when (e is RpcException or IOException { InnerException: RpcException })
             {
-                isComplete &= e is RpcException { StatusCode: StatusCode.Unimplemented };
+                isComplete = false;
             }
         }
 

@@ -8,8 +8,6 @@ namespace Redoubt.Storage.Load;
 /// This copy's load histories, in <c>load/VOLUME</c>. A branch's is outside its folder, so that reading it does not open the branch.
 /// Thread-safe.
 /// </summary>
-/// <param name="options">The root's.</param>
-/// <param name="catalog">Its branches.</param>
 internal sealed class LoadStore(VolumeOptions options, IBranchCatalog catalog)
 {
     private readonly string _parent = Path.Combine(options.DataDir, "load");

@@ -2,7 +2,6 @@ namespace Redoubt.Storage.LogFiles;
 
 /// <summary>Sizes the files of a log that is usually tiny: they double while they fill quickly. Not thread-safe.</summary>
 /// <param name="largest">Bytes of a file, at most; asked each time.</param>
-/// <param name="time">The clock.</param>
 internal sealed class LogGrowth(Func<int> largest, TimeProvider time)
 {
     private static readonly TimeSpan Quickly = TimeSpan.FromSeconds(2);

@@ -4,9 +4,7 @@ namespace Redoubt.Storage.Pacing;
 /// Says when a process gives back the memory that a load has left: once it has grown and is quiet again (decision 0218). A connected
 /// writer does not matter. Not thread-safe.
 /// </summary>
-/// <param name="time">The clock.</param>
 /// <param name="cpuTime">Of the process so far.</param>
-/// <param name="residentBytes">Of the process now.</param>
 internal sealed class MemoryReturn(TimeProvider time, Func<TimeSpan> cpuTime, Func<long> residentBytes)
 {
     /// <summary>Less growth (bytes) is not worth the pause of a garbage collection.</summary>
@@ -25,7 +23,6 @@ internal sealed class MemoryReturn(TimeProvider time, Func<TimeSpan> cpuTime, Fu
 
     /// <summary>Once in each round of maintenance.</summary>
     /// <param name="isBusy">The process has work that its CPU time may not show.</param>
-    /// <param name="free">Frees buffers.</param>
     /// <param name="release">Returns free memory to the system. It comes a round later, because RocksDB frees in the background.</param>
     public void Round(bool isBusy, Action free, Action release)
     {

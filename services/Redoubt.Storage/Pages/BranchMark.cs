@@ -4,7 +4,6 @@ using System.Text;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>The row by which a store says that it is a branch's, and lacks the pages that the branch has not written.</summary>
-/// <param name="PinId">Of the parent's pin.</param>
 /// <param name="At">Its LSN.</param>
 internal sealed record BranchMark(string PinId, ulong At)
 {

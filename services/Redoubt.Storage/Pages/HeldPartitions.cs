@@ -24,7 +24,6 @@ internal sealed class HeldPartitions
     private volatile bool _hasLeftovers;
     private bool _hasLateRows;
 
-    /// <param name="rows">Of the store.</param>
     /// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
     public HeldPartitions(IRowStore rows, string? folder) => (_rows, _folder) = (rows, folder);
 

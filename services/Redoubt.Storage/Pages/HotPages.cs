@@ -48,10 +48,7 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     }
 
     /// <summary>Keeps a page that was read after the view was taken, unless it has changed since its read point.</summary>
-    /// <param name="view">Of the read.</param>
-    /// <param name="key">Which.</param>
     /// <param name="version">LSN of its last change.</param>
-    /// <param name="packed">The page.</param>
     public void Add(in View view, in PageKey key, ulong version, ReadOnlySpan<byte> packed)
     {
         ulong knownUpTo = Math.Min(view.ReadPoint, view.Applied);
@@ -113,8 +110,6 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     /// <summary>What a read knows of its store before it looks at any row.</summary>
     internal readonly struct View
     {
-        /// <param name="store">The store.</param>
-        /// <param name="readPoint">Of the read.</param>
         /// <param name="applied">The store has all changes up to here.</param>
         public View(PageStore store, ulong readPoint, ulong applied)
         {
@@ -136,8 +131,6 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
 
     private readonly record struct Name(long Era, PageKey Key);
 
-    /// <param name="Slab">Holds the page.</param>
-    /// <param name="Offset">Where.</param>
     /// <param name="Length">Its bytes.</param>
     /// <param name="Version">LSN of its last change.</param>
     /// <param name="KnownUpTo">It has no other change up to here.</param>

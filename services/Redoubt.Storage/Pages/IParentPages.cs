@@ -38,6 +38,5 @@ internal interface IParentPages
 
     /// <summary>Tells the parent that its store is corrupt. It repairs itself in the background.</summary>
     /// <param name="key">The page that could not be made; null: none in particular.</param>
-    /// <param name="error">What was found.</param>
     void FoundCorruption(PageKey? key, StoreCorruptException error);
 }

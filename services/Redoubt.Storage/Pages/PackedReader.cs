@@ -7,7 +7,6 @@ namespace Redoubt.Storage.Pages;
 
 /// <summary>Makes the pages of a packed reply (<see cref="PageStream.Packed"/>). Keeps its buffers; one at a time per instance.</summary>
 /// <param name="version">Of the pages.</param>
-/// <param name="heat">Learns of long chains.</param>
 /// <param name="longChain">How many changes make one.</param>
 internal sealed class PackedReader(PgVersion version, PageHeat heat, int longChain)
 {

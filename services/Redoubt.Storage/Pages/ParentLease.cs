@@ -1,8 +1,6 @@
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Keeps the page store of a branch's parent open until it is disposed.</summary>
-/// <param name="Store">The store.</param>
-/// <param name="Generation">Its number.</param>
 /// <param name="At">LSN of the branch's pin.</param>
 internal readonly record struct ParentLease(PageStore Store, int Generation, ulong At) : IDisposable
 {

@@ -16,7 +16,6 @@ internal static class PinnedImage
 
     /// <summary>Writes the image, whole or not at all.</summary>
     /// <param name="store">It has all versions up to the pin, as seen under <see cref="PageStore.Rewriting"/>.</param>
-    /// <param name="key">The page.</param>
     /// <param name="at">LSN of the pin.</param>
     /// <param name="page">The page at that LSN.</param>
     /// <returns>False when the store has no row of the page that a read at the pin needs.</returns>

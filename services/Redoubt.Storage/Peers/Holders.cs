@@ -10,7 +10,6 @@ namespace Redoubt.Storage.Peers;
 /// find the WAL after its pages on whichever copy has the acknowledged end. No I/O.
 /// </summary>
 /// <param name="configuration">The newest that the copy has stored.</param>
-/// <param name="own">Which copy it is.</param>
 /// <param name="report">What another copy has said last; null: it does not answer.</param>
 internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<int, SegmentState?> report)
 {

@@ -71,7 +71,7 @@ internal sealed class Peer : IDisposable
     /// <summary>For the load history.</summary>
     public LoadService.LoadServiceClient Load => new(Invoker);
 
-    private CallInvoker Invoker => (_budget is { IsQuiet: true } ? _quiet : _usual).Use();
+    private CallInvoker Invoker => (_budget is { IsQuiet: true } ? _quiet : _usual).Use().Intercept(new ReleaseCheck($"storage-{Index}"));
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)
@@ -114,25 +114,9 @@ internal sealed class Peer : IDisposable
 
     private static (CallInvoker, IDisposable) Connect(string address, TlsIdentity? identity, DrillState drills, TimeSpan pingAfter)
     {
-        var channel = GrpcChannel.ForAddress(address, new GrpcChannelOptions
-        {
-            // Left to itself a channel to a copy that was away for long is not tried again for up to two minutes.
-            InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
-            MaxReconnectBackoff = TimeSpan.FromSeconds(1),
-            DisposeHttpClient = true,
-            MaxReceiveMessageSize = null, // a row of its page store may be as long as a record
-            HttpHandler = TlsIdentity.Use(
-                new SocketsHttpHandler
-                {
-                    EnableMultipleHttp2Connections = false,
-                    ConnectTimeout = TimeSpan.FromSeconds(2),
-                    PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-                    KeepAlivePingDelay = pingAfter,
-                    KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-                    UseProxy = false,
-                },
-                identity),
-        });
+        var handler = StorageChannel.Handler(identity, pingAfter);
+        handler.PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5);
+        var channel = StorageChannel.Open(new Uri(address), handler, longestBackoffMs: 1_000);
         var invoker = channel.Intercept(metadata => drills.Partitioned
             ? throw new RpcException(new Status(StatusCode.Unavailable, "partitioned (drill)"))
             : metadata);

@@ -67,7 +67,7 @@ internal sealed class PeerSet : IDisposable
                 return null;
             }
 
-            if (state.HasCopy && state.Copy != peer.Index)
+            if (state.Copy != peer.Index)
             {
                 // A pool's node keeps its address for the next copy that it gets, which must not count twice.
                 _reports.TryRemove(peer.Index, out _);

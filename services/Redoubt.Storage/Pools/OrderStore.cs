@@ -34,7 +34,7 @@ internal sealed partial class OrderStore
         Directory.CreateDirectory(Folders.Tombstones);
         if (!File.Exists(path))
         {
-            DurableFile.Replace(path, JsonSerializer.SerializeToUtf8Bytes(own, Json.Default.NodeFile));
+            WholeFile.Replace(path, JsonSerializer.SerializeToUtf8Bytes(own, Json.Default.NodeFile), isDurable: true);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class OrderStore
     {
         Directory.CreateDirectory(Folders.DataOf(order.Id));
         var file = new TenantFile(Format, _seal.Seal(NameOf(order.Id), order.ToByteArray()));
-        DurableFile.Replace(Folders.OrderOf(order.Id), JsonSerializer.SerializeToUtf8Bytes(file, Json.Default.TenantFile));
+        WholeFile.Replace(Folders.OrderOf(order.Id), JsonSerializer.SerializeToUtf8Bytes(file, Json.Default.TenantFile), isDurable: true);
         NativeIo.SyncDirectory(Folders.Tenants);
     }
 

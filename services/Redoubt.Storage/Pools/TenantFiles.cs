@@ -37,8 +37,7 @@ internal sealed class TenantFiles(PoolOptions node, string volume)
             if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(contents))
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                File.WriteAllBytes(path + ".new", contents);
-                File.Move(path + ".new", path, overwrite: true);
+                WholeFile.Replace(path, contents);
             }
         }
 

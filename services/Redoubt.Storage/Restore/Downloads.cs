@@ -21,7 +21,6 @@ internal sealed class Downloads<T>(int mostKept = 6, TimeProvider? time = null)
     private readonly List<(string Id, TaskCompletionSource<T> Result)> _entries = [];
     private ITimer? _expiry;
 
-    /// <param name="id">Names the object.</param>
     /// <param name="download">Runs to its end when this reader leaves, because others may wait for it. A failure is not kept.</param>
     /// <param name="cancellation">Ends only the wait.</param>
     public Task<T> GetAsync(string id, Func<Task<T>> download, CancellationToken cancellation)

@@ -3,7 +3,6 @@ using Redoubt.Control.Status;
 namespace Redoubt.Storage.Restore;
 
 /// <summary>How far <see cref="Seeding"/> is. It makes the groups one after the other, and each counts for an equal share.</summary>
-/// <param name="groups">Of the volume.</param>
 internal sealed class SeedingProgress(int groups)
 {
     private readonly Lock _gate = new();

@@ -12,7 +12,6 @@ internal sealed unsafe class RocksHandle : IDisposable
     private volatile Action? _opening;
     private string? _manifest;
 
-    /// <param name="folder">Of the database.</param>
     /// <param name="options">A <c>rocksdb_options_t</c> that outlives it.</param>
     /// <exception cref="RocksDbException">RocksDB refuses the folder.</exception>
     public RocksHandle(string folder, nint options)

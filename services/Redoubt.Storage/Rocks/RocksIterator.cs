@@ -3,7 +3,6 @@ using Redoubt.Storage.Disks;
 namespace Redoubt.Storage.Rocks;
 
 /// <summary>An iterator of RocksDB.</summary>
-/// <param name="handle">RocksDB's.</param>
 /// <param name="idle">Gets it afterwards, unless it may have failed; null: nobody does.</param>
 /// <param name="made">See <see cref="IdleIterators.Take"/>.</param>
 internal sealed unsafe class RocksIterator(nint handle, IdleIterators? idle = null, (ulong Sequence, int Round) made = default)

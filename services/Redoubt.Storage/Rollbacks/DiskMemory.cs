@@ -34,7 +34,6 @@ internal sealed record DiskMemory
     /// <param name="wasSeated">The configuration before has it among the members.</param>
     /// <param name="isFormerMember">It had lost its seat earlier.</param>
     /// <param name="isRestore">The volume was restored since the configuration before.</param>
-    /// <param name="time">The clock.</param>
     public DiskMemory Under(Seat seat, bool wasSeated, bool isFormerMember, bool isRestore, TimeProvider time)
     {
         bool wasMember = wasSeated || isFormerMember;

@@ -15,10 +15,7 @@ internal static partial class RollbackMessages
     private static readonly TimeSpan ShownFor = TimeSpan.FromDays(1);
 
     /// <summary>What happened to a disk lately; empty: nothing.</summary>
-    /// <param name="memory">The disk's.</param>
-    /// <param name="name">Of its process.</param>
     /// <param name="isWaiting">It is a former member.</param>
-    /// <param name="time">The clock.</param>
     public static string Describe(DiskMemory memory, string name, bool isWaiting, TimeProvider time) => memory.Rollback switch
     {
         RollbackKind.Abandoned => $"{name}: {Abandoned}",

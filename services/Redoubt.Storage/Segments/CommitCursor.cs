@@ -110,7 +110,6 @@ internal sealed class CommitCursor(SegmentLedger ledger)
 
     /// <summary>A commit or an abort.</summary>
     /// <param name="After">End of the group's entry before it.</param>
-    /// <param name="End">Of its record.</param>
     /// <param name="Time">By the primary's clock.</param>
     public readonly record struct Ending(ulong After, ulong End, DateTimeOffset Time);
 }

@@ -42,7 +42,6 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
     }
 
     /// <summary>The counters at an LSN up to which the log is here, applied or not; null: the volume has none.</summary>
-    /// <param name="lsn">It.</param>
     /// <param name="groupEnd">End of the group's last entry there.</param>
     /// <exception cref="SegmentNotReadyException">They cannot be made any more, or not yet.</exception>
     public byte[]? At(ulong lsn, ulong groupEnd)

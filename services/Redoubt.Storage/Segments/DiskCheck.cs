@@ -95,11 +95,6 @@ internal sealed class DiskCheck
             state = await peer.Client.CompareDisksAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation)
                 .ConfigureAwait(false);
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-        {
-            // Release 0.2.0 keeps no sightings.
-            state = await _peers.StateAsync(peer, _context.Group, cancellation).ConfigureAwait(false);
-        }
         catch (RpcException)
         {
             peer.Failed();

@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Segments;
 /// </summary>
 /// <param name="Epoch">Of the newest truncation when it was made.</param>
 /// <param name="Value">The token of a claim; or, of a refusal, a hash of the end of an archive whose WAL was seen to differ.</param>
-/// <param name="IsRefusal">Which of the two.</param>
 internal readonly record struct HistoryToken(ulong Epoch, ulong Value, bool IsRefusal = false)
 {
     /// <summary>None is made while the archive is away or refused, so the one that is needed is among the newest.</summary>

@@ -15,7 +15,6 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
     public double DiskWaitMs => context.DiskWaits.MeanMs;
 
     /// <summary>Reads pages, all at one read point. Throws as <see cref="PageReads.GetPagesAsync"/>.</summary>
-    /// <param name="at">Who reads, and where.</param>
     /// <param name="keys">Of the pages.</param>
     /// <param name="reply">Gets them: <see cref="PageStream.MostPackedBytes"/> for each.</param>
     /// <returns>Bytes of the reply.</returns>

@@ -8,11 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>A segment as the same group of one of its branches sees it. It must stay open for as long as the branch's is.</summary>
-/// <param name="pinId">The branch's volume id.</param>
 /// <param name="context">The parent's, as the three that follow.</param>
-/// <param name="ledger">Has the pin.</param>
 /// <param name="slot">Has the pages.</param>
-/// <param name="applier">Makes them.</param>
 /// <param name="repair">Null: corruption is reported to the reader, and not repaired.</param>
 internal sealed class ParentSegment(
     string pinId, SegmentContext context, SegmentLedger ledger, StoreSlot slot, Applier applier, PinRepair? repair = null) : IParentPages

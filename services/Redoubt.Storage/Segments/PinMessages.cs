@@ -31,7 +31,7 @@ internal static class PinMessages
                 HorizonWithheld = request.Horizon - floor,
             };
         });
-        reply.Vote = request.BranchVersions || !HidesParentOfNewer(request, ledger.PinIndex) ? vote : null;
+        reply.Vote = vote;
         return reply;
     }
 
@@ -40,7 +40,6 @@ internal static class PinMessages
         var pin = SnapshotPin.Of(request.Pin);
         if (pin.Id == SnapshotPin.RehearsalId)
         {
-            // Releases up to 0.2.0 rehearse with the epoch before the LSN's own. Under that one, void WAL would count as durable.
             throw new ArgumentException("a pin needs an id");
         }
 
@@ -73,8 +72,4 @@ internal static class PinMessages
             InsideUpgrade = counters?.AreInsideUpgrade(control, request.Lsn, end) == true,
         };
     }
-
-    /// <summary>The reaper of release 0.2.0 does not see a child of a newer version, and would delete its parent.</summary>
-    private static bool HidesParentOfNewer(SyncPinsRequest request, PinIndex pins) => request.Pins.Any(
-        hidden => hidden.Branch is { Hidden: true } && pins.All.Any(p => p.Branch is { PgVersion: not null } b && b.Parent == hidden.Id));
 }

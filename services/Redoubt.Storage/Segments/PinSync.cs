@@ -105,13 +105,12 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         }
 
         var index = ledger.PinIndex;
-        bool hasBranches = !answer.Digest.IsEmpty;
         var told = answer.Pins.Select(p => PinDigest.Of(SnapshotPin.Of(p))).ToHashSet();
         var lacking = asked.Differing(answer.Digest)
             .Concat(answer.Pins.Select(p => index.Find(p.Id)).OfType<SnapshotPin>())
             .Select(p => index.Find(p.Id) ?? p)
             .DistinctBy(p => p.Id)
-            .Where(p => !told.Contains(PinDigest.Of(hasBranches ? p : p with { Branch = null })));
+            .Where(p => !told.Contains(PinDigest.Of(p)));
         var request = new SyncPinsRequest
         {
             Segment = peers.Id(context.Group),

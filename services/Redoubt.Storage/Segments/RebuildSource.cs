@@ -17,10 +17,6 @@ internal static class RebuildSource
     /// Prefers the store that has the most of the assigned shards, and then the fewest others. One that lacks some lets the copy vote
     /// again, and it copies the rest later.
     /// </summary>
-    /// <param name="states">What the peers say.</param>
-    /// <param name="mine">This copy's state.</param>
-    /// <param name="holders">Of the same answers.</param>
-    /// <param name="assigned">To this copy.</param>
     /// <param name="hasArchive">A shard that is lost can come from the archive.</param>
     /// <param name="failures">By copy: how often its store was of no use.</param>
     /// <param name="begunFrom">The copy of an interrupted rebuild.</param>

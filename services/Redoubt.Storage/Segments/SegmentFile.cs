@@ -214,12 +214,21 @@ internal sealed record SegmentFile
         {
             // A new file, or one of an older format: a member of then stays one, and any other disk begins as a learner.
             file = file with { Members = file.Members ?? [], PlaceId = file.PlaceId ?? "" };
-            string? member = ReleasedMembers.DiskIdOf(file, options.Index);
+            string? member = file.MemberIdOf(options.Index);
             file = file with { DiskId = member ?? random.GetHexString(16, lowercase: true), Joined = member is not null, JoinTarget = 0 };
             file.Write(disk, folder);
         }
 
         return file;
+    }
+
+    /// <summary>The id under which the disk of a file of format 5 is a member; null: it is none.</summary>
+    private string? MemberIdOf(int copy)
+    {
+        string first = Protocol.Configurations.ConfigurationRules.FirstDisk(copy);
+        string id = PlaceId.Length > 0 ? PlaceId : first;
+        string holder = Members.Find(m => m.Copy == copy)?.Id ?? first;
+        return Joined && id == holder ? id : null;
     }
 
     /// <exception cref="LogFormatException">The file is damaged or of another format.</exception>

@@ -17,7 +17,6 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
 {
     private bool _disposed;
 
-    /// <param name="context">The segment's.</param>
     /// <param name="kick">Is called when there is WAL to apply.</param>
     /// <exception cref="LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
     /// <exception cref="Processes.ConfigurationException">The configured shape is not the volume's.</exception>

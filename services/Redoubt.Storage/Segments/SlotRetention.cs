@@ -12,7 +12,6 @@ internal static class SlotRetention
     /// From where on slots need the log: the start of PostgreSQL's file, which consumers may ask for, or as much of that file as there is.
     /// A slot whose log has gone holds none.
     /// </summary>
-    /// <param name="store">Has the slots' files.</param>
     /// <param name="logStart">Where the log that there is begins.</param>
     /// <returns><see cref="ulong.MaxValue"/> when no slot needs any.</returns>
     public static ulong NeededFrom(PageStore store, ulong logStart)

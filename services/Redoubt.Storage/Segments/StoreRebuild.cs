@@ -63,7 +63,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             var after = await StateForWindowAsync(source, cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
 
-            // A disk's horizon never goes back, so the files have all versions above it. Release 0.2.0 does not report it.
+            // A disk's horizon never goes back, so the files have all versions above it.
             ulong versionsFrom = after is { History: not null } && after.Disk == before?.Disk ? after.Horizon : ulong.MaxValue;
             File.Delete(SourceFile);
             ledger.Store.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom, versionsFrom);

@@ -8,8 +8,6 @@ namespace Redoubt.Storage.Segments;
 /// Fetches from a remote base the database that the next WAL record copies. Other volumes use the applying thread meanwhile.
 /// The applier calls it under its lock.
 /// </summary>
-/// <param name="context">The segment's.</param>
-/// <param name="wake">Wakes the applying thread.</param>
 internal sealed class TemplateFetch(SegmentContext context, Action wake) : IDisposable
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);

@@ -30,9 +30,7 @@ internal sealed class ArchiveRepair(
 
     /// <summary>Fills an empty store up to where this copy's log begins, or further.</summary>
     /// <param name="store">Holds the partitions afterwards, and no others.</param>
-    /// <param name="partitions">Those that are lost.</param>
     /// <param name="applied">By this copy; no base backup is later.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>From which LSN on the store has all versions, and of which older pins.</returns>
     /// <exception cref="ArchiveException">The archive is not this volume's, does not reach its WAL, or has a damaged object.</exception>
     public async Task<(ulong Oldest, Predicate<SnapshotPin> Keeps)> FillAsync(

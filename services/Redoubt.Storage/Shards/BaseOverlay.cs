@@ -13,7 +13,6 @@ namespace Redoubt.Storage.Shards;
 /// Only pages that differ are stored, so a branch does not get a copy of its parent (docs/decisions/0226).
 /// </summary>
 /// <param name="store">Empty, or at an earlier LSN.</param>
-/// <param name="version">Of the volume.</param>
 internal sealed class BaseOverlay(PageStore store, PgVersion version)
 {
     private readonly PageReader _reader = new(version);

@@ -6,7 +6,6 @@ namespace Redoubt.Storage.Shards;
 internal static class RepairPlan
 {
     /// <param name="starts">Ascending.</param>
-    /// <param name="pins">Their volume LSNs.</param>
     /// <param name="horizon">From here on every version is wanted.</param>
     /// <param name="logStart">The copy has the WAL from here on itself.</param>
     /// <returns>Ascending. The last one reaches the copy's own WAL; empty: none does.</returns>

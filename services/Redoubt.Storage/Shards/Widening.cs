@@ -17,10 +17,6 @@ namespace Redoubt.Storage.Shards;
 /// restored from the archive, brought to this one's LSN, given this one's pages, and then takes its place.
 /// </summary>
 /// <param name="context">Of the segment, as the next two.</param>
-/// <param name="ledger">Has the log.</param>
-/// <param name="slot">Has the store.</param>
-/// <param name="peers">The other copies.</param>
-/// <param name="rebuild">Copies their stores.</param>
 /// <param name="archive">The last resort.</param>
 internal sealed class Widening(
     SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair archive)
@@ -153,7 +149,6 @@ internal sealed class Widening(
 
     /// <param name="copy">The new store. It is closed here.</param>
     /// <param name="prepare">Completes it, and says below which LSN it has only the versions of pins, and of which pins.</param>
-    /// <param name="cancellation">Ends it.</param>
     private async Task FinishAsync(
         PageStore copy, Func<PageStore, Task<(ulong Oldest, Predicate<SnapshotPin> Keeps)>> prepare, CancellationToken cancellation)
     {

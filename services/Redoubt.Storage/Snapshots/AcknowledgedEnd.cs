@@ -11,15 +11,10 @@ namespace Redoubt.Storage.Snapshots;
 /// Finds a record end at or above all that was acknowledged in a volume of several groups whose writer no longer reports the VDL. It is
 /// recovery's walk over the groups' logs, without an epoch of its own and without a truncation.
 /// </summary>
-/// <param name="volume">Volume id.</param>
-/// <param name="shape">Its shape.</param>
-/// <param name="copies">All copies.</param>
 internal sealed class AcknowledgedEnd(string volume, VolumeShape shape, IReadOnlyList<Peer> copies)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
 
-    /// <param name="look">Of a quorum.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <returns>
     /// Null when a copy fails or its log has changed since the look. The end holds only while the look's epoch is obeyed.
     /// </returns>

@@ -2,7 +2,6 @@ namespace Redoubt.Storage.Snapshots;
 
 /// <summary>Whether a branch is backed up. It has its own version, so that a copy whose program drops it never outvotes it.</summary>
 /// <param name="Version">Counts its changes; 0: the branch never had a backup.</param>
-/// <param name="IsOn">The branch is archived.</param>
 /// <param name="LastScript">Nothing is archived before the volume has the record of this script; empty: it has no scripts.</param>
 internal sealed record BackupSetting(uint Version, bool IsOn, string LastScript)
 {

@@ -3,7 +3,6 @@ namespace Redoubt.Storage.Snapshots;
 /// <summary>A copy's state in the decision on one entry: that of an acceptor in single-decree Paxos (docs/decisions/0154).</summary>
 /// <param name="Promised">It votes in no lower ballot.</param>
 /// <param name="Number">The highest ballot whose verdict it knows. The request that made the entry has ballot 0.</param>
-/// <param name="Verdict">Of that ballot.</param>
 internal readonly record struct BranchBallot(ulong Promised, ulong Number, BranchVerdict Verdict)
 {
     /// <summary>The vote that is asked for in a ballot.</summary>

@@ -9,8 +9,6 @@ namespace Redoubt.Storage.Snapshots;
 internal static class BranchVotes
 {
     /// <summary>True when a request to put a pin is only a vote, because another pin keeps its versions or it was put before.</summary>
-    /// <param name="pin">Of the request.</param>
-    /// <param name="volume">That is asked.</param>
     public static bool IsVoteOnly(SnapshotPin pin, string? volume) =>
         pin.Branch is { IsEntry: true } branch
         && (branch.Stage != BranchStage.Proposed || branch.IsAbandoned || branch.Parent != volume || branch.IsFromArchive);
@@ -24,12 +22,7 @@ internal static class BranchVotes
     public static void Vote(PinIndex pins, SnapshotPin pin, PinMerge merge)
     {
         var (branch, known) = (pin.Branch!, pins.Find(pin.Id));
-        if (branch is { IsAbandoned: true, Ballot.Verdict: BranchVerdict.None })
-        {
-            Abandon(known, pin.Id, merge);
-            return;
-        }
-
+        Require(branch is not { IsAbandoned: true, Ballot.Verdict: BranchVerdict.None }, "a proposal is given up only by a ballot");
         if (branch.Ballot.Verdict == BranchVerdict.GiveUp)
         {
             Require(known?.Branch is not { Stage: BranchStage.Confirmed }, $"volume {pin.Id} is confirmed");
@@ -83,20 +76,6 @@ internal static class BranchVotes
         if (Rivals(pins, pin).Any(r => r.Branch!.MayBeKept || (r.Branch.IsVisible && r.Id != branch.Replaces)))
         {
             throw new SnapshotException(Refusal.Taken, "another branch has the name");
-        }
-    }
-
-    /// <summary>As release 0.2.0 asks for it, without a ballot.</summary>
-    private static void Abandon(SnapshotPin? known, string volume, PinMerge merge)
-    {
-        if (known?.Branch is not { IsEntry: true, IsVisible: false, MayBeKept: false } mine)
-        {
-            throw new SnapshotException(Refusal.Contradiction, $"volume {volume} may be confirmed, or is unknown here");
-        }
-
-        if (!mine.IsAbandoned && !mine.IsHidden)
-        {
-            merge.Take(known with { Branch = mine with { IsAbandoned = true } });
         }
     }
 

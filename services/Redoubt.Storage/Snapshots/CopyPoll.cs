@@ -7,8 +7,6 @@ using Redoubt.Storage.Peers;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>Asks all copies of all groups at once, and counts their votes under the newest configuration that it has heard.</summary>
-/// <param name="volume">Volume id.</param>
-/// <param name="shape">Its shape.</param>
 /// <param name="copies">All copies, this process among them.</param>
 /// <param name="time">What waiting goes by.</param>
 internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<Peer> copies, TimeProvider time)
@@ -24,8 +22,6 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     private volatile int _answered;
 
     /// <summary>One call to one copy.</summary>
-    /// <param name="peer">Its process.</param>
-    /// <param name="id">Its segment.</param>
     /// <param name="generation">Of the configuration that is counted under.</param>
     public delegate Task<T> Call<T>(Peer peer, SegmentId id, ulong generation);
 

@@ -54,8 +54,6 @@ internal sealed class PinFile
     }
 
     /// <summary>Makes what has changed durable, and then has the segment file replaced.</summary>
-    /// <param name="disk">Where.</param>
-    /// <param name="folder">The segment's.</param>
     /// <param name="pins">All; a pin that has not changed is the same object at the same position.</param>
     /// <param name="commit">Makes a segment file durable that names the extent.</param>
     public void Write(IDisk disk, string folder, List<SnapshotPin> pins, Action<Extent?> commit)
@@ -131,7 +129,6 @@ internal sealed class PinFile
         Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"segment-{number}{Extension}"));
 
     /// <summary>The valid part of a file of pins.</summary>
-    /// <param name="Number">In its name.</param>
     /// <param name="Length">Bytes.</param>
     /// <param name="Crc">CRC-32C of them.</param>
     internal sealed record Extent(int Number, int Length, uint Crc);

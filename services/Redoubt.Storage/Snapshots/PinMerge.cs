@@ -3,9 +3,6 @@ using Redoubt.Protocol;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>One change of a segment's pins: the rules by which what it knows and what another copy says become one list.</summary>
-/// <param name="before">What it knows.</param>
-/// <param name="horizon">Its collecting horizon.</param>
-/// <param name="nowUnixMs">Its clock.</param>
 internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 {
     private static readonly TimeSpan SnapshotIsKept = TimeSpan.FromDays(1);

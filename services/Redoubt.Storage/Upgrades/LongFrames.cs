@@ -14,7 +14,6 @@ internal static class LongFrames
     private const int EntryHeaderLength = 5;
     private const int PartLength = 512 << 10;
 
-    /// <param name="frame">What an envelope holds.</param>
     /// <param name="pieces">The frames that replace it; null when it is short enough.</param>
     /// <returns>False when it is damaged.</returns>
     public static bool TrySplit(ReadOnlySpan<byte> frame, out List<byte[]>? pieces)

@@ -122,9 +122,6 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="LedgerAppends.HasWriter"/>
     public bool HasWriter => _ledger.Appends.HasWriter;
 
-    /// <summary>True when the last writer that opened a stream is of release 0.2.0 or older, and knows no partitions.</summary>
-    public bool HadOlderWriter { get; set; }
-
     /// <summary>True once a writer has opened a stream.</summary>
     public bool HadWriter { get; private set; }
 
@@ -218,11 +215,6 @@ internal sealed partial class Segment : IDisposable
         }
 
         await _parts.Joining.RequireAsync(cancellation).ConfigureAwait(false);
-        if (!request.KnowsTerms && Group == 0 && _parts.Slot.Peek() is not null && IsDemoted())
-        {
-            throw new ShapeMismatchException("the volume is demoted, which this release of the compute would ignore; use a newer image");
-        }
-
         var state = _ledger.Epochs.Grant(request.Epoch, request.Writer, request.Generation);
         Silence.Heard();
         ExpectWriter();
@@ -271,9 +263,6 @@ internal sealed partial class Segment : IDisposable
         _parts.DiskCheck.Answer(request);
         return State();
     }
-
-    /// <inheritdoc cref="Joining.RequireAsync"/>
-    public Task RequireMemberAsync(CancellationToken cancellation) => _parts.Joining.RequireAsync(cancellation);
 
     /// <inheritdoc cref="PeerSync.CatchUpAsync"/>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) =>
@@ -389,14 +378,6 @@ internal sealed partial class Segment : IDisposable
             _parts.Applier.Dispose();
             _parts.Slot.Dispose();
         }
-    }
-
-    /// <exception cref="SegmentNotReadyException">The store was parked, and does not open.</exception>
-    private bool IsDemoted()
-    {
-        using var lease = _parts.Slot.Acquire();
-        _ledger.Store.Unpark(lease.Store);
-        return !_term.TakesWritesAt(0);
     }
 
     /// <summary>Whoever opens the volume reads it next.</summary>

@@ -6,7 +6,6 @@ namespace Redoubt.Storage.Volumes;
 
 /// <summary>What <see cref="SegmentFactory"/> is given, by a volume or by the simulator.</summary>
 /// <param name="Context">Has the disk and the clock.</param>
-/// <param name="Peers">The volume's other copies.</param>
 internal sealed record SegmentInputs(SegmentContext Context, PeerSet Peers)
 {
     /// <summary>Makes the slot of the page store that the ledger names. The caller disposes it.</summary>

@@ -16,7 +16,6 @@ internal sealed class VolumeHost : IDisposable
     private readonly List<Task> _tasks = [];
 
     /// <summary>Opens the segments. Nothing runs before <see cref="Start"/>.</summary>
-    /// <param name="parts">What they share.</param>
     /// <param name="opened">Is called after each segment.</param>
     /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
     public VolumeHost(VolumeParts parts, Action? opened = null)

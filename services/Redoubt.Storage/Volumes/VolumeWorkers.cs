@@ -8,8 +8,6 @@ namespace Redoubt.Storage.Volumes;
 /// Three threads that serve volumes in turn: one applies WAL, one applies what reads wait for, and one maintains and scrubs. They start
 /// with the first volume. A shared node has several for reads, of which a volume occupies one at most.
 /// </summary>
-/// <param name="options">The node's settings.</param>
-/// <param name="pauses">The node's idleness.</param>
 /// <param name="logger">Gets the failures that are no volume's.</param>
 /// <param name="forBranches">The threads give way to those of the roots.</param>
 internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILogger logger, bool forBranches) : IDisposable
@@ -222,7 +220,6 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     }
 
     /// <summary>Gives each volume a turn. One that fails is left out of this job for a second, and the others go on.</summary>
-    /// <param name="job">The calling thread's.</param>
     /// <param name="turn">Is told whether an earlier volume has more to do, and says whether this one has.</param>
     private bool InTurn(Job job, Func<Entry, bool, bool> turn)
     {

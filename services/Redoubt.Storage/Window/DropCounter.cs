@@ -3,7 +3,6 @@ using Redoubt.Storage.Pages;
 namespace Redoubt.Storage.Window;
 
 /// <summary>Decides when <see cref="DroppedPages"/> are counted, which reads a row for each block that a file has grown by.</summary>
-/// <param name="time">The clock.</param>
 /// <param name="pause">Between two counts, at least.</param>
 internal sealed class DropCounter(TimeProvider time, TimeSpan pause)
 {

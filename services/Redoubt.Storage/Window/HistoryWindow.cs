@@ -8,9 +8,7 @@ namespace Redoubt.Storage.Window;
 /// Where the history window of the root or a branch begins, for all its groups (docs/decisions/0204). That is the last commit which is
 /// older than the window, or later where a limit demands it. It never moves back. Thread-safe.
 /// </summary>
-/// <param name="options">The volume's.</param>
 /// <param name="disk">The volume's; a <see cref="BranchSpace"/> for a branch.</param>
-/// <param name="budget">The process's.</param>
 internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, WindowBudget budget)
 {
     private const int BranchParts = 4;

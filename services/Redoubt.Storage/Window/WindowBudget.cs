@@ -4,8 +4,6 @@ using Redoubt.Storage.Disks;
 namespace Redoubt.Storage.Window;
 
 /// <summary>The space for history in one process, which the root and its branches share (docs/decisions/0251). Thread-safe.</summary>
-/// <param name="options">The root's.</param>
-/// <param name="disk">The file system.</param>
 internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
 {
     private const int VolumeParts = 4;

@@ -1,7 +1,6 @@
 namespace Redoubt.Storage.Window;
 
 /// <summary>What one segment stores for the history window, as a function of where that begins.</summary>
-/// <param name="Files">Finished log files.</param>
 /// <param name="Drops">Bytes of the page store that each truncation or drop hides.</param>
 /// <param name="StoreBytes">Of the whole page store.</param>
 /// <param name="Applied">End of the last record in pages.</param>

@@ -11,10 +11,7 @@ namespace Redoubt.Streaming.Decoding;
 /// Two batches: one is filled while the destination commits the other. The batch that is filled is the reader's alone between
 /// <see cref="TryEnter"/> and <see cref="Leave"/>. Between transactions it is committed as soon as the destination is free.
 /// </summary>
-/// <param name="options">The stream's.</param>
 /// <param name="reader">Tells which history the decoder's WAL is of.</param>
-/// <param name="destination">Commits.</param>
-/// <param name="status">Told of the lag.</param>
 /// <param name="startedAt">The end of the WAL when the decoder started. A stream that gets there is well.</param>
 /// <param name="received">The highest LSN in any message of the decoder, keepalives included.</param>
 /// <param name="confirm">Tells the decoder what the destination has committed.</param>
@@ -121,7 +118,6 @@ internal sealed class BatchExchange(
 
     /// <summary>Inside a transaction: hands the batch over, and returns when <see cref="Filling"/> is an empty one.</summary>
     /// <param name="split">How much of the transaction is done with that batch; null: nothing.</param>
-    /// <param name="cancellation">Gives up.</param>
     public Task FlushAsync(ChangeCursor? split, CancellationToken cancellation)
     {
         var flushing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

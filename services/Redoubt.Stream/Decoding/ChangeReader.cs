@@ -9,9 +9,7 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>Turns the decoder's pgoutput messages into events. It allocates nothing for a row.</summary>
-/// <param name="options">The stream's.</param>
 /// <param name="destination">Tells the position to begin at.</param>
-/// <param name="batches">Takes the events.</param>
 /// <param name="routes">Tells where a change goes.</param>
 /// <param name="transcoder">Converts the messages to UTF-8.</param>
 internal sealed class ChangeReader(

@@ -12,7 +12,6 @@ namespace Redoubt.Streaming.Decoding;
 /// Finds the topic of a change by the names that its table and that table's ancestors had at the time. A table that does not feed that
 /// topic yet is adopted: it gets an entry at once, and its snapshot follows. So no change waits for a look at the catalog.
 /// </summary>
-/// <param name="stream">The definition.</param>
 /// <param name="destination">Has the entries. An adoption is committed before its first change.</param>
 /// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>
 /// <param name="logger">Told of each adoption.</param>
@@ -24,9 +23,7 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
 
     /// <param name="relation">The table at the time of the change.</param>
     /// <param name="live">Its entry so far; null: none.</param>
-    /// <param name="commit">Of the change.</param>
     /// <param name="describe">Gives the table's shape for a new entry.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>Null if the change is not the stream's, or a requested snapshot replaces it.</returns>
     /// <exception cref="StreamException">The destination refuses the topic.</exception>
     public async Task<TableState?> EntryAsync(

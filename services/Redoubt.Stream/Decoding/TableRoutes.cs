@@ -12,8 +12,6 @@ namespace Redoubt.Streaming.Decoding;
 /// Decides into which topic a relation's changes go, if any. It also finds the migrations that only the changes show, because they
 /// were undone before <see cref="LayoutWatch"/> looked. A finding is committed before the change that shows it.
 /// </summary>
-/// <param name="stream">The definition.</param>
-/// <param name="destination">Tells the tables.</param>
 /// <param name="layouts">Marks tables for a new snapshot.</param>
 /// <param name="adoption">Finds or makes the entry of a change's table.</param>
 /// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>

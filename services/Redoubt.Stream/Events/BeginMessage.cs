@@ -3,7 +3,6 @@ namespace Redoubt.Streaming.Events;
 /// <summary>The first message of a committed transaction.</summary>
 /// <param name="CommitLsn">Where its commit record begins.</param>
 /// <param name="CommitMicros">Its commit time, since 1970.</param>
-/// <param name="Xid">Its transaction id.</param>
 internal readonly record struct BeginMessage(ulong CommitLsn, long CommitMicros, uint Xid)
 {
     public static BeginMessage Parse(ReadOnlySpan<byte> message)

@@ -3,7 +3,6 @@ using Redoubt.Streaming.Events.Values;
 namespace Redoubt.Streaming.Events;
 
 /// <summary>A published column.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="Type">How its values are written.</param>
 /// <param name="IsKey">Whether it is in the events' key.</param>
 internal sealed record ColumnShape(string Name, ColumnType Type, bool IsKey)

@@ -2,7 +2,6 @@ namespace Redoubt.Streaming.Events;
 
 /// <summary>The last message of a transaction.</summary>
 /// <param name="CommitLsn">Where its commit record begins.</param>
-/// <param name="EndLsn">Where that record ends.</param>
 /// <param name="CommitMicros">Its commit time, since 1970.</param>
 internal readonly record struct CommitMessage(ulong CommitLsn, ulong EndLsn, long CommitMicros)
 {

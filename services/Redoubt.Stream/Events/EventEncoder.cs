@@ -27,8 +27,6 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
 
     /// <summary>Writes the events of an insert, an update or a delete.</summary>
     /// <param name="table">Of the table's last Relation message.</param>
-    /// <param name="message">The change.</param>
-    /// <param name="lsn">Of its WAL record.</param>
     /// <param name="change">Its number in the transaction, from 0.</param>
     /// <param name="batch">Gets one to three events.</param>
     public void WriteChange(TableEncoder table, ReadOnlySpan<byte> message, ulong lsn, long change, EventBatch batch)
@@ -96,8 +94,6 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
     }
 
     /// <summary>Writes an event for each whole line of the output of <see cref="TableShape.CopyCommand"/>.</summary>
-    /// <param name="table">The table.</param>
-    /// <param name="copyText">The output.</param>
     /// <param name="batch">Gets the events.</param>
     /// <param name="firstIndex">Is added to each row's <c>ctid</c> for its position.</param>
     /// <returns>The number of bytes used; the rest begins the next line.</returns>

@@ -42,7 +42,6 @@ internal static class PgOutput
     }
 
     /// <summary>Finds the values of an insert, an update or a delete of <paramref name="relation"/>.</summary>
-    /// <param name="message">The change.</param>
     /// <param name="relation">The table that it must be of.</param>
     /// <param name="before">One for each column; filled if the message has an old tuple.</param>
     /// <param name="after">One for each column; filled unless it is a delete.</param>

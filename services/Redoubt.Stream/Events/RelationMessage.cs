@@ -1,9 +1,6 @@
 namespace Redoubt.Streaming.Events;
 
 /// <summary>A table as it was when the changes that follow were made.</summary>
-/// <param name="Id">Its OID.</param>
-/// <param name="Schema">Its schema.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="ReplicaIdentity"><c>relreplident</c>: default, nothing, full or index.</param>
 /// <param name="Columns">The published columns, in the table's order.</param>
 internal sealed record RelationMessage(uint Id, string Schema, string Name, char ReplicaIdentity, IReadOnlyList<RelationColumn> Columns)

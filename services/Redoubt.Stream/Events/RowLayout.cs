@@ -4,7 +4,6 @@ using Redoubt.Streaming.Events.Values;
 namespace Redoubt.Streaming.Events;
 
 /// <summary>The members of a row's JSON object, or of its key's.</summary>
-/// <param name="columns">The table's columns.</param>
 /// <param name="keyOnly">
 /// Whether it is the key. Its columns keep the table's order, which the WAL tells, while an index's order is gone with the index.
 /// </param>

@@ -53,8 +53,6 @@ internal sealed class TableCatalog
 
     /// <summary>The table as it was at the changes that follow the message. It may have been altered or dropped since.</summary>
     /// <param name="connection">Its catalog may be newer than the message.</param>
-    /// <param name="relation">The message.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     /// <param name="topicKey">The key columns of its topic's events so far. With <c>FULL</c>, the message does not tell the key.</param>
     public async Task<TableShape> DescribeAsync(
         NpgsqlConnection connection, RelationMessage relation, CancellationToken cancellationToken, string[]? topicKey = null)

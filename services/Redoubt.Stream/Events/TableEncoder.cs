@@ -9,8 +9,6 @@ internal sealed class TableEncoder
 {
     private static readonly string Version = typeof(TableEncoder).Assembly.GetName().Version!.ToString(3);
 
-    /// <param name="stream">The stream.</param>
-    /// <param name="table">The table.</param>
     /// <param name="topic">Null: named after the table.</param>
     public TableEncoder(StreamDefinition stream, TableShape table, string? topic = null)
     {

@@ -5,9 +5,6 @@ using Redoubt.Postgres;
 namespace Redoubt.Streaming.Events;
 
 /// <summary>What the events of a table are made of.</summary>
-/// <param name="Id">Its OID.</param>
-/// <param name="Schema">Its schema.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="Columns">The published columns, in the table's order.</param>
 internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnlyList<ColumnShape> Columns)
 {

@@ -1,7 +1,6 @@
 namespace Redoubt.Streaming.Events;
 
 /// <summary>A type that is not built in, sent before a <see cref="RelationMessage"/> that uses it.</summary>
-/// <param name="Id">Its OID.</param>
 /// <param name="Schema">Its schema; for a domain, that of its base type.</param>
 /// <param name="Name">Its name; for a domain, that of its base type.</param>
 internal sealed record TypeMessage(uint Id, string Schema, string Name)

@@ -9,7 +9,6 @@ namespace Redoubt.Streaming.Postgres;
 /// <summary>
 /// Gives orders to the stream's reader. A failure is a <see cref="StreamException"/>; <c>SlotLost</c> if the slot or pin is gone.
 /// </summary>
-/// <param name="options">Where the reader listens.</param>
 /// <param name="superuser">Told the superuser's name by each server that starts.</param>
 internal sealed class ReaderClient(StreamOptions options, Action<string> superuser)
 {

@@ -30,7 +30,6 @@ internal sealed class Destination : IDisposable
     /// <param name="sink">Not open yet; it stays the caller's.</param>
     /// <param name="stream">Whose state it must be.</param>
     /// <param name="committed">Told of each commit and its duration.</param>
-    /// <param name="cancellation">Gives up.</param>
     public static async Task<Destination> OpenAsync(
         IEventSink sink, StreamDefinition stream, Action<StreamState, EventBatch, TimeSpan> committed, CancellationToken cancellation) =>
         new(sink, StreamState.Read(await sink.OpenAsync(cancellation), stream), committed);

@@ -4,7 +4,6 @@ namespace Redoubt.Streaming.Progress;
 
 /// <summary>A published column of a <see cref="TableLayout"/>.</summary>
 /// <param name="Number"><c>attnum</c>.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="Type">From <see cref="TypeOf"/>.</param>
 /// <param name="Revision">
 /// Changes with every <c>ALTER COLUMN … TYPE</c>, also to the same type: the OID of its default, which that statement stores anew, or

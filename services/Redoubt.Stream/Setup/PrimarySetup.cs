@@ -79,7 +79,6 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
 
     /// <summary>Adds tables to the publication, and waits for the transactions that may have changed them before that.</summary>
     /// <param name="tables">Whole topics, or new partitions.</param>
-    /// <param name="cancellation">Ends the waits.</param>
     /// <param name="skipsLocked">A topic with a locked table is left for later, and does not keep the others waiting.</param>
     public async Task<Admission> AdmitAsync(IReadOnlyList<WantedTable> tables, CancellationToken cancellation, bool skipsLocked = false)
     {

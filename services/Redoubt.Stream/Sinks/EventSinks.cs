@@ -6,10 +6,8 @@ namespace Redoubt.Streaming.Sinks;
 internal static class EventSinks
 {
     /// <summary>A sink that has not touched its destination yet.</summary>
-    /// <param name="definition">The stream.</param>
     /// <param name="kafkaSecretsDir">Holds the files that <see cref="KafkaTarget"/> names; read when the sink is opened.</param>
     /// <param name="logger">Also gets librdkafka's messages.</param>
-    /// <param name="generation">Of the process's pod.</param>
     public static IEventSink Create(StreamDefinition definition, string? kafkaSecretsDir, ILogger logger, long? generation = null)
     {
         return definition switch

@@ -11,7 +11,6 @@ internal interface IKafkaClient : IDisposable
     /// <summary>The next committed record of partition 0, from its beginning. The value of a tombstone is empty.</summary>
     /// <param name="topic">The same in all calls.</param>
     /// <param name="wait">Whether to wait for a record; otherwise null stands for the end that the partition had.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     (string Key, byte[] Value)? Read(string topic, bool wait, CancellationToken cancellationToken);
 
     /// <summary>Releases what <see cref="Read"/> holds.</summary>

@@ -16,9 +16,7 @@ internal interface IKafkaTopics
     IReadOnlyList<string> Names(CancellationToken cancellationToken);
 
     /// <summary>Creates a topic, unless somebody else just has.</summary>
-    /// <param name="topic">What is asked for.</param>
     /// <param name="validateOnly">Only asks whether it could be created.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Null: it exists, or could.</returns>
     TopicRefusal? TryCreate(NewTopic topic, bool validateOnly, CancellationToken cancellationToken);
 

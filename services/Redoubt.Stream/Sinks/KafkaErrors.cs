@@ -67,8 +67,6 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
 
     /// <summary>Called between the slices of a wait that has got nowhere.</summary>
     /// <param name="doing">What waits, as a verb phrase.</param>
-    /// <param name="error">What ended the slice.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     public void ThrowIfHopeless(string doing, Error? error, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

@@ -8,7 +8,6 @@ namespace Redoubt.Streaming.Sinks;
 /// <summary>Commits a batch of events and the stream's state in one Kafka transaction (decision 0149).</summary>
 /// <param name="definition">A stream with <see cref="StreamDefinition.Kafka"/>.</param>
 /// <param name="connect">Called once, when the sink is opened.</param>
-/// <param name="logger">Is told about topics.</param>
 /// <param name="generation">Of the process's pod; null: it fences whoever has the topic.</param>
 internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> connect, ILogger logger, long? generation = null)
     : BlockingSink

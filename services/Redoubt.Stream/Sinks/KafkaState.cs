@@ -104,7 +104,7 @@ internal sealed class KafkaState(string topic, Guid stream)
         }
     }
 
-    /// <summary>The record that keeps earlier pods from fencing this one. Release 0.2.0 ignores it.</summary>
+    /// <summary>The record that keeps earlier pods from fencing this one.</summary>
     public KeyValuePair<string, byte[]> RecordOf(long generation) =>
         new(GenerationKey, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{stream} {generation}")));
 

@@ -192,10 +192,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
         request.GetAwaiter().GetResult();
     }
 
-    /// <param name="admin">Who asks.</param>
-    /// <param name="topic">The topic.</param>
     /// <param name="isComing">The topic was just created, so a broker that does not know it is behind.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     private TopicLayout? Describe(IAdminClient admin, string topic, bool isComing, CancellationToken cancellationToken)
     {
         string doing = $"describe topic '{topic}'";

@@ -14,11 +14,7 @@ namespace Redoubt.Streaming.Snapshots;
 internal static class AdoptedRows
 {
     /// <param name="pin">A session at the pin, up to which the changes are committed.</param>
-    /// <param name="stream">The definition.</param>
-    /// <param name="state">The destination's.</param>
     /// <param name="admission">The tables to look at.</param>
-    /// <param name="layouts">At the pin.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>The <see cref="TableState.Id"/> of each table for which it is proved.</returns>
     public static async Task<HashSet<string>> CompleteAsync(
         NpgsqlConnection pin, StreamDefinition stream, StreamState state, Admission admission, Dictionary<uint, TableLayout> layouts,

@@ -3,7 +3,6 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Streaming.Tables;
 
 /// <summary>Why a relation gets no snapshot.</summary>
-/// <param name="Table">Its name.</param>
 /// <param name="Cause">Continues a sentence whose subject is the table.</param>
 /// <param name="Remedy">An imperative; null: there is none but to leave it out.</param>
 /// <param name="Reason">One of <see cref="StreamReasons"/>.</param>
@@ -13,7 +12,6 @@ internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remed
     public static TableFlaw NoIdentity(SqlTableName table) =>
         new(table, "has no replica identity", "give it a primary key or REPLICA IDENTITY FULL", StreamReasons.NoReplicaIdentity);
 
-    /// <param name="table">The relation.</param>
     /// <param name="owner">The table whose topic it goes to: itself, or its root.</param>
     /// <returns>Null if it can be published.</returns>
     public static TableFlaw? Of(CatalogTable table, CatalogTable owner) => table switch

@@ -23,8 +23,6 @@ internal sealed class TableSelection
     /// <summary>Of the tables that a stream of all tables excludes although a user could expect them.</summary>
     private readonly List<TableFlaw> _flaws = [];
 
-    /// <param name="stream">The definition.</param>
-    /// <param name="catalog">The relations.</param>
     /// <param name="state">Tells which topics are taken, and which tables have consumers; null: the stream has not begun.</param>
     /// <param name="refused">The topics that the destination does not take, and why.</param>
     public TableSelection(
@@ -89,7 +87,6 @@ internal sealed class TableSelection
     };
 
     /// <summary>Tables that need a snapshot, and whose topic and OID are free for it.</summary>
-    /// <param name="state">The destination's.</param>
     /// <param name="due">Those of <see cref="StaleIn"/> whose time has come.</param>
     public List<WantedTable> NewIn(StreamState state, IReadOnlySet<string>? due = null)
     {
@@ -144,7 +141,6 @@ internal sealed class TableSelection
         return [.. _catalog.Where(table => table.Membership != 0 && !needed.Contains(table.Oid))];
     }
 
-    /// <param name="state">The destination's.</param>
     /// <param name="wait">What pending tables wait for.</param>
     public IReadOnlyList<StreamTableReport> Report(StreamState state, string? wait)
     {

@@ -186,22 +186,10 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     public Task WipeAsync(string target) => _supervisor.DrillAsync("wipe", target, 0);
 
     /// <summary>Waits until a copy is complete in all groups, with its log applied up to a position.</summary>
-    public async Task CompleteAsync(string name, Lsn at, CancellationToken cancellation)
-    {
-        var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < TimeSpan.FromMinutes(10))
-        {
-            var member = (await StatusAsync()).Processes.First(p => p.Name == name);
-            if (member is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.State == SegmentStates.Complete && Lsn.Parse(s.AppliedLsn) >= at))
-            {
-                return;
-            }
-
-            await Task.Delay(20, cancellation);
-        }
-
-        throw new CliException($"{name} was not complete within ten minutes; see {_paths.Logs}.");
-    }
+    public Task CompleteAsync(string name, Lsn at, CancellationToken cancellation) => UntilAsync(
+        status => status.Processes.First(p => p.Name == name) is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments }
+            && segments.All(s => s.State == SegmentStates.Complete && Lsn.Parse(s.AppliedLsn) >= at),
+        TimeSpan.FromMinutes(10), $"{name} was not complete within ten minutes", cancellation);
 
     /// <inheritdoc/>
     public async Task SettleAsync(CancellationToken cancellation)
@@ -223,21 +211,10 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     }
 
     /// <summary>Waits until all copies have all pages of what the cluster was made from.</summary>
-    public async Task WholeAsync(CancellationToken cancellation)
-    {
-        var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < TimeSpan.FromMinutes(60))
-        {
-            if ((await StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage).All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null)))
-            {
-                return;
-            }
-
-            await Task.Delay(20, cancellation);
-        }
-
-        throw new CliException($"The pages were not copied within an hour; see {_paths.Logs}.");
-    }
+    public Task WholeAsync(CancellationToken cancellation) => UntilAsync(
+        status => status.Processes.Where(p => p.Role == ProcessRoles.Storage)
+            .All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null)),
+        TimeSpan.FromMinutes(60), "The pages were not copied within an hour", cancellation);
 
     /// <summary>SIGKILL for the whole tree of a process; it comes back.</summary>
     public Task KillAsync(string target) => _supervisor.DrillAsync("kill", target, 0);
@@ -254,18 +231,12 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>What the compute's start took, milliseconds by stage; waits until it has ended.</summary>
     public async Task<IReadOnlyDictionary<string, double>> StagesAsync(CancellationToken cancellation)
     {
-        var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < TimeSpan.FromMinutes(2))
-        {
-            if ((await StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Primary) is { State: ProcessStates.Ready, StartedMs: { } stages })
-            {
-                return stages;
-            }
+        var ready = await UntilAsync(
+            status => Primary(status) is { State: ProcessStates.Ready, StartedMs: not null },
+            TimeSpan.FromMinutes(2), "The compute was not ready within two minutes", cancellation);
+        return Primary(ready).StartedMs!;
 
-            await Task.Delay(20, cancellation);
-        }
-
-        throw new CliException($"The compute was not ready within two minutes; see {_paths.Logs}.");
+        static ClusterStatus.Member Primary(ClusterStatus status) => status.Processes.First(p => p.Role == ProcessRoles.Primary);
     }
 
     /// <summary>The compute's metrics: name with labels, value.</summary>
@@ -323,6 +294,21 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         }
 
         Directory.Delete(_paths.Folder, recursive: true);
+    }
+
+    /// <returns>The status that met the condition.</returns>
+    private async Task<ClusterStatus> UntilAsync(
+        Func<ClusterStatus, bool> condition, TimeSpan deadline, string failure, CancellationToken cancellation)
+    {
+        var status = Status;
+        await Polling.UntilAsync(IsMetAsync, intervalMs: 20, deadline, $"{failure}; see {_paths.Logs}.", cancellation);
+        return status;
+
+        async Task<bool> IsMetAsync()
+        {
+            status = await StatusAsync();
+            return condition(status);
+        }
     }
 
     private static async Task<Dictionary<string, double>> MetricsAsync(ClusterStatus.Member process, CancellationToken cancellation)

@@ -4,7 +4,7 @@ using Redoubt.Tools.Bench.Zones;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>What every benchmark takes.</summary>
+/// <summary>How the sides of a benchmark are made and measured.</summary>
 /// <param name="Postgres">Major version, of both sides.</param>
 /// <param name="Copies">Redoubt's; the comparator has as many.</param>
 /// <param name="Groups">Redoubt's.</param>
@@ -44,23 +44,11 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>What delays the links between zones; null: nothing does.</summary>
     public ZoneNetwork? Zones { get; init; }
 
-    /// <summary>Which repetition of the benchmark this is, from 0.</summary>
-    public int Round { get; init; }
-
     /// <summary>How long each measurement lasts.</summary>
     public int Seconds { get; init; }
 
     /// <summary>pgbench's.</summary>
     public int Scale { get; init; }
-
-    /// <summary>Numbers of clients, of the commit benchmark.</summary>
-    public IReadOnlyList<int> Clients { get; init; } = [];
-
-    /// <summary>MiB: of COPY data (the first), or of log since the last checkpoint.</summary>
-    public IReadOnlyList<int> MiB { get; init; } = [];
-
-    /// <summary>Whether the writers come back at once after a crash.</summary>
-    public bool UnderLoad { get; init; }
 
     /// <summary>PostgreSQL's settings, of both sides: no checkpoint falls into a measurement.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } =
@@ -84,16 +72,4 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>The same with one more of PostgreSQL's settings.</summary>
     public BenchOptions With(string setting, string value) =>
         this with { Settings = new Dictionary<string, string>(Settings) { [setting] = value } };
-
-    /// <summary>Measures one side after the other. Stock goes first in every other round.</summary>
-    public async Task<(TOurs Ours, TTheirs Theirs)> InTurnAsync<TOurs, TTheirs>(Func<Task<TOurs>> ours, Func<Task<TTheirs>> theirs)
-    {
-        if (Round % 2 == 1)
-        {
-            return (await ours(), await theirs());
-        }
-
-        var first = await theirs();
-        return (await ours(), first);
-    }
 }

@@ -39,7 +39,7 @@ internal sealed record BenchReport(string Bench)
     public string Machine { get; } = DescribeMachine();
 
     /// <summary>The build of Redoubt that was measured.</summary>
-    public string Build { get; init; } = ServiceBuild.Describe();
+    public string Build { get => field ??= ServiceBuild.Describe(); set; }
 
     /// <summary>Share of the wanted CPU time that the host took during the run.</summary>
     public double? StealPercent { get; init; }

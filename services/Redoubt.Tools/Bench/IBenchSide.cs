@@ -1,4 +1,3 @@
-using Redoubt.Local.Children;
 using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
 
@@ -27,7 +26,4 @@ internal interface IBenchSide
 
     /// <summary>Makes a checkpoint, and waits until all copies have applied what was written and the disks have it.</summary>
     Task SettleAsync(CancellationToken cancellation);
-
-    /// <summary>Stops all its processes until the result is disposed.</summary>
-    async Task<PausedProcesses> PauseAsync() => new((await ProcessesAsync()).Select(p => p.Pid));
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.CommandLine;
 using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
@@ -16,7 +17,7 @@ namespace Redoubt.Tools.Bench;
 /// before the load, so that the reads find nothing in shared buffers: Redoubt has those pages in storage only.
 /// On limited disks, stock has three servers whatever the number of copies, and every server has the same memory.
 /// </summary>
-internal static class LoadBench
+internal sealed class LoadBench(BenchRun run) : Measurement(run)
 {
     /// <summary>The UPDATE takes the table's first 512 MiB: a row costs several times what it costs COPY.</summary>
     private const int MostUpdatedPages = 65_536;
@@ -36,47 +37,65 @@ internal static class LoadBench
         public double? Cpu(params ReadOnlySpan<string> roles) => RoleParts.Sum(Roles, r => r.CpuSeconds, roles);
     }
 
-    /// <param name="options">Its first size is that of the load.</param>
-    /// <param name="memory">Of each server on limited disks; null without limits.</param>
-    /// <param name="compression">A <c>wal_compression</c> with which Redoubt is measured once more; null: none.</param>
-    /// <param name="cancellation">Gives up.</param>
-    public static async Task<BenchReport> RunAsync(
-        BenchOptions options, MemoryBudget? memory, string? compression, CancellationToken cancellation)
+    private static readonly NumberOption Size = NumberOption.MiB("--mb", "Data size in MiB.", 2048);
+
+    private static readonly ChoiceOption Compression = new(
+        "--against-wal-compression",
+        "Also compare Redoubt with itself under this wal_compression.",
+        [WalCompression.Off, WalCompression.Pglz, WalCompression.Lz4, WalCompression.Zstd]);
+
+    public static Benchmark Declaration => new(
+        "load", run => DiskOptions.WithinLimitsAsync(run, limited => new LoadBench(limited).RunAsync()))
     {
-        int mib = options.MiB[0];
-        string bin = await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation);
+        Summary = "Measure COPY, CREATE INDEX, a bulk UPDATE, memory and concurrent read latency, against stock with as many copies. "
+            + "On limited disks, stock has three servers.",
+        Example = "--mb 2048",
+        Options = [Size, Compression, .. DiskOptions.All],
+        Repetitions = 3,
+        CopiesForZoneDelay = 3,
+    };
+
+    public async Task RunAsync()
+    {
+        var memory = Options.Disks is null ? null : DiskOptions.MemoryOf(Run);
+        if (memory is null)
+        {
+            Run.WarnNoEffect("without limited disks", DiskOptions.Buffers);
+        }
+
+        int mib = Value(Size);
+        string? compression = Value(Compression).SingleOrDefault();
+        string bin = await PostgresBinaries.EnsureAsync(Options.Postgres, cancellation: Cancellation);
         if (compression is not null && WalCompressors.OrOff(compression, bin) != compression)
         {
             throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
         }
 
-        var sides = memory is null ? (Redoubt: options, Stock: options.ReusingWalFiles) : AgainstThreeServers.SidesOf(options, memory);
+        var sides = memory is null ? (Redoubt: Options, Stock: Options.ReusingWalFiles) : AgainstThreeServers.SidesOf(Options, memory);
         string peer = sides.Stock.Peer;
-        var (((ours, (agent, storage, idle)), other), theirs) = await options.InTurnAsync(
-            () => options.InTurnAsync(
-                () => MeasureRedoubtAsync(sides.Redoubt, memory, IdleFor, cancellation),
+        var (((ours, (agent, storage, idle)), other), theirs) = await Run.InTurnAsync(
+            () => Run.InTurnAsync(
+                () => MeasureRedoubtAsync(sides.Redoubt, memory, IdleFor),
                 async () => compression is null ? null
-                    : (await MeasureRedoubtAsync(
-                        sides.Redoubt.With(WalCompression.Parameter, compression), memory, TimeSpan.Zero, cancellation)).Steps),
+                    : (await MeasureRedoubtAsync(sides.Redoubt.With(WalCompression.Parameter, compression), memory, TimeSpan.Zero)).Steps),
             async () =>
             {
-                options.Say($"starting a stock PostgreSQL {options.Postgres}");
-                await using var stock = await StockCluster.StartAsync(sides.Stock, cancellation);
-                await ReadProber.PrepareAsync(stock.ConnectionString, cancellation);
-                await stock.AddStandbysAsync(cancellation);
-                return await MeasureAsync(stock, options, memory, cancellation);
+                Say($"starting a stock PostgreSQL {Options.Postgres}");
+                await using var stock = await StartStockAsync(sides.Stock);
+                await ReadProber.PrepareAsync(stock.ConnectionString, Cancellation);
+                await stock.AddStandbysAsync(Cancellation);
+                return await MeasureAsync(stock, memory);
             });
 
-        var report = new BenchReport("load");
         string[] names = [$"COPY of {mib} MiB", "CREATE INDEX", "bulk UPDATE"];
         for (int i = 0; i < names.Length; i++)
         {
-            report.Add(names[i], "MB/s", ours[i].Speed, theirs[i].Speed, peer);
-            AddTimes(report, names[i], ours[i], theirs[i]);
-            report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count, label: "concurrent reads");
-            report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs,
+            Report.Add(names[i], "MB/s", ours[i].Speed, theirs[i].Speed, peer);
+            AddTimes(names[i], ours[i], theirs[i]);
+            Report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count, label: "concurrent reads");
+            Report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs,
                 label: "concurrent read latency, p50");
-            report.AddPart(names[i], "a read of another session, p99", "ms", ours[i].Reads.P99Ms, theirs[i].Reads.P99Ms,
+            Report.AddPart(names[i], "a read of another session, p99", "ms", ours[i].Reads.P99Ms, theirs[i].Reads.P99Ms,
                 label: "concurrent read latency, p99");
         }
 
@@ -84,102 +103,100 @@ internal static class LoadBench
         {
             if ((our.Cost, their.Cost) is ({ } ourCost, { } theirCost))
             {
-                WorkCost.ReportTotals(report, $"{step}, for each MB", ourCost, theirCost, peer);
+                WorkCost.ReportTotals(Report, $"{step}, for each MB", ourCost, theirCost, peer);
             }
         }
 
         foreach (var (step, our, their) in names.Zip(ours, other ?? []))
         {
             string name = $"{step}, against {WalCompression.Parameter} = {compression}";
-            report.Add(name, "MB/s", our.Speed, their.Speed, $"Redoubt with {compression}");
-            AddTimes(report, name, our, their);
+            Report.Add(name, "MB/s", our.Speed, their.Speed, $"Redoubt with {compression}");
+            AddTimes(name, our, their);
         }
 
-        report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), peer,
+        Report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), peer,
             label: "concurrent read latency, maximum");
-        report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
-        report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
-        report.Add("memory of an idle storage process", "MiB", idle);
-        report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX and for the rows that UPDATE changes. "
+        Report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
+        Report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
+        Report.Add("memory of an idle storage process", "MiB", idle);
+        Report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX and for the rows that UPDATE changes. "
             + "COPY includes its commit. Peak memory is the largest resident size (VmHWM) since the process started. "
             + $"Idle memory is the largest resident size (VmRSS) {IdleFor.TotalSeconds:0} s after the last step, with PostgreSQL running.");
-        report.Notes.Add($"wal_compression is {WalCompressors.OrOff(WalCompression.Default, bin)} on Redoubt, "
+        Report.Notes.Add($"wal_compression is {WalCompressors.OrOff(WalCompression.Default, bin)} on Redoubt, "
             + $"and {WalCompressors.OrOff(WalCompression.Lz4, bin)} on stock.");
         if (memory is not null)
         {
-            report.Notes.Add(memory.Note);
+            Report.Notes.Add(memory.Note);
         }
-
-        return report;
     }
 
-    private static void AddTimes(BenchReport report, string of, Step our, Step their)
+    private void AddTimes(string of, Step our, Step their)
     {
-        report.AddPart(of, "time", "s", our.Seconds, their.Seconds);
-        report.AddPart(of, "time until all copies have applied it, with a checkpoint", "s", our.SettledSeconds, their.SettledSeconds);
-        report.AddPart(of, "log written", "MiB", our.LogMiB, their.LogMiB, label: "WAL written");
-        RoleParts.Add(report, of, "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
+        Report.AddPart(of, "time", "s", our.Seconds, their.Seconds);
+        Report.AddPart(of, "time until all copies have applied it, with a checkpoint", "s", our.SettledSeconds, their.SettledSeconds);
+        Report.AddPart(of, "log written", "MiB", our.LogMiB, their.LogMiB, label: "WAL written");
+        RoleParts.Add(Report, of, "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
     }
 
-    private static async Task<(Step[] Steps, (double Agent, double Storage, double Idle) Memory)> MeasureRedoubtAsync(
-        BenchOptions options, MemoryBudget? memory, TimeSpan idleFor, CancellationToken cancellation)
+    private async Task<(Step[] Steps, (double Agent, double Storage, double Idle) Memory)> MeasureRedoubtAsync(
+        BenchOptions ours, MemoryBudget? memory, TimeSpan idleFor)
     {
-        options.Say($"starting Redoubt{(options.Settings.TryGetValue(WalCompression.Parameter, out string? own) ? $" (WAL: {own})" : "")}");
-        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
-        await ReadProber.PrepareAsync(redoubt.ConnectionString, cancellation);
-        await redoubt.RestartComputeAsync(cancellation);
-        var steps = await MeasureAsync(redoubt, options, memory, cancellation);
+        Say($"starting Redoubt{(ours.Settings.TryGetValue(WalCompression.Parameter, out string? own) ? $" (WAL: {own})" : "")}");
+        await using var redoubt = await StartRedoubtAsync(ours);
+        await ReadProber.PrepareAsync(redoubt.ConnectionString, Cancellation);
+        await redoubt.RestartComputeAsync(Cancellation);
+        var steps = await MeasureAsync(redoubt, memory);
         var (agent, storage) = await redoubt.MemoryAsync("VmHWM");
-        await Task.Delay(idleFor, cancellation);
+        await Task.Delay(idleFor, Cancellation);
         return (steps, (agent, storage, (await redoubt.MemoryAsync("VmRSS")).Storage));
     }
 
-    private static Task<Step[]> MeasureAsync(IBenchSide side, BenchOptions options, MemoryBudget? memory, CancellationToken cancellation) =>
-        memory?.WithinAsync(side, () => StepsAsync(side, options, cancellation)) ?? StepsAsync(side, options, cancellation);
+    private Task<Step[]> MeasureAsync(IBenchSide side, MemoryBudget? memory) =>
+        memory?.WithinAsync(side, () => StepsAsync(side)) ?? StepsAsync(side);
 
-    private static async Task<Step[]> StepsAsync(IBenchSide side, BenchOptions options, CancellationToken cancellation)
+    private async Task<Step[]> StepsAsync(IBenchSide side)
     {
-        var (mib, say) = (options.MiB[0], options.Say);
-        await BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Table, cancellation);
-        await side.SettleAsync(cancellation);
+        int mib = Value(Size);
+        await ExecuteAsync(side, CopyRows.Table);
+        await side.SettleAsync(Cancellation);
         side.Disks.Limit(await side.ProcessesAsync());
-        await using var prober = await ReadProber.StartAsync(side.ConnectionString, cancellation);
+        await using var prober = await ReadProber.StartAsync(side.ConnectionString, Cancellation);
         await using var connection = new NpgsqlConnection(side.ConnectionString);
-        await connection.OpenAsync(cancellation);
-        var copy = await CountedAsync(() => CopyRows.SendAsync(connection, (long)mib << 20, cancellation));
-        say($"COPY {copy.Seconds:0.0} s, {copy.Speed:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
-        var index = await CountedAsync(() => ExecuteAsync(connection, CopyRows.Index, cancellation));
-        say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
+        await connection.OpenAsync(Cancellation);
+        var copy = await CountedAsync(() => CopyRows.SendAsync(connection, (long)mib << 20, Cancellation));
+        Say($"COPY {copy.Seconds:0.0} s, {copy.Speed:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
+        var index = await CountedAsync(() => ExecuteAsync(connection, CopyRows.Index));
+        Say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
 
         // With the index, the UPDATE would measure inserts at its random places.
-        await ExecuteAsync(connection, "DROP INDEX load_key", cancellation);
-        await side.SettleAsync(cancellation);
+        await ExecuteAsync(connection, "DROP INDEX load_key");
+        await side.SettleAsync(Cancellation);
         string sql = $"{CopyRows.Update("load")} WHERE ctid < '({MostUpdatedPages},0)'";
         long rows = 0;
-        var update = await CountedAsync(async () => rows = await ExecuteAsync(connection, sql, cancellation));
-        say($"UPDATE of {rows:N0} rows {update.Seconds:0.0} s, maximum read latency {update.Reads.LongestMs:0} ms");
+        var update = await CountedAsync(async () => rows = await ExecuteAsync(connection, sql));
+        Say($"UPDATE of {rows:N0} rows {update.Seconds:0.0} s, maximum read latency {update.Reads.LongestMs:0} ms");
         double updated = rows * CopyRows.RowBytes / 1e6;
         return [copy, index, update with { Megabytes = updated, Cost = update.Cost is { } cost ? cost with { Units = updated } : null }];
 
         async Task<Step> CountedAsync(Func<Task> work)
         {
             // Traffic through the zones' relay would not be counted.
-            if (options.Disks is null || options.Zones is not null)
+            if (Options.Disks is null || Options.Zones is not null)
             {
-                return await StepAsync(side, prober, mib, work, cancellation);
+                return await StepAsync(side, prober, mib, work);
             }
 
             Step? step = null;
             var used = await WorkCost.OfAsync(
-                side, async () => (step = await StepAsync(side, prober, mib, work, cancellation)).Megabytes, cancellation);
+                side, async () => (step = await StepAsync(side, prober, mib, work)).Megabytes, Cancellation);
             return step! with { Cost = used };
         }
     }
 
-    private static async Task<Step> StepAsync(IBenchSide side, ReadProber prober, int mib, Func<Task> work, CancellationToken cancellation)
+    private async Task<Step> StepAsync(IBenchSide side, ReadProber prober, int mib, Func<Task> work)
     {
         var processes = await side.ProcessesAsync();
-        long log = await BenchSql.LogEndAsync(side.ConnectionString, cancellation);
+        long log = await LogEndAsync(side);
         var before = UsageSnapshot.Take(processes, new HashSet<int>());
         _ = prober.Take();
         long begin = Stopwatch.GetTimestamp();
@@ -187,16 +204,16 @@ internal static class LoadBench
         double seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
         var reads = prober.Take();
         var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes, new HashSet<int>()));
-        double written = await BenchSql.LogEndAsync(side.ConnectionString, cancellation) - log;
+        double written = await LogEndAsync(side) - log;
 
         // What a side has put off must not slow its next step, and must not go unseen.
-        await side.SettleAsync(cancellation);
+        await side.SettleAsync(Cancellation);
         return new Step(mib * 1.048576, seconds, written / (1 << 20), used, reads, Stopwatch.GetElapsedTime(begin).TotalSeconds);
     }
 
-    private static async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancellation)
+    private async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
-        return await command.ExecuteNonQueryAsync(cancellation);
+        return await command.ExecuteNonQueryAsync(Cancellation);
     }
 }

@@ -107,17 +107,10 @@ internal sealed partial class PgBench
     private async Task<(Result Whole, LatencyFigures Latencies)> RunLoggedAsync(
         IReadOnlyList<(string Text, int Weight)> scripts, string[] arguments, int lastSeconds, CancellationToken cancellation)
     {
-        var logs = Directory.CreateTempSubdirectory("redoubt-pgbench-");
-        try
-        {
-            string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.FullName, "log")}"];
-            var whole = await RunScriptsAsync(scripts, [.. arguments, .. logging], cancellation);
-            return (whole, ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), lastSeconds));
-        }
-        finally
-        {
-            logs.Delete(recursive: true);
-        }
+        using var logs = new TempFolder("redoubt-pgbench-");
+        string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.Path, "log")}"];
+        var whole = await RunScriptsAsync(scripts, [.. arguments, .. logging], cancellation);
+        return (whole, ParseLog(Directory.GetFiles(logs.Path).SelectMany(file => File.ReadLines(file)), lastSeconds));
     }
 
     private Task<Result> RunScriptAsync(string text, string[] arguments, CancellationToken cancellation) =>
@@ -126,31 +119,24 @@ internal sealed partial class PgBench
     private async Task<Result> RunScriptsAsync(
         IReadOnlyList<(string Text, int Weight)> scripts, string[] arguments, CancellationToken cancellation)
     {
-        var folder = Directory.CreateTempSubdirectory("redoubt-pgbench-");
-        try
+        using var folder = new TempFolder("redoubt-pgbench-");
+        List<string> files = [];
+        foreach (var (index, (text, weight)) in scripts.Index())
         {
-            List<string> files = [];
-            foreach (var (index, (text, weight)) in scripts.Index())
-            {
-                string file = Path.Combine(folder.FullName, $"{index}.sql");
-                await File.WriteAllTextAsync(file, text, cancellation);
-                files.Add($"--file={file}@{weight}");
-            }
-
-            string output = await RunAsync([.. arguments, .. files], cancellation);
-
-            // pgbench counts these and goes on.
-            if (Failed().Match(output) is { Success: true } failed)
-            {
-                throw new CliException($"{failed.Groups[1]} transactions met a deadlock or a serialization failure; report this as a bug.");
-            }
-
-            return Parse(output);
+            string file = Path.Combine(folder.Path, $"{index}.sql");
+            await File.WriteAllTextAsync(file, text, cancellation);
+            files.Add($"--file={file}@{weight}");
         }
-        finally
+
+        string output = await RunAsync([.. arguments, .. files], cancellation);
+
+        // pgbench counts these and goes on.
+        if (Failed().Match(output) is { Success: true } failed)
         {
-            folder.Delete(recursive: true);
+            throw new CliException($"{failed.Groups[1]} transactions met a deadlock or a serialization failure; report this as a bug.");
         }
+
+        return Parse(output);
     }
 
     private async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)

@@ -6,7 +6,7 @@ namespace Redoubt.Tools.Bench;
 /// Bytes that leave the compute for each transaction: Redoubt's log to its copies, beside what a stock PostgreSQL with full-page writes
 /// writes to its volume in one checkpoint cycle of the same length: its log and its data pages.
 /// </summary>
-internal static class TrafficBench
+internal sealed class TrafficBench(BenchRun run) : Measurement(run)
 {
     private const int Clients = 16;
 
@@ -14,62 +14,66 @@ internal static class TrafficBench
     private const string PagesWritten17 = "SELECT coalesce(sum(writes * op_bytes), 0)::bigint + coalesce(sum(extends * op_bytes), 0)::bigint FROM pg_stat_io WHERE object = 'relation'";
     private const string PagesWritten18 = "SELECT coalesce(sum(write_bytes), 0)::bigint + coalesce(sum(extend_bytes), 0)::bigint FROM pg_stat_io WHERE object = 'relation'";
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
+    public static Benchmark Declaration => new("traffic", run => new TrafficBench(run).RunAsync())
     {
-        var report = new BenchReport("traffic");
+        Summary = "Measure the bytes sent per transaction, against what stock PostgreSQL writes to its disk.",
+        Example = "--seconds 30",
+        Options = [NumberOption.Seconds(30), NumberOption.Scale(20)],
+    };
 
-        options.Say($"stock PostgreSQL {options.Postgres}, scale {options.Scale}, {Clients} clients, {options.Seconds} s");
+    public async Task RunAsync()
+    {
+        Say($"stock PostgreSQL {Options.Postgres}, scale {Options.Scale}, {Clients} clients, {Options.Seconds} s");
         long wal, pages, transactions;
         double steady;
-        await using (var stock = await StockCluster.StartAsync(options, cancellation))
+        await using (var stock = await StartStockAsync())
         {
             var bench = new PgBench(stock.ConnectionString);
-            await bench.InitializeAsync(options.Scale, cancellation);
+            await bench.InitializeAsync(Options.Scale, Cancellation);
 
             // The load has changed every page since the last checkpoint, so these transactions write no full-page images.
-            long loaded = await BenchSql.LogEndAsync(stock.ConnectionString, cancellation);
-            transactions = (await bench.TransactionsAsync(Clients, options.Seconds, cancellation)).Transactions;
-            steady = (double)(await BenchSql.LogEndAsync(stock.ConnectionString, cancellation) - loaded) / transactions;
-            string written = options.Postgres >= 18 ? PagesWritten18 : PagesWritten17;
-            await stock.Primary.ExecuteAsync("CHECKPOINT", cancellation);
-            long walBefore = await BenchSql.LogEndAsync(stock.ConnectionString, cancellation);
-            long pagesBefore = await BenchSql.QueryAsync<long>(stock.ConnectionString, written, cancellation);
-            transactions = (await bench.TransactionsAsync(Clients, options.Seconds, cancellation)).Transactions;
-            await stock.Primary.ExecuteAsync("CHECKPOINT", cancellation);
-            wal = await BenchSql.LogEndAsync(stock.ConnectionString, cancellation) - walBefore;
-            pages = await BenchSql.QueryAsync<long>(stock.ConnectionString, written, cancellation) - pagesBefore;
+            long loaded = await LogEndAsync(stock);
+            transactions = (await bench.TransactionsAsync(Clients, Options.Seconds, Cancellation)).Transactions;
+            steady = (double)(await LogEndAsync(stock) - loaded) / transactions;
+            string written = Options.Postgres >= 18 ? PagesWritten18 : PagesWritten17;
+            await stock.Primary.ExecuteAsync("CHECKPOINT", Cancellation);
+            long walBefore = await LogEndAsync(stock);
+            long pagesBefore = await QueryAsync<long>(stock, written);
+            transactions = (await bench.TransactionsAsync(Clients, Options.Seconds, Cancellation)).Transactions;
+            await stock.Primary.ExecuteAsync("CHECKPOINT", Cancellation);
+            wal = await LogEndAsync(stock) - walBefore;
+            pages = await QueryAsync<long>(stock, written) - pagesBefore;
         }
 
-        options.Say($"Redoubt, {options.Copies} copies, the same");
-        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+        Say($"Redoubt, {Options.Copies} copies, the same");
+        await using var redoubt = await StartRedoubtAsync();
         var ours = new PgBench(redoubt.ConnectionString);
-        await ours.InitializeAsync(options.Scale, cancellation);
-        var before = await SettledAsync(redoubt, cancellation);
-        long done = (await ours.TransactionsAsync(Clients, options.Seconds, cancellation)).Transactions;
-        var after = await SettledAsync(redoubt, cancellation);
+        await ours.InitializeAsync(Options.Scale, Cancellation);
+        var before = await SettledAsync(redoubt);
+        long done = (await ours.TransactionsAsync(Clients, Options.Seconds, Cancellation)).Transactions;
+        var after = await SettledAsync(redoubt);
 
         double sent = after.LogBytesSent - before.LogBytesSent, received = after.PageBytesReceived - before.PageBytesReceived;
         double stockBytes = (double)(wal + pages) / transactions;
-        string peer = $"stock {options.Postgres}: WAL with full-page images + data pages";
-        report.Add("one copy", "B/tx", sent / options.Copies / done, stockBytes, peer);
-        report.Add($"all {options.Copies} copies", "B/tx", sent / done, stockBytes, peer);
-        report.Add("log only, one copy", "B/tx", sent / options.Copies / done, (double)wal / transactions, $"stock {options.Postgres}: WAL with full-page images",
+        string peer = $"stock {Options.Postgres}: WAL with full-page images + data pages";
+        Report.Add("one copy", "B/tx", sent / Options.Copies / done, stockBytes, peer);
+        Report.Add($"all {Options.Copies} copies", "B/tx", sent / done, stockBytes, peer);
+        Report.Add("log only, one copy", "B/tx", sent / Options.Copies / done, (double)wal / transactions, $"stock {Options.Postgres}: WAL with full-page images",
             label: "WAL only, one copy");
-        report.Add("WAL only, one copy, steady", "B/tx", sent / options.Copies / done, steady,
-            $"stock {options.Postgres}: WAL without a checkpoint");
-        report.Add("pages read back", "B/tx", received / done);
-        report.Notes.Add($"The steady row is stock's best case. The others have a checkpoint every {options.Seconds} s, "
+        Report.Add("WAL only, one copy, steady", "B/tx", sent / Options.Copies / done, steady,
+            $"stock {Options.Postgres}: WAL without a checkpoint");
+        Report.Add("pages read back", "B/tx", received / done);
+        Report.Notes.Add($"The steady row is stock's best case. The others have a checkpoint every {Options.Seconds} s, "
             + $"with which stock writes {wal / transactions:N0} B of WAL and {pages / transactions:N0} B of pages per transaction.");
-        return report;
     }
 
     /// <summary>The counters once nothing moves any more: log is shipped behind the last commit.</summary>
-    private static async Task<ClusterStatus.Traffic> SettledAsync(BenchCluster cluster, CancellationToken cancellation)
+    private async Task<ClusterStatus.Traffic> SettledAsync(BenchCluster cluster)
     {
         var last = (await cluster.StatusAsync()).Network!;
         while (true)
         {
-            await Task.Delay(1000, cancellation);
+            await Task.Delay(1000, Cancellation);
             var now = (await cluster.StatusAsync()).Network!;
             if (now.LogBytesSent - last.LogBytesSent < 4096)
             {

@@ -95,7 +95,6 @@ internal static class ClientFindings
         {
             { Problem: { } problem } => ("its load history cannot be read", problem),
             { Report: null } => ("its load history has not answered yet", null),
-            { Report.Latest: null } => ("its storage runs an earlier release", null),
             { Report.Warnings: var warnings } =>
                 ($"there is no recent sample of {string.Join(", ", unsampled)}", warnings is [] ? null : string.Join(' ', warnings)),
         };

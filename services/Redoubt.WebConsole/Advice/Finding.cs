@@ -1,8 +1,6 @@
 namespace Redoubt.WebConsole.Advice;
 
 /// <summary>One thing that the overview says.</summary>
-/// <param name="Severity">How much it matters.</param>
-/// <param name="Sentence">What is the case.</param>
 /// <param name="Advice">What to do; null: nothing.</param>
 /// <param name="Command">The name of one of the <see cref="CommandTemplates"/> that does it.</param>
 /// <param name="Subject">What that has for <c>{subject}</c>.</param>

@@ -2,7 +2,6 @@ namespace Redoubt.WebConsole.Model;
 
 /// <summary>What the commands that the console shows are made of.</summary>
 /// <param name="Program"><c>./redoubt</c>, <c>redoubt</c> or <c>kubectl redoubt</c>.</param>
-/// <param name="Cluster">The cluster's name.</param>
 /// <param name="Place">Unquoted words that end each command: <c>--name shop</c>, or <c>-n prod --context eu</c>.</param>
 /// <param name="IsKubernetes">The verbs are the plugin's.</param>
 public sealed record CommandStyle(string Program, string Cluster, IReadOnlyList<string> Place, bool IsKubernetes);

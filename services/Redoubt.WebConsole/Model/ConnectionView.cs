@@ -4,7 +4,6 @@ namespace Redoubt.WebConsole.Model;
 /// <param name="Host">Of the address for writes.</param>
 /// <param name="Port">Of the address for writes.</param>
 /// <param name="User">The application's role, or the superuser if there is none.</param>
-/// <param name="Database">The application's.</param>
 public sealed record ConnectionView(string Host, int Port, string User, string Database)
 {
     /// <summary>The <c>host:port</c> that spreads reads over the replicas; null: the cluster has no replica for that.</summary>

@@ -1,7 +1,6 @@
 namespace Redoubt.WebConsole.Model;
 
 /// <summary>A snapshot.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="State"><c>Ready</c>, <c>Waiting</c> or <c>Gone</c>.</param>
 /// <param name="Time">When it was taken.</param>
 /// <param name="Lsn">It has everything up to here.</param>

@@ -1,7 +1,6 @@
 namespace Redoubt.WebConsole.Server;
 
 /// <summary>Keeps the first bytes that are written, and drops the rest.</summary>
-/// <param name="most">How many it keeps.</param>
 /// <param name="onFull">Called when it first drops some.</param>
 internal sealed class BoundedBuffer(int most, Action onFull) : MemoryStream
 {

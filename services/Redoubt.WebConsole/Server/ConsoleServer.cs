@@ -32,10 +32,8 @@ public sealed class ConsoleServer : IAsyncDisposable
     }
 
     /// <summary>Returns once it listens.</summary>
-    /// <param name="source">The cluster.</param>
     /// <param name="port">0: any free one.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="ConsoleException">The port cannot be used.</exception>
+    /// <exception cref="CliException">The port cannot be used.</exception>
     public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
         // The empty builder reads no variable and no file, so nothing can add an address or a log.
@@ -60,7 +58,7 @@ public sealed class ConsoleServer : IAsyncDisposable
             await application.DisposeAsync();
             await api.DisposeAsync();
             string reason = e.GetBaseException().Message.TrimEnd('.');
-            throw new ConsoleException($"The console cannot listen on port {port} ({reason}); choose another with --port.");
+            throw new CliException($"The console cannot listen on port {port} ({reason})", "choose another with --port.");
         }
 
         api.WarmUp();

@@ -40,7 +40,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 
         if (all is null)
         {
-            throw new ConsoleException(LastNote(outcome));
+            throw new CliException(LastNote(outcome));
         }
 
         // The first of the next page is the bound of that page, which includes it.
@@ -64,7 +64,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 
         // Conflicts end the command with status 1 after a whole document.
         var excerpt = UndoExcerpt.Of(output);
-        return outcome is null || excerpt.IsWhole ? Reply.Json(excerpt) : throw new ConsoleException(LastNote(outcome));
+        return outcome is null || excerpt.IsWhole ? Reply.Json(excerpt) : throw new CliException(LastNote(outcome));
     }
 
     /// <summary>
@@ -90,7 +90,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         var (output, outcome) = await RunAsync(request, cancellation);
         if (outcome is { ExitStatus: not 0 })
         {
-            throw new ConsoleException(LastNote(outcome));
+            throw new CliException(LastNote(outcome));
         }
 
         string text = Encoding.UTF8.GetString(output, 0, Math.Min(output.Length, LongestDiff));
@@ -112,7 +112,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         var (output, outcome) = await RunAsync(request, cancellation);
         if (outcome is null)
         {
-            throw new ConsoleException("These transactions name too many tables; use the command.");
+            throw new CliException("These transactions name too many tables", "use the command.");
         }
 
         return (outcome.ExitStatus == 0 ? [.. JsonElement.Parse(output).EnumerateArray()] : null, outcome);

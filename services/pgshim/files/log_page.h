@@ -26,7 +26,7 @@ struct log_page
     uint64_t unused[223];
     uint64_t vdl;                                     /* agent: end of the newest durable record, set before durable */
     uint64_t spare[31];
-    uint64_t commit_marks[224];                       /* PostgreSQL: see session_commits.c */
+    uint64_t commit_marks[224];                       /* PostgreSQL: see state/commits.c */
 };
 
 /* NULL on a standby. */

@@ -10,7 +10,7 @@
 #include "../files/locks.h"
 #include "../files/log_page.h"
 #include "../pages/sealed_files.h"
-#include "../sessions/session.h"
+#include "../sessions/api/api.h"
 #include "../wal/kept_files.h"
 
 /*

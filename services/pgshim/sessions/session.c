@@ -1,26 +1,24 @@
 /*
- * The parameters through which the gateway moves a session to another backend (docs/internals/session-moves.md).
+ * The parameters through which the gateway moves a session to another backend (docs/internals/session-moves.md). They start the folders
+ * below: pool/ uses identity/, statements/ and state/, and those use only api/.
  *
  * redoubt.session_state lists all that the gateway needs. Its reader is Redoubt.Gateway/Sessions/State/SessionState.cs. The value is ASCII:
- * a format number, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX" stands for a byte in
- * the server's encoding.
+ * the format number 2, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX" stands for a byte
+ * in the server's encoding.
  *
  *   i DATABASE LOGIN SESSION CURRENT   the OIDs of the database, of the role that logged in, of session_user and of current_user
+ *   x REASON [NAME]           why the session cannot move
+ *   g GENERATION OID...       of the unlogged relations, and those that the session may not use (state/unlogged.c)
  *   s NAME VALUE              set by the session
  *   d NAME VALUE [BUILT-IN]   from the startup packet, or from ALTER ROLE or ALTER DATABASE ... SET
  *   f NAME VALUE              from the server's configuration
- *   e NAME                    a placeholder that was set and reset
- *   p NAME TEXT PARAMETERS RESULT SETTINGS...   a statement prepared by a Parse message, with type OIDs and the settings of that time
- *   q NAME TEXT PARAMETERS RESULT SETTINGS...   the same for PREPARE; TEXT is that command alone
- *   u SETTINGS...             the settings under which the unnamed statement was parsed
- *   x REASON                  why the session cannot move
- *
- * That is format 1, which gateways of 0.2.0 read. A session with an ID (session_ids.c) has format 2. There RESULT describes the columns
- * and the analysis (session_statements.c), REASON may be followed by a name, and there are more lines:
- *
  *   D NAME VALUE [BUILT-IN]   for an s line: what RESET gives, if that comes from the login
  *   F NAME VALUE [BUILT-IN]   the same, from the server's configuration
- *   g GENERATION OID...       of the unlogged relations, and those that the session may not use (session_unlogged.c)
+ *   e NAME                    a placeholder that was set and reset
+ *   p NAME TEXT PARAMETERS RESULT SETTINGS...   a statement prepared by a Parse message, with type OIDs, its columns and its analysis
+ *                             (statements/prepared.c), and the settings of that time
+ *   q NAME TEXT PARAMETERS RESULT SETTINGS...   the same for PREPARE; TEXT is that command alone
+ *   u SETTINGS...             the settings under which the unnamed statement was parsed
  *   U PARAMETER... RESULT     the types of the unnamed statement; always the last line
  *
  * redoubt.session_restore takes a line p, q, D or g, and does what no SQL command can.
@@ -28,16 +26,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "pool/pool.h"
 #include "session.h"
 
 static analyze_hook next_analyze_hook;
-static char *state_value, *restore_value, *branch_value;
+static char *state_value, *restore_value, *branch_value, *cluster_value;
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
     end_analysis(parse_state);
     if (is_pooled) note_compiled_text(parse_state);
-    else note_analysis(parse_state);
+    else if (session_id) note_analysis(parse_state);
     if (((struct abi_query *) query)->commandType == ABI_CMD_UTILITY && !strcmp(pg.GetCommandTagName(pg.CreateCommandTag(query)), "LOAD"))
         has_run_load = 1;
     if (next_analyze_hook) next_analyze_hook(parse_state, query, jumble);
@@ -84,7 +83,7 @@ static void add_setting(struct abi_text *out, struct abi_setting *s)
     if (s->vartype == ABI_PGC_REAL) add_real(out, *(double *) value_of(s)->variable);
     else add_field(out, pg.ShowGUCOption(s, 0));
     if (kind == 'd' && !is_placeholder) add_built_in(out, s);
-    if (kind != 's' || !session_id || s->reset_source == ABI_PGC_S_DEFAULT) return;
+    if (kind != 's' || s->reset_source == ABI_PGC_S_DEFAULT) return;
     add_line(out, is_of_login(s->reset_source) ? 'D' : 'F', s->name);
     add_field(out, pg.GetConfigOptionResetString(s->name));
     if (!is_placeholder) add_built_in(out, s);
@@ -92,12 +91,12 @@ static void add_setting(struct abi_text *out, struct abi_setting *s)
 
 /* Every name is qualified, operators too: the session chooses search_path. A row without a second column is a reason not to move. */
 static const char state_query[] =
-    "SELECT name, parameter_types::pg_catalog.oid[], result_types::pg_catalog.oid[] FROM pg_catalog.pg_prepared_statement()"
-    " UNION ALL SELECT 'listen', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_listening_channels())"
-    " UNION ALL SELECT 'cursor', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_cursor() WHERE is_holdable)"
-    " UNION ALL SELECT 'lock', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_lock_status()"
+    "SELECT name, parameter_types::pg_catalog.oid[] FROM pg_catalog.pg_prepared_statement()"
+    " UNION ALL SELECT 'listen', NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_listening_channels())"
+    " UNION ALL SELECT 'cursor', NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_cursor() WHERE is_holdable)"
+    " UNION ALL SELECT 'lock', NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_lock_status()"
     " WHERE locktype OPERATOR(pg_catalog.=) 'advisory' AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())"
-    " UNION ALL SELECT 'slot', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()"
+    " UNION ALL SELECT 'slot', NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()"
     " WHERE temporary AND active_pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())";
 
 static int add_rows(struct abi_text *out, const char *query, void **kept)
@@ -117,7 +116,7 @@ static int add_rows(struct abi_text *out, const char *query, void **kept)
     for (uint64_t i = 0; i < rows->numvals; i++)
     {
         char *name = pg.SPI_getvalue(rows->vals[i], rows->tupdesc, 1), *parameters = pg.SPI_getvalue(rows->vals[i], rows->tupdesc, 2);
-        if (parameters) add_statement(out, name, parameters, pg.SPI_getvalue(rows->vals[i], rows->tupdesc, 3));
+        if (parameters) add_statement(out, name, parameters);
         else add_line(out, 'x', name);
     }
     return 1;
@@ -131,6 +130,9 @@ static const char *show_state(void)
     int count;
     uint32_t schema, toast_schema;
 
+    /* Only a session of the gateway has an ID, and only for that one is the state kept. */
+    if (!session_id) return "2\nx unreadable";
+
     /* A saved session outlives a crash, so its asynchronous commits must too. */
     if (last_commit_end) pg.XLogFlush(last_commit_end);
 
@@ -138,10 +140,10 @@ static const char *show_state(void)
     if (is_pooled && !*pg.debug_query_string) return "2\nx unreadable";
     struct abi_setting **settings = pg.get_guc_variables(&count);
     pg.initStringInfo(&out);
-    pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
+    pg.appendStringInfo(&out, "2\ni %u %u %u %u", *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
                         pg.GetOuterUserId());
     add_plain_obstacles(&out);
-    if (session_id) add_unlogged(&out);
+    add_unlogged(&out);
     for (int i = 0; i < count; i++) add_setting(&out, settings[i]);
 
     /* SHOW has no snapshot. SPI would give one to the portal, which may not exist yet, and does not release it. */
@@ -154,7 +156,7 @@ static const char *show_state(void)
     if (add_rows(&out, state_query, &state_plan)) end_statements(&out, state_plan);
     pg.SPI_finish();
     if (!has_snapshot) pg.PopActiveSnapshot();
-    return out.len > MAX_STATE_BYTES ? "1\nx size" : out.data;
+    return out.len > MAX_STATE_BYTES ? "2\nx size" : out.data;
 }
 
 /* ---- restoring ---- */
@@ -223,11 +225,10 @@ static void define_parameters(void)
     refuse_file_backups();
     pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
-    static char *cluster_value;
     pg.DefineCustomStringVariable("redoubt.cluster", "Selects a cluster at a shared gateway.", NULL, &cluster_value, "", ABI_PGC_USERSET,
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_cluster, NULL, NULL);
     if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_analyses()
-          && start_activity(&session_id))) return;
+          && start_activity())) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
     pg.RegisterXactCallback(record_commit_end, NULL);

@@ -7,7 +7,8 @@ namespace Redoubt.EndToEnd.Installation;
 [Collection(Collections.Alone)]
 public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
 {
-    private const string Commit = "60552251", Released = "0.3.0";
+    /// <summary>The commit of release 0.4.0, and the tag of its images.</summary>
+    private const string Released = "18ab5f0c";
 
     private const string Manifest = """
         apiVersion: redoubt.dev/v1alpha1
@@ -36,7 +37,7 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
     {
         _ = installed.Target.Local; // skips where no cluster can be started
         string script = Path.Combine(Repository.Root, "tests", "releases", "images.sh");
-        string release = (await Tool.RunOutsideAsync(script, [Commit])).Split('\n')[0];
+        string release = (await Tool.RunOutsideAsync(script, [Released])).Split('\n')[0];
         await using var kubernetes = await EmptyKubernetes.StartAsync();
         foreach (string archive in Directory.GetFiles(Path.Combine(release, "images")))
         {
@@ -45,10 +46,10 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
 
         try
         {
-            await kubernetes.RunAsync($"helm install redoubt '{release}/source/charts/redoubt' --set replicas=1");
+            await kubernetes.RunAsync(
+                $"helm install redoubt '{release}/source/charts/redoubt' --set replicas=1,image.tag={Released},computeImage.tag={Released}");
             await kubernetes.RunAsync("kubectl apply -f - && kubectl wait dbc/shop --for=condition=Ready --timeout=7m", Manifest);
             await RunsAsync(kubernetes, database: Released, gateway: Released);
-            Assert.False(await KnowsPoolsAsync(kubernetes));
             await UpgradeAsync(kubernetes);
         }
         catch (Exception e)
@@ -57,9 +58,8 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         }
     }
 
-    private static async Task<bool> KnowsPoolsAsync(EmptyKubernetes kubernetes) =>
-        (await kubernetes.RunAsync("kubectl get crd databaseclusters.redoubt.dev -o json"))
-            .Contains("\"storagePool\"", StringComparison.Ordinal);
+    private static Task<string> DefinitionAsync(EmptyKubernetes kubernetes) =>
+        kubernetes.RunAsync("kubectl get crd databaseclusters.redoubt.dev -o 'jsonpath={.spec}'");
 
     /// <summary>Waits until the cluster is ready, and has only ready pods of these versions.</summary>
     private static Task RunsAsync(EmptyKubernetes kubernetes, string database, string gateway)
@@ -93,6 +93,7 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         var direct = await ShellLedger.StartAsync(kubernetes, "shop", "rw", _folder);
         var session = await ShellLedger.StartAsync(kubernetes, "shop", "gateway", _folder);
         string errorsBefore = session.Errors;
+        string definition = await DefinitionAsync(kubernetes);
 
         // kubectl waits for most of it, which costs less CPU time than polling.
         await kubernetes.RunAsync(
@@ -104,7 +105,7 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         await RunsAsync(kubernetes, database: Today, gateway: Released);
         await Task.WhenAll(direct.AdvancesAsync(), session.AdvancesAsync());
         string errorsAfter = session.Errors;
-        Assert.True(await KnowsPoolsAsync(kubernetes), "the operator has not updated the definitions");
+        Assert.True(await DefinitionAsync(kubernetes) != definition, "the operator has not updated the definitions");
 
         await kubernetes.RunAsync($"dotnet '{Path.Combine(AppContext.BaseDirectory, "kubectl-redoubt.dll")}' restart-gateways shop");
         await RunsAsync(kubernetes, database: Today, gateway: Today);

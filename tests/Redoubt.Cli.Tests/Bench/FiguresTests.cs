@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text.Json;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Recovery;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cli.Tests.Bench;

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Usage;
 
@@ -39,8 +40,9 @@ public sealed class RoundsTests
         List<string> order = [];
         await BenchRounds.RunAsync(3, async round =>
         {
-            var options = new BenchOptions(17, 6, 1, _ => { }) { Round = round };
-            Assert.Equal(("ours", "theirs"), await options.InTurnAsync(() => Run("ours"), () => Run("theirs")));
+            var options = new BenchOptions(17, 6, 1, _ => { });
+            var run = new BenchRun(options, new RootCommand().Parse([]), new BenchReport("test"), default) { Round = round };
+            Assert.Equal(("ours", "theirs"), await run.InTurnAsync(() => Run("ours"), () => Run("theirs")));
             return Round(1, 1);
         });
 
@@ -51,6 +53,17 @@ public sealed class RoundsTests
             order.Add(side);
             return Task.FromResult(side);
         }
+    }
+
+    [Fact]
+    public async Task Turns_alternate_and_each_side_keeps_its_own_results()
+    {
+        int clock = 0;
+        List<int> announced = [];
+        var rounds = await Turns.AlternateAsync(3, () => Task.FromResult(++clock), () => Task.FromResult(-++clock), announced.Add);
+
+        Assert.Equal([(2, -1), (3, -4), (6, -5)], rounds);
+        Assert.Equal([0, 1, 2], announced);
     }
 
     private static BenchReport Round(double ours, double theirs)

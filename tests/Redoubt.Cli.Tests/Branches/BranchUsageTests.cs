@@ -2,6 +2,7 @@ using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Shell;
+using Redoubt.CommandLine.Verbs;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -76,7 +77,7 @@ public sealed class BranchUsageTests : IDisposable
         Assert.Equal("postgresql://a%40b:s%3A%2F%40%2520%C3%A9@127.0.0.1:6000/a%2Fb%3Fc", uri);
         var settings = LocalDatabase.Parse(uri);
         Assert.Equal(("a/b?c", "a@b", "s:/@%20é"), (settings.Database, settings.Username, settings.Password));
-        Assert.Throws<Local.CliException>(() => LocalDatabase.Parse(uri + "?options=-c%20redoubt.branch%3Ddev"));
+        Assert.Throws<CliException>(() => LocalDatabase.Parse(uri + "?options=-c%20redoubt.branch%3Ddev"));
     }
 
     [Fact]

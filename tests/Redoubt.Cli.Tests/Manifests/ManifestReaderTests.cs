@@ -27,7 +27,7 @@ public sealed class ManifestReaderTests : IDisposable
     [InlineData("{export: {secretName: new}}", "./redoubt export")]
     public void A_field_that_asks_for_other_data_is_refused(string spec, string command) => Assert.Contains(
         command,
-        Assert.Throws<Local.CliException>(() => KubernetesOnly.Require(Read(spec), isNew: true)).Message,
+        Assert.Throws<CliException>(() => KubernetesOnly.Require(Read(spec), isNew: true)).Message,
         StringComparison.Ordinal);
 
     [Fact]

@@ -133,7 +133,6 @@ public sealed class ConsoleVerdictTests
             (Load(blocked with { Time = Now.AddSeconds(-31) }), Severity.Notice, "no recent sample of compute"),
             (Load(blocked with { Instance = "former" }), Severity.Notice, "no recent sample of compute"),
             (new(Load().Report! with { Warnings = ["Load history is off."] }), Severity.Notice, "Load history is off."),
-            (new(Load().Report! with { Latest = null }), Severity.Notice, "earlier release"),
             (new(Problem: "Ask for pods/exec."), Severity.Notice, "cannot be read. Ask for pods/exec."),
             (new(), Severity.Notice, "not answered yet"),
         ];

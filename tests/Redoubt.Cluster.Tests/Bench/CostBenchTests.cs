@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text.Json;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
@@ -120,9 +121,10 @@ public sealed class CostBenchTests
 
     private static async Task<string> FailureAsync(string load)
     {
-        var options = new BenchOptions(17, Copies: 1, Groups: 1, _ => { }) { Seconds = 1, Clients = [1] };
-        var bench = new SustainedBench(options, new MemoryBudget(10, 10), side => new InconsistentWorkload(side, load), default);
-        return (await Assert.ThrowsAsync<CliException>(() => bench.RunAsync("test"))).Message;
+        var options = new BenchOptions(17, Copies: 1, Groups: 1, _ => { }) { Seconds = 1 };
+        var run = new BenchRun(options, new RootCommand().Parse([]), new BenchReport("test"), default);
+        var bench = new SustainedBench(run, new MemoryBudget(10, 10), [1], side => new InconsistentWorkload(side, load));
+        return (await Assert.ThrowsAsync<CliException>(bench.RunAsync)).Message;
     }
 
     private sealed class InconsistentWorkload(string connectionString, string load) : IWorkload

@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 
@@ -66,7 +67,7 @@ internal sealed class ReadsCluster : IAsyncDisposable
     /// <summary>Returns when the second gateway reports it, and both send reads to a replica.</summary>
     public async Task SetAsync(GatewayReads reads, int? pool)
     {
-        ClusterFiles.Replace(Cluster.Paths.Gateway, (_settings with { Reads = reads, PoolSize = pool }).ToJson());
+        WholeFile.Replace(Cluster.Paths.Gateway, (_settings with { Reads = reads, PoolSize = pool }).ToJson());
         await Wait.UntilAsync("the setting", async () => (await ReportAsync())?.Mode == $"{reads}");
         await RoutingAsync();
     }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Shell;
 using Redoubt.Local.Toolchain;
+using Redoubt.Tools.Commands;
 
 namespace Redoubt.Cluster.Tests.Packaging;
 
@@ -18,7 +19,7 @@ public sealed class FirstStepsTests
         foreach (string line in Readme("Tests"))
         {
             string[] arguments = line.Split('#')[0].Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..];
-            Assert.Equal("test", CommandTree.Parse(arguments).CommandResult.Command.Name);
+            Assert.Equal("test", CommandTree.Parse(arguments, ToolCommands.Create).CommandResult.Command.Name);
         }
     }
 

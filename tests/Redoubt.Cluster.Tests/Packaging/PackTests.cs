@@ -119,6 +119,7 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
     {
         Assert.Equal(Version, (await user.RunAsync("redoubt --version")).Trim().Split('+')[0]);
         Assert.Contains("Example: redoubt up", await user.RunAsync("redoubt up --help"), StringComparison.Ordinal);
+        Assert.Contains("Example: redoubt bench", await user.RunAsync("redoubt bench commit --help"), StringComparison.Ordinal);
         Assert.Contains(" redoubt up", await user.FailAsync("redoubt status"), StringComparison.Ordinal);
         Assert.Contains("HOME is not set", await user.FailAsync("env -u HOME redoubt list"), StringComparison.Ordinal);
         foreach (string command in (string[])["test", "pack", "simulate", "bench failover"])

@@ -83,7 +83,8 @@ public sealed class GatewayLinkTests
         await ReloadAsync(agent);
         await Wait.ForAsync("the new rules", () => gateway.LoginAsync("alice"), login => Admits(login!, "postgres"));
 
-        // This gateway lists no sessions, so it may have one in any database.
+        // A gateway that gives no list may have a session in any database.
+        gateway.Activity = gateway.Activity with { Sessions = null };
         var refused = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => agent.AskAsync("DROP DATABASE postgres", "postgres"));
         Assert.Contains("has not listed its sessions", refused.MessageText, StringComparison.Ordinal);
         gateway.Activity = gateway.Activity with { Sessions = [] };
@@ -155,6 +156,25 @@ public sealed class GatewayLinkTests
         string checkpoint = isBeforeTimeouts ? "checkpoint complete" : "checkpoint starting";
         Assert.Matches($"(?s){checkpoint}.*fast shutdown.*database system is shut down", agent.Log);
         Assert.Matches($" {(isBeforeTimeouts ? "1" : "[12]")} gateway.s. did not confirm", agent.Log);
+    }
+
+    [Fact]
+    public async Task Only_a_gateway_of_a_release_before_0_4_0_is_told_to_refuse_its_clients()
+    {
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
+        using var gateway = new GatewayPeer(volume);
+        using var old = new GatewayPeer(volume);
+        old.Activity = old.Activity with { Sessions = null };
+        string[] addresses = [.. new[] { gateway, old }.SelectMany(peer => GatewaySettings.Parse(peer.Settings()).Gateways)];
+        string file = volume.WriteFile("gateway.json", new GatewaySettings(addresses, null).ToJson());
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_GATEWAY_FILE"] = file });
+
+        string refusal = Releases.TooOld($"the gateway at {addresses[1]}");
+        await old.NextAsync<ComputeState>(told => told.State == ProcessStates.Ready && told.Refusal == refusal);
+        await gateway.StateAsync(ProcessStates.Ready);
+        Assert.Equal(0, await agent.StopAsync());
+        Assert.Null((await gateway.NextAsync<ComputeState>(told => told.State != ProcessStates.Ready)).Refusal);
+        Assert.Contains(refusal, agent.Log, StringComparison.Ordinal);
     }
 
     [Fact]

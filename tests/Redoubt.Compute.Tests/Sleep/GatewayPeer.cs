@@ -24,7 +24,7 @@ internal sealed class GatewayPeer : IDisposable
     }
 
     /// <summary>The answer to an activity query.</summary>
-    public ActivityAnswer Activity { get; set; } = new(0, [], 0, long.MaxValue / 2);
+    public ActivityAnswer Activity { get; set; } = new(0, [], 0, long.MaxValue / 2) { Sessions = [] };
 
     /// <summary>False: the test answers drains itself, or nobody does.</summary>
     public bool AnswersDrains { get; set; } = true;

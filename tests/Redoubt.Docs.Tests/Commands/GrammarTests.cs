@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Redoubt.CommandLine;
-using Redoubt.Kubectl;
-using Redoubt.Kubectl.CommandLine;
-using Redoubt.Local;
+using Redoubt.CommandLine.Verbs;
 using static Redoubt.Docs.Tests.Commands.Programs;
 
 namespace Redoubt.Docs.Tests.Commands;
@@ -11,38 +9,14 @@ namespace Redoubt.Docs.Tests.Commands;
 [Collection(nameof(Programs))]
 public sealed class GrammarTests
 {
-    /// <summary>Released with a different meaning or default in each program.</summary>
-    private static readonly string[] Different = ["bench", "psql --replica", "import start --postgres"];
-
-    [Fact]
-    public void What_both_programs_have_is_described_alike()
-    {
-        Assert.All(PluginCommands.Keys.Intersect(LocalCommands.Keys).Except(Different), name =>
-        {
-            var (local, (verb, action)) = (LocalCommands[name == "recover" ? "recover table" : name], PluginCommands[name]);
-            Assert.Equal(SharedVerbs.Summary(name), Help.Summary(verb, action));
-            Assert.StartsWith(SharedVerbs.Summary(name), LocalCommands[name].Description, StringComparison.Ordinal);
-            foreach (var option in Help.OptionsOf(verb, action).Where(option => !Different.Contains($"{name} {option.Name}")))
-            {
-                Assert.All(
-                    local.Options.Where(other => other.IsCalled(option.Name)),
-                    other => Assert.Equal(FirstSentence(other.Description!), FirstSentence(verb.Describe(option))));
-            }
-        });
-
-        static string FirstSentence(string text) => text.Split(". ")[0].TrimEnd('.');
-    }
-
     [Fact]
     public void Every_list_and_status_has_json()
     {
-        Assert.All(Reports(LocalCommands.Keys), name => Assert.Equal(
-            "json", ParseLocal($"{name} {(LocalCommands[name].Arguments.Count > 0 ? "a" : "")} -o json").GetValue<string>("--output")));
-        Assert.All(Reports(PluginCommands.Keys), name =>
-            Assert.Equal("json", ParsePlugin($"{name} -o json").Parsed.GetValue<string>("--output")));
+        Assert.All([Programs.Local, Plugin], program => Assert.All(Reports(program), command => Assert.Equal(
+            "json", program.Accept(Words($"{command.Path()} {Required(command)} -o json")).GetValue<string>("--output"))));
 
-        static IEnumerable<string> Reports(IEnumerable<string> names) =>
-            names.Where(name => name.Split(' ') is [.., "list" or "status"] or ["history" or "diff" or "load"]);
+        static IEnumerable<Command> Reports(CommandProgram program) =>
+            program.Walk().Where(command => command.Words() is [.., "list" or "status"] or ["history" or "diff" or "load"]);
     }
 
     [Fact]
@@ -52,10 +26,10 @@ public sealed class GrammarTests
         var named = LocalCommands.Where(command => !command.Key.StartsWith("storage-pool ", StringComparison.Ordinal))
             .SelectMany(command => command.Value.Options).Where(option => option.Name == "--name");
         Assert.All(named, option => Assert.Contains("--cluster", option.Aliases));
-        foreach (var (name, _) in PluginCommands.Where(command => command.Value is { Action: not null } or { Verb.Actions: [] }))
+        foreach (var verb in Plugin.ClusterVerbs())
         {
-            Assert.Equal("shop", ParsePlugin($"{name} --name shop").Parsed.GetValue(Options.Cluster));
-            Assert.Equal("shop", ParsePlugin($"{name} --cluster shop").Parsed.GetValue(Options.Cluster));
+            Assert.Equal("shop", ParsePlugin($"{verb.Path()} {Required(verb)} --name shop").GetValue<string>("--name"));
+            Assert.Equal("shop", ParsePlugin($"{verb.Path()} {Required(verb)} --cluster shop").GetValue<string>("--name"));
         }
     }
 
@@ -84,25 +58,37 @@ public sealed class GrammarTests
     [InlineData("branch update dev --backup off -n a", "branch backup dev --off -n a")]
     [InlineData("branch update --backup=on dev", "branch backup dev")]
     [InlineData("import start --database a --database b", "import start --database a --database b")]
-    public void The_plugin_reads_the_local_spelling(string typed, string meant) =>
-        Assert.Equal(Words(meant), ParsePlugin(typed).Parsed.Tokens.Select(token => token.Value));
+    [InlineData("-n a status -o json shop", "status --name shop -n a -o json")]
+    [InlineData("status shop --cluster=shop", "status --cluster shop")]
+    [InlineData("logs compute", "logs --name compute")]
+    [InlineData("psql -n a shop --replica -- -c x", "psql --name shop -n a --replica -- -c x")]
+    [InlineData("report shop file", "report file --name shop")]
+    [InlineData("branch -n a create dev", "branch create dev -n a")]
+    [InlineData("import -n a cutover shop --reverse", "import cutover --name shop -n a --reverse")]
+    [InlineData("snapshot", "snapshot create")]
+    [InlineData("snapshot shop list", "snapshot create list --name shop")]
+    [InlineData("recover shop table t --before 9", "recover table t --name shop --before 9")]
+    [InlineData("undo shop 8812", "undo 8812 --name shop")]
+    [InlineData("undo 8812 8813", "undo 8812 8813")]
+    [InlineData("undo shop --since 1h --table t", "undo --name shop --since 1h --table t")]
+    [InlineData("restore shop --snapshot a", "restore --name shop --in-place --snapshot a")]
+    [InlineData("restore shop --snapshot a --as=b", "restore --name shop --snapshot a --as b")]
+    [InlineData("restore --name shop --snapshot a", "restore --name shop --snapshot a")]
+    public void The_plugin_reads_the_local_spelling_and_its_own(string typed, string meant) =>
+        Assert.Equal(Words(meant), ParsePlugin(typed).Tokens.Select(token => token.Value));
 
     [Fact]
     public void A_flag_of_the_plugin_is_on_and_takes_no_word()
     {
-        var (parsed, _, words) = ParsePlugin("undo --apply false 8812");
-        Assert.Equal((true, false), (parsed.GetValue<bool>("--apply"), parsed.GetValue<bool>("--skip-conflicts")));
-        Assert.Equal(["false", "8812"], words);
+        var parsed = ParsePlugin("branch backup --off false");
+        Assert.Equal((true, "false"), (parsed.GetValue<bool>("--off"), parsed.GetValue<string>("NAME")));
     }
 
-    [Theory]
-    [InlineData("--database a,b --databases c,d --database c", "a,b c d")]
-    [InlineData("", null)]
-    public void Both_spellings_of_the_databases_count(string line, string? names)
+    [Fact]
+    public void Both_spellings_of_the_databases_count()
     {
-        var (options, command) = (OptionSets.Databases(), new Command("start"));
-        options.All.ToList().ForEach(command.Add);
-        Assert.Equal(names?.Split(' '), options.Read(command.Parse(line)));
+        Assert.Equal(["a,b", "c", "d"], ImportVerbs<Call>.Databases(["a,b", "c"], "c,d"));
+        Assert.Empty(ImportVerbs<Call>.Databases(null, null));
     }
 
     [Theory]
@@ -119,7 +105,7 @@ public sealed class GrammarTests
     public void Both_programs_suggest_what_was_meant(string typed, string said)
     {
         The_local_program_refuses_what_is_ambiguous(typed, said);
-        var refusal = Assert.Throws<PluginException>(() => ParsePlugin(typed));
+        var refusal = Assert.Throws<CliException>(() => ParsePlugin(typed));
         Assert.Contains(said, refusal.Message, StringComparison.Ordinal);
         Assert.Equal((2, 1), (refusal.ExitCode, refusal.Message.Split('\n').Length));
     }
@@ -143,4 +129,10 @@ public sealed class GrammarTests
         Assert.Contains(said, refusal.Message, StringComparison.Ordinal);
         Assert.Equal((2, 1), (refusal.ExitCode, refusal.Message.Split('\n').Length));
     }
+
+    private static string Required(Command command) => string.Join(' ', (string[])
+    [
+        .. command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(_ => "a"),
+        .. command.Options.Where(option => option.Required).Select(option => $"{option.Name} a"),
+    ]);
 }

@@ -1,6 +1,6 @@
+using System.CommandLine.Parsing;
 using Redoubt.Control.History;
 using Redoubt.History.Servers;
-using Redoubt.Kubectl.CommandLine;
 using static Redoubt.Docs.Tests.Commands.Programs;
 
 namespace Redoubt.Docs.Tests.Commands;
@@ -27,10 +27,11 @@ public sealed class RemedyTests
 
         Assert.All(remedies, remedy =>
         {
-            var (parsed, _, words) = ParsePlugin(remedy.Command[(HistoryPod.Command.Length + 1)..]);
+            var parsed = ParsePlugin(remedy.Command[(HistoryPod.Command.Length + 1)..]);
+            var words = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(result => result.Tokens).Select(t => t.Value);
             Assert.Empty(parsed.Errors);
             Assert.DoesNotContain(words, word => word.StartsWith('-'));
-            Assert.Equal("shop", parsed.GetValue(Options.Cluster));
+            Assert.Equal("shop", parsed.GetValue<string>("--name"));
             Assert.DoesNotContain("dev", words);
             Assert.Equal(branch is not null, parsed.Tokens.Any(token => token.Value == "dev"));
         });

@@ -21,7 +21,7 @@ public sealed partial class DependencyTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Redoubt.CommandLine", "LoadOutput", "PrintAsync", "System.Console::get_Out")]
+    [InlineData("Redoubt.CommandLine", "Verbs.LoadVerbs`1", "DrawAsync", "System.Console::get_WindowWidth")]
     [InlineData("Redoubt.Postgres", "Libpq.ConninfoArgument", "Read", "System.IO.File::ReadLines")]
     public void IO_is_found_behind_an_await_and_behind_other_calls(string library, string type, string name, string call)
     {

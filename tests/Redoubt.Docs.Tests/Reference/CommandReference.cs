@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Globalization;
 using Redoubt.Cli.Shell;
+using Redoubt.CommandLine;
+using Redoubt.Tools.Commands;
 using static Redoubt.Docs.Tests.Reference.MarkdownWriter;
 
 namespace Redoubt.Docs.Tests.Reference;
@@ -16,8 +18,8 @@ internal static class CommandReference
 
     public static void Write(MarkdownWriter page)
     {
-        var commands = CommandTree.Walk(CommandTree.Create()).Skip(1)
-            .Select(node => (Name: string.Join(' ', node.Words), node.Command, Rows: Rows(page, node.Command).ToList()))
+        var commands = CommandTree.Create(ToolCommands.Create).Walk().Skip(1)
+            .Select(command => (Name: command.Path(), Command: command, Rows: Rows(page, command).ToList()))
             .ToList();
         var common = commands.SelectMany(command => command.Rows).GroupBy(Key).Where(same => same.Count() >= SharedBy)
             .ToDictionary(same => same.Key, same => same.First());
@@ -28,12 +30,12 @@ internal static class CommandReference
         page.Heading(2, "All commands");
         foreach (var (name, command, rows) in commands)
         {
-            string[] parts = (command.Description ?? "").Split("\n\nExample: ");
+            string summary = $"{CommandHelp.Summary(command)} {(command as Verb)?.Details}".TrimEnd();
             page.Heading(name.Contains(' ', StringComparison.Ordinal) ? 4 : 3, $"redoubt {name}");
-            page.Paragraph(page.Describe(name, parts[0]) + (CommandTree.NeedsClone(command) ? " Only in a clone." : ""));
+            page.Paragraph(page.Describe(name, summary) + (CommandTree.NeedsClone(command) ? " Only in a clone." : ""));
             if (command.Subcommands.Count == 0)
             {
-                page.CodeBlock(parts[1..]);
+                page.CodeBlock(CommandHelp.Examples(command));
             }
 
             page.Table(Header, rows.Where(row => !common.ContainsKey(Key(row))));

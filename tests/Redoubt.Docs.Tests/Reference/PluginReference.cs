@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Redoubt.Kubectl.CommandLine;
-using Redoubt.Kubectl.Verbs;
+using Redoubt.CommandLine;
+using Redoubt.Kubectl.Shell;
 using static Redoubt.Docs.Tests.Reference.MarkdownWriter;
 
 namespace Redoubt.Docs.Tests.Reference;
@@ -12,30 +12,29 @@ internal static class PluginReference
 
     public static void Write(MarkdownWriter page)
     {
+        var plugin = new Plugin();
+        var status = (Verb)plugin.Below("status")!;
         page.Heading(2, "Common options");
-        page.Table(Header, Options.Common.Select(option => Row(option, option.Description)));
+        page.Table(Header, status.Options.Where(status.Headings.ContainsKey).Select(Row));
         page.Heading(2, "Commands");
-        foreach (var verb in AllVerbs.Create())
+        foreach (var verb in plugin.Listings.SelectMany(listing => listing.Command.Walk()).Cast<Verb>())
         {
-            foreach (var action in verb.Actions.Prepend(null))
+            page.Heading(2 + verb.Words().Length, $"kubectl redoubt {verb.Path()}");
+            page.Paragraph(page.Describe(verb.Name, verb.Description));
+            page.CodeBlock([CommandHelp.Usage(verb), .. CommandHelp.Examples(verb)]);
+            if (verb.Details.Length > 0)
             {
-                page.Heading(action is null ? 3 : 4, $"kubectl redoubt {verb.Name} {action?.Name}".TrimEnd());
-                page.Paragraph(page.Describe(verb.Name, Help.Summary(verb, action)));
-                page.CodeBlock([Help.Usage(verb, action), .. Help.Examples(verb, action)]);
-                if ((action?.Details ?? verb.Details) is [_, ..] details)
-                {
-                    page.Paragraph(string.Join('\n', details.Split('\n').Select(line => page.Describe(verb.Name, line))));
-                }
+                page.Paragraph(string.Join('\n', verb.Details.Split('\n').Select(line => page.Describe(verb.Name, line))));
+            }
 
-                page.Table(Header, Help.OptionsOf(verb, action).Select(option => Row(option, verb.Describe(option))));
-                if ((action is null ? verb.DefaultTimeout : action.Timeout) is { } timeout)
-                {
-                    page.Paragraph($"Default `--timeout`: {(int)timeout.TotalMinutes}m.");
-                }
+            page.Table(Header, verb.Options.Where(option => !option.Hidden && !verb.Headings.ContainsKey(option)).Select(Row));
+            if (verb.Options.FirstOrDefault(option => option.Name == "--timeout") is { } timeout)
+            {
+                page.Paragraph($"Default `--timeout`: {timeout.GetDefaultValue()}.");
             }
         }
 
-        string[] Row(Option option, string? description) =>
-            [CodeList([$"{option.Name} {option.HelpName}".TrimEnd(), .. option.Aliases]), page.Describe(option.Name, description)];
+        string[] Row(Option option) =>
+            [CodeList([$"{option.Name} {option.HelpName}".TrimEnd(), .. option.Aliases]), page.Describe(option.Name, option.Description)];
     }
 }

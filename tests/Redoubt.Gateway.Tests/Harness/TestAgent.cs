@@ -38,7 +38,7 @@ internal sealed class TestAgent : IDisposable
     {
         credentials ??= route is null ? TestCertificates.ForAgent() : TestCertificates.ForBranch(route.Volume);
         var link = await ConnectAsync(gateway, credentials);
-        var state = new ComputeState(name, epoch, ProcessStates.Ready, database.Server.Port) { Route = route?.Name };
+        var state = new ComputeState(name, epoch, ProcessStates.Ready, database.Server.Port) { Route = route?.Name, LeaseMs = 10_000 };
         var agent = new TestAgent(gateway, database, link, state);
         _ = agent.ReceiveAsync();
         await agent.SetAsync(state);

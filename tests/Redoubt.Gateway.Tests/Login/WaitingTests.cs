@@ -1,9 +1,12 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Local.Children;
+using Redoubt.Postgres.Wire;
+using Redoubt.Protocol;
 
 namespace Redoubt.Gateway.Tests.Login;
 
@@ -151,6 +154,29 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         await Eventually.TrueAsync(() => Gateway.Served.Routes.Cluster.LoggingIn > 0);
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         Assert.Null(await login);
+    }
+
+    [Fact]
+    public async Task Pooled_backend_of_a_release_before_0_4_0_is_refused_by_name()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        await Agent.SetAsync(Agent.State with { Port = ((IPEndPoint)server.LocalEndpoint).Port, Pool = new PoolPolicy(1, 1, 1000) });
+        using var client = await RawClient.ConnectAsync(Gateway.Port);
+        var login = client.LogInAsync(RawClient.Startup("trusting"));
+
+        // Its first report begins with the section of its identity.
+        using var backend = await Wait.ForAsync("the gateway's login", server.AcceptSocketAsync());
+        byte[] greeting =
+        [
+            .. new MessageBuilder('R').Int32(0).ToArray(),
+            .. new MessageBuilder('K').Int32(1).Int32(2).ToArray(),
+            .. new MessageBuilder('y').Bytes([(byte)'I', 8, 0, 0, 0, .. new byte[8]]).ToArray(),
+            .. new MessageBuilder('Z').Byte('I').ToArray(),
+        ];
+        await backend.SendAsync(greeting);
+        Assert.Equal("08004", await login);
+        Assert.Equal(Releases.TooOld("compute"), MessageOf(client));
     }
 
     [Fact]

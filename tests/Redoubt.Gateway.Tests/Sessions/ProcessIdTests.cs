@@ -88,15 +88,10 @@ public abstract class ProcessIdTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Fact]
-    public async Task A_backend_without_an_id_lists_only_what_a_gateway_of_0_2_0_reads()
+    public async Task A_backend_without_an_id_lists_only_an_obstacle()
     {
         var direct = await LogInDirectlyAsync();
-        await direct.ScalarAsync("set timezone = 'Asia/Tokyo'; prepare p as select 1");
-        string? state = await direct.OutcomeAsync(Parse("select current_setting('redoubt.session_state')"), Bind(), Execute, Sync);
-        Assert.StartsWith("1\n", state, StringComparison.Ordinal);
-        Assert.Contains("\nq p ", state, StringComparison.Ordinal);
-        Assert.Contains(" {} {23} ", state, StringComparison.Ordinal);
-        Assert.All(state!.Split('\n').Skip(1), line => Assert.Contains(line[0], "isdfepqux"));
+        Assert.Equal("2\nx unreadable", await direct.ScalarAsync("show redoubt.session_state"));
     }
 
     private static int IdOf(RawClient client) => BinaryPrimitives.ReadInt32BigEndian(client.Key);

@@ -61,7 +61,7 @@ public sealed class GatewayTests
         harness.Snapshots.Answers = true;
         await ReleaseAsync(harness, "demo-compute-1");
         await plugin.RunAsync(0, "snapshot", "demo", "good");
-        Assert.EndsWith("demo is awake\n", await plugin.RunAsync(0, "wake"), StringComparison.Ordinal);
+        Assert.EndsWith("demo is awake.\n", await plugin.RunAsync(0, "wake"), StringComparison.Ordinal);
 
         await ReleaseAsync(harness, "demo-compute-2");
         await plugin.RunAsync(0, "restore", "demo", "--snapshot", "good");

@@ -77,12 +77,6 @@ public sealed class GatewayUsePlanTests
         Assert.Equal("a\\x1b[2J", status.Pooling.Tables().Last()[1][3]);
         Assert.EndsWith("go to demo-compute-2; replicas have answered 18 of 20 reads", status.Reads!.Summary(), StringComparison.Ordinal);
 
-        seen = seen with { Options = seen.Options with { StorageImage = "redoubt:2" } };
-        status = Reporting(report, new GatewayReport { Primary = Primary });
-        const string Notice = " is not in force yet at 1 gateway: run kubectl redoubt restart-gateways demo -n default";
-        Assert.Equal("spec.gateway.pool" + Notice, status.Pooling!.Message);
-        Assert.EndsWith("spec.gateway.reads" + Notice, status.Reads!.Message, StringComparison.Ordinal);
-
         GatewayStatus Reporting(params GatewayReport[] gateways)
         {
             var reports = seen.Reports.ToDictionary();

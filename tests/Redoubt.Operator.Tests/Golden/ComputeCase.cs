@@ -23,7 +23,6 @@ internal sealed class ComputeCase : PodCase
 
     /// <summary>False: the agent of release 33c64ee.</summary>
     [JsonPropertyName("takesOrders")] public bool TakesOrders { get; init; }
-    [JsonPropertyName("knowsPageCopies")] public bool? KnowsPageCopies { get; init; }
     [JsonPropertyName("leaseMs")] public string? LeaseMs { get; init; }
     [JsonPropertyName("superseded")] public string? Superseded { get; init; }
     [JsonPropertyName("attempt")] public int Attempt { get; init; }

@@ -108,6 +108,7 @@ internal sealed class GoldenCase
                     new StorageReport
                     {
                         State = "ready",
+                        Holdings = [],
                         Segments = [.. Enumerable.Range(0, cluster.Spec.Storage.Groups).Select(g => new SegmentReport
                         {
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
@@ -115,7 +116,7 @@ internal sealed class GoldenCase
                             Rollback = description.Rollback, Message = description.Message, Shards = description.Shards(Holders),
                             Archive = cluster.Spec.ObjectStore is null ? null
                                 : description.Archive is { } archive ? archive.Report(Now)
-                                : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7 }
+                                : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7, Window = new() { To = "0/1E00000", ToTime = Now.AddMinutes(-1), IsOpen = true } }
                                 : new ArchiveReport { At = "0/0" },
                         })],
                     },
@@ -184,7 +185,6 @@ internal sealed class GoldenCase
                     {
                         Role = description.Replica || !description.Promoted ? "replica" : "primary",
                         Promotion = description.Promotion,
-                        KnowsPageCopies = description.KnowsPageCopies,
                         OrderNonce = description.TakesOrders ? "nonce" : null,
                         ReplayLsn = description.ReplayLsn,
                         LagMs = description.LagMs,

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
@@ -121,6 +122,12 @@ public sealed class HealthTests
         seen = seen with { Snapshots = [snapshot] };
         Assert.Equal(Progressing, await JudgeAsync(seen));
         snapshot.Status = new DatabaseSnapshotStatus { Phase = "Ready", Pin = "7", Lsn = "0/1", VolumeId = seen.Cluster.Status!.VolumeId };
+        HoldingReport[] held = [new(HoldingKinds.Snapshot, "7", "good", "0/1")];
+        seen = seen with
+        {
+            Reports = seen.Reports.ToDictionary(
+                r => r.Key, r => r.Value.Storage is { } copy ? r.Value with { Storage = copy with { Holdings = held } } : r.Value),
+        };
         Assert.Equal(Progressing, await JudgeAsync(seen));
         Assert.NotNull(seen.Cluster.Status!.Restoring);
     }

@@ -49,13 +49,6 @@ public sealed class HistoryWindowPlanTests
         Assert.DoesNotContain(plan.Status.Conditions!, c => c.Type == ConditionTypes.HistoryWindow);
     }
 
-    [Fact]
-    public void Storage_of_an_older_release_does_not_ignore_the_window_silently()
-    {
-        var condition = Condition(Reporting(WithWindow(), null).Reconcile());
-        Assert.Equal(("False", "StorageTooOld"), (condition.Status, condition.Reason));
-    }
-
     [Theory]
     [InlineData(true, null, "86400000")]
     [InlineData(true, "off", null)]

@@ -75,8 +75,6 @@ public sealed class LoadVerbTests : IAsyncLifetime
 
         _pod.Storage("echo 'redoubt-storage: No copy answers.' >&2; echo 'command terminated with exit code 1' >&2; exit 1");
         Assert.Contains("cannot be read (No copy answers)", await _plugin.ErrorAsync(1, "load"));
-        _pod.Storage("echo \"redoubt-storage: 'load' is not an option\" >&2; exit 2");
-        Assert.Contains("a release without load history", await _plugin.ErrorAsync(1, "load"));
     }
 
     [Fact]

@@ -106,17 +106,18 @@ internal sealed class CloudWorld
             Nodes = Nodes,
             StorageClasses = [.. seen.StorageClasses, new StorageClassCase("fast").Build()],
             Volumes = [.. _homes.Select(home => Volume(home.Key, home.Value))],
-            Reports = seen.Reports.ToDictionary(r => r.Key, r => running.Exists(pod => pod.Name() == r.Key) ? Report(r.Key) : r.Value),
+            Reports = seen.Reports.ToDictionary(
+                r => r.Key, r => running.Exists(pod => pod.Name() == r.Key) ? Report(r.Key, r.Value.Storage?.Holdings) : r.Value),
         };
     }
 
-    private PodReport Report(string name)
+    private PodReport Report(string name, IReadOnlyList<HoldingReport>? holdings)
     {
         var (state, membership) = _members.ContainsValue(name)
             ? (SegmentStates.Complete, MembershipStates.Member)
             : (SegmentStates.Repairing, MembershipStates.Learner);
         var segment = new SegmentReport { Epoch = 1, State = state, Membership = membership, Generation = _generation };
-        return new(VaryReport(name, new StorageReport { State = "ready", Segments = [segment] }), null, null);
+        return new(VaryReport(name, new StorageReport { State = "ready", Segments = [segment], Holdings = holdings ?? [] }), null, null);
     }
 
     private V1PersistentVolume Volume(string name, string node)

@@ -17,6 +17,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 {
     private readonly Registry registry;
+    private readonly FakeSnapshotStorage snapshots;
     private readonly Channel<Action> work = Channel.CreateUnbounded<Action>();
     private readonly WatchedObjects pods, nodes, claims;
     private readonly Task running;
@@ -29,8 +30,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     private int slowAnswers;
     private long lastEpoch;
 
-    public FakeNode(Registry registry)
+    public FakeNode(Registry registry, FakeSnapshotStorage snapshots)
     {
+        this.snapshots = snapshots;
         this.registry = registry;
         pods = new(registry, BuiltInTypes.Pods, pod => work.Writer.TryWrite(() => Pod(pod.Namespace(), pod.Name())));
         nodes = new(registry, BuiltInTypes.Nodes, _ => work.Writer.TryWrite(PlaceWaitingPods));
@@ -274,6 +276,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                 ["state"] = "ready",
                 [value.ToJsonString().Contains("REDOUBT_HISTORY_WINDOW_MS", StringComparison.Ordinal) ? "history" : "reach"] =
                     new JsonObject { ["fromLsn"] = "0/1000000" },
+                ["holdings"] = Holdings(Variable(value, Control.Environments.Variables.Volume)),
                 ["segments"] = new JsonArray([.. Enumerable.Range(0, Groups(value)).Select(group => (JsonNode)new JsonObject
                 {
                     ["group"] = group,
@@ -292,8 +295,21 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         return new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(status.ToJsonString(), Encoding.UTF8, "application/json") };
     }
 
-    private static int Groups(JsonObject pod) =>
-        int.Parse(pod.At("spec", "containers")!.AsArray()[0]!["env"]!.AsArray().Single(e => (string?)e!["name"] == "REDOUBT_GROUPS")!["value"]!.GetValue<string>(), CultureInfo.InvariantCulture);
+    private JsonArray Holdings(string? volume) => new(
+    [
+        .. snapshots.Stored.Where(stored => stored.Key.Volume == volume).Select(stored => new JsonObject
+        {
+            ["kind"] = Control.Status.HoldingKinds.Snapshot,
+            ["id"] = stored.Value.Id,
+            ["name"] = stored.Value.Name,
+            ["lsn"] = "0/2000000",
+        }),
+    ]);
+
+    private static int Groups(JsonObject pod) => int.Parse(Variable(pod, "REDOUBT_GROUPS"), CultureInfo.InvariantCulture);
+
+    private static string Variable(JsonObject pod, string name) =>
+        pod.At("spec", "containers")!.AsArray()[0]!["env"]!.AsArray().Single(e => (string?)e!["name"] == name)!["value"]!.GetValue<string>();
 
     public async ValueTask DisposeAsync()
     {

@@ -26,8 +26,8 @@ internal sealed class OperatorHarness : IAsyncDisposable
         Plane = plane;
         Server = new ApiProxy(plane);
         Webhook = new Webhook(plane.Registry);
-        Node = new FakeNode(plane.Registry);
         Snapshots = new FakeSnapshotStorage(plane.Registry);
+        Node = new FakeNode(plane.Registry, Snapshots);
         Time = Clock;
     }
 

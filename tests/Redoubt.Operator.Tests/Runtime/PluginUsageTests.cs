@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Redoubt.Control.Values;
 
 namespace Redoubt.Operator.Tests.Runtime;
@@ -7,8 +8,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class PluginUsageTests
 {
     private const string Verbs =
-        "status list psql switchover promote demote rejoin snapshot restore history recover diff undo branch stream import export upgrade "
-        + "bench sleep wake restart-gateways logs report load console";
+        "status list sleep wake upgrade psql logs load console branch history diff undo recover snapshot restore stream import export "
+        + "restart-gateways switchover promote demote rejoin bench report";
 
     [Fact]
     public async Task Help_names_the_program_and_has_an_example()
@@ -34,15 +35,19 @@ public sealed class PluginUsageTests
     [InlineData("promote demo --as other", 2, "There is no option --as for promote")]
     [InlineData("promote demo --force=false", 2, "--force takes no value")]
     [InlineData("status -n", 2, "-n")]
-    [InlineData("status a b c", 2, "Too many arguments")]
+    [InlineData("status a b", 2, "'b'")]
+    [InlineData("status demo --storage", 2, "There is no option --storage for status")]
+    [InlineData("psql demo other", 2, "Too many arguments")]
+    [InlineData("psql demo -c", 2, "There is no option -c for psql")]
+    [InlineData("status postgresql://u:secret@127.0.0.1/db", 2, "'postgresql://…' is not a cluster's name")]
     [InlineData("status --timeout 0", 2, "more than zero")]
     [InlineData("status --timeout soon", 2, "--timeout: ")]
     [InlineData("snapshot demo a\",\"namespace\":\"other", 2, "is not a valid name")]
-    [InlineData("restore demo trial --snapshot a", 2, "'trial' would have no effect")]
-    [InlineData("snapshot delete a -- --cluster other", 2, "What follows -- would have no effect")]
-    [InlineData("branch reset a --to-lsn 0/1", 2, "--to-lsn would have no effect")]
-    [InlineData("branch backup a --to-lsn 0/1", 2, "--to-lsn would have no effect")]
-    [InlineData("import cancel demo -- other", 2, "What follows -- would have no effect")]
+    [InlineData("restore demo trial --snapshot a", 2, "'trial'")]
+    [InlineData("snapshot delete a -- --cluster other", 2, "--cluster is misplaced")]
+    [InlineData("branch reset a --to-lsn 0/1", 2, "There is no option --to-lsn")]
+    [InlineData("branch backup a --to-lsn 0/1", 2, "There is no option --to-lsn")]
+    [InlineData("import cancel demo -- other", 2, "'other'")]
     [InlineData("restore demo", 2, "Write --snapshot SNAPSHOT")]
     [InlineData("restore demo --snapshot a\"b", 2, "is not a valid name")]
     [InlineData("restore demo --snapshot a --snapshot b", 2, "--snapshot")]
@@ -54,32 +59,32 @@ public sealed class PluginUsageTests
     [InlineData("restore demo --to-time 01.12.2026", 2, "--to-time: ")]
     [InlineData("restore demo --to-time 2999-01-01", 1, "is in the future")]
     [InlineData("branch", 2, "Write one of create, list")]
-    [InlineData("branch create", 2, "Which branch?")]
-    [InlineData("branch create PR_1", 2, "is not a valid name")]
-    [InlineData("branch create a --expires soon", 2, "--expires: ")]
+    [InlineData("branch create", 2, "NAME is missing")]
+    [InlineData("branch create PR_1", 2, "is not a valid branch name")]
+    [InlineData("branch create a --expires soon", 2, "--expires 'soon'")]
     [InlineData("branch create a --max-size 10", 2, "is not a size")]
     [InlineData("branch create a --at 2999-01-01", 1, "is in the future")]
-    [InlineData("branch create a --script missing.sql", 1, "cannot be read")]
+    [InlineData("branch create a --script missing.sql", 2, "does not exist")]
     [InlineData("branch reset a --at 0/1", 2, "There is no option --at for branch reset")]
     [InlineData("branch create a --off", 2, "There is no option --off for branch create")]
     [InlineData("restore --branch a --in-place", 2, "restored into a new cluster")]
     [InlineData("restore --branch a --as b --snapshot c", 2, "no --snapshot")]
-    [InlineData("branch detach a", 2, "Write --as NEW")]
+    [InlineData("branch detach a", 2, "'--as' is required")]
     [InlineData("stream create a", 2, "kubectl apply creates")]
     [InlineData("stream snapshot a --tables a.b.c", 2, "more than two parts")]
     [InlineData("stream status a --tables a", 2, "no option --tables")]
-    [InlineData("stream status", 2, "Which stream?")]
-    [InlineData("upgrade demo", 2, "Write --postgres")]
-    [InlineData("upgrade demo --postgres 18.1", 2, "Write --postgres")]
-    [InlineData("upgrade demo --rollback --postgres 17", 2, "leave out --postgres")]
-    [InlineData("upgrade demo --postgres 18 --rehearse a --force", 2, "leave out --force")]
-    [InlineData("upgrade demo --postgres 18 --rehearse A_1", 2, "is not a valid name")]
+    [InlineData("stream status", 2, "NAME is missing")]
+    [InlineData("upgrade demo", 2, "Name the new version with --postgres")]
+    [InlineData("upgrade demo --postgres 18.1", 2, "'18.1' for option '--postgres'")]
+    [InlineData("upgrade demo --rollback --postgres 17", 2, "--rollback without --postgres")]
+    [InlineData("upgrade demo --rollback --image a", 2, "leave out --image")]
+    [InlineData("upgrade demo --postgres 18 --rehearse A_1", 2, "is not a valid branch name")]
     [InlineData("undo demo", 2, "is not a transaction ID")]
-    [InlineData("recover orders --before 9", 2, "Write recover table TABLE")]
+    [InlineData("recover orders --before 9", 2, "There is no command recover orders")]
     [InlineData("diff demo --from 0/1 --cluster other", 2, "different clusters")]
     [InlineData("history --memory 512", 2, "is not a quantity")]
     [InlineData("load --by database", 2, "write wait, query, user or application")]
-    [InlineData("console --port 65536", 2, "is not a valid port")]
+    [InlineData("console --port 65536", 2, "--port takes 0 to 65535")]
     [InlineData("psql --at a --replica", 2, "leave out --replica")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]
@@ -122,6 +127,8 @@ public sealed class PluginUsageTests
         harness.Apply("{}");
         harness.Apply("{}", "second");
         harness.Apply("{}", "elsewhere", "kube-public");
+        var error = JsonNode.Parse((await plugin.RunApartAsync(1, "branch", "delete", "none", "-o", "json")).Output)!["error"]!;
+        Assert.Equal(("NotFound", "kubectl redoubt branch list shows all."), ((string?)error["code"], (string?)error["advice"]));
         Assert.Equal("Which cluster? demo second", await plugin.ErrorAsync(2, "logs"));
         Assert.Contains("There is no DatabaseCluster demo/status", await plugin.ErrorAsync(1, "status", "demo/status"));
         string[] options = ["--kubeconfig", plugin.Kubeconfig, "--context=test", "--cache-dir", Path.Combine(plugin.Folder, "cache")];
@@ -130,7 +137,7 @@ public sealed class PluginUsageTests
         Assert.Contains(
             $"kubectl redoubt branch list -n kube-public --context test --kubeconfig {plugin.Kubeconfig} shows",
             await plugin.ErrorAsync(1, ["branch", "reset", "none", "-n", "kube-public", .. options]));
-        Assert.StartsWith("An empty argument", await plugin.ErrorAsync(2, "branch", "delete", "a", "-n", ""));
+        Assert.StartsWith("--namespace is empty", await plugin.ErrorAsync(2, "branch", "delete", "a", "-n", ""));
         Assert.StartsWith("--force has no effect on status", await plugin.ErrorAsync(0, "status", "demo", "--force"));
     }
 
@@ -148,7 +155,8 @@ public sealed class PluginUsageTests
     [InlineData("psql demo |", "")]
     [InlineData("restore demo --snapshot |", "yesterday")]
     [InlineData("restore --snapshot yesterday |", "demo")]
-    [InlineData("psql demo --|", "--superuser --replica --at --branch --namespace --context --timeout --cluster")]
+    [InlineData("psql demo --|",
+        "--branch --superuser --replica --at --name --cluster --namespace --context --kubeconfig --cache-dir --timeout")]
     public async Task Commands_names_and_options_are_completed(string typed, string offered)
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);

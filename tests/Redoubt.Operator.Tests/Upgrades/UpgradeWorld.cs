@@ -308,6 +308,11 @@ internal sealed class UpgradeWorld
     {
         State = "ready",
         Segments = [new() { Epoch = 1, State = SegmentStates.Complete }],
+        Holdings =
+        [
+            .. All<DatabaseSnapshot>().Select(snapshot => snapshot.Status).Where(status => status?.VolumeId == volume)
+                .Select(status => new HoldingReport(HoldingKinds.Snapshot, status!.Pin!, "", status.Lsn!)),
+        ],
         Successor = Successors.GetValueOrDefault(volume),
     };
 

@@ -228,19 +228,11 @@ public sealed class BranchBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_copy_that_drops_the_setting_refuses_it_and_never_turns_it_off()
+    public async Task A_pin_that_was_stored_without_the_setting_never_turns_it_off()
     {
         await using var cluster = await CatalogVolume.StartAsync(3, change: Archived);
-        var older = new Tampering(message => (message as SyncPinsReply)?.BranchBackups = false);
-        var mixed = cluster.Through(0, copy => copy == 2 ? older : null);
-        var (create, branch) = (cluster.Request("a"), await cluster.CreateAsync("b"));
-        create.Backup = true;
+        var branch = await cluster.CreateAsync("b");
         var set = new SetBackupRequest { Root = cluster.Root, Volume = branch.Volume, Backup = true };
-        Func<Task>[] calls = [() => mixed.Maker.CreateAsync(create, Token), () => mixed.Directory.SetBackupAsync(set, Token)];
-        await Assert.AllAsync(calls, async call => Assert.Equal(
-            Refusal.OlderRelease, (await Assert.ThrowsAsync<SnapshotException>(call)).Refusal));
-        Assert.Null(Assert.Single(await cluster.ListAsync()).Backup);
-
         await cluster.Client(0).SetBackupAsync(set, cancellationToken: Token);
         var update = new UpdateBranchRequest { Root = cluster.Root, Volume = branch.Volume, MaxBytes = 1 << 30 };
         Assert.NotNull((await cluster.Client(0).UpdateAsync(update, cancellationToken: Token)).Backup);

@@ -53,9 +53,13 @@ public sealed class LiteralsTests
     [Fact]
     public void Names_are_decoded_after_the_literals_are_gone()
     {
+        const uint Latin1 = 8;
         const string Statement = "select gr\u00f6\u00dfe, '\u00e4'", Shown = "select gr\u00f6\u00dfe, ?";
         Assert.Equal(Shown, Literals.Remove(Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(Statement))));
-        Assert.Equal(Shown, Literals.Remove(Statement, isLatin1: true));
+        Assert.Equal(Shown, Literals.Remove(Statement, Latin1));
+
+        // In LATIN1 these are two letters, although their bytes are one in UTF-8.
+        Assert.Equal("select \u00c3\u00a4", Literals.Remove("select \u00c3\u00a4", Latin1));
         Assert.Equal("select gr\ufffd\ufffde, ?", Literals.Remove(Statement));
     }
 }

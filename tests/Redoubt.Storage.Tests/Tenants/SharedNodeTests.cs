@@ -193,7 +193,7 @@ public sealed class SharedNodeTests : IAsyncLifetime
         }
 
         // The first two name no volume, and describe the caller's own tenant. The third is refused for everybody.
-        Assert.Equal(["GetProcessState", "ListLoadVolumes", "TellMembers"], answered.Order(StringComparer.Ordinal));
+        Assert.Equal(["GetProcessState", "ListLoadVolumes"], answered.Order(StringComparer.Ordinal));
         var state = await new SegmentService.SegmentServiceClient(own).GetProcessStateAsync(new ProcessStateRequest());
         Assert.Equal(other.Id, Assert.Single(state.Segments).Segment.Volume);
         Assert.InRange(_server.Metrics.RefusedFor(Refusals.Certificate), Methods.Length, double.MaxValue);

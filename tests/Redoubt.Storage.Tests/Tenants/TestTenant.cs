@@ -82,6 +82,7 @@ internal sealed class TestTenant
         var client = new SegmentService.SegmentServiceClient(channel);
         await client.OpenEpochAsync(new OpenEpochRequest
         {
+            KnowsTerms = true,
             Segment = Segment,
             Epoch = 1,
             Writer = "test",

@@ -1,24 +1,16 @@
-using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Redoubt.Control.Values;
-using Redoubt.Local;
 using Redoubt.Local.Requests;
-using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Cli.Commands.Branches;
 
-/// <summary>The options of branches, and their values. A bad value is a <see cref="CliException"/> for wrong usage.</summary>
+/// <summary>Points and sizes as a local cluster takes them. A bad value is a <see cref="CliException"/> for wrong usage.</summary>
 internal static partial class BranchOptions
 {
     private const long SmallestSize = 16 << 20;
     private const long LargestSize = 1L << 50;
-
-    public static Argument<string> Name() => new("NAME") { Description = "Branch name, of lower-case letters, digits and '-'." };
-
-    public static string RequireName(string name) =>
-        BranchName.IsValid(name) ? name : throw Wrong($"{UserText.Quote(name)} is not a valid branch name; {BranchName.Rule}.");
 
     public static BranchPoint? ReadPoint(string? text)
     {
@@ -43,26 +35,6 @@ internal static partial class BranchOptions
         catch (CliException) when (snapshot is not null)
         {
             return new BranchPoint(Snapshot: snapshot);
-        }
-    }
-
-    /// <returns>Milliseconds; 0 for never, and null when the option is not given.</returns>
-    public static long? ReadDuration(ParseResult parsed, Option<string?> option)
-    {
-        if (parsed.GetValue(option) is not { } text)
-        {
-            return null;
-        }
-
-        try
-        {
-            return text.ToLowerInvariant() is "never" or "none" or "off" ? 0
-                : Duration.Parse(text).Length is var length && length >= TimeSpan.FromSeconds(1) ? (long)length.TotalMilliseconds
-                : throw Wrong($"{option.Name} {UserText.Quote(text)} is too short; write 1s or more, or never.");
-        }
-        catch (FormatException e)
-        {
-            throw Wrong($"{option.Name} {e.Message}");
         }
     }
 

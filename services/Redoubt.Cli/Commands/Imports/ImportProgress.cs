@@ -6,8 +6,7 @@ using Redoubt.Local.Imports;
 namespace Redoubt.Cli.Commands.Imports;
 
 /// <summary>Shows what a command waits for: one changing line on a terminal, and now and then a line elsewhere.</summary>
-/// <param name="lines">Gets those lines.</param>
-internal sealed class ImportProgress(TextWriter lines) : IDisposable
+internal sealed class ImportProgress : IDisposable
 {
     private const string ClearLine = "\r\e[K";
     private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(2), LineEvery = TimeSpan.FromSeconds(5);
@@ -15,10 +14,10 @@ internal sealed class ImportProgress(TextWriter lines) : IDisposable
     private TimeSpan _next = QuietStart;
     private string? _last;
 
-    /// <summary>Runs the work with a client whose waiting is shown. With JSON, standard output stays free.</summary>
-    public static async Task<T> ShowAsync<T>(ClusterPaths paths, bool isJson, Func<ImportClient, Task<T>> work)
+    /// <summary>Runs the work with a client whose waiting is shown.</summary>
+    public static async Task<T> ShowAsync<T>(ClusterPaths paths, Func<ImportClient, Task<T>> work)
     {
-        using var progress = new ImportProgress(isJson ? Console.Error : Console.Out);
+        using var progress = new ImportProgress();
         return await work(new ImportClient(paths, progress.Show));
     }
 
@@ -34,7 +33,7 @@ internal sealed class ImportProgress(TextWriter lines) : IDisposable
         if (Console.IsErrorRedirected)
         {
             _next = _clock.Elapsed + LineEvery;
-            lines.WriteLine(line);
+            Console.WriteLine(line);
         }
         else
         {

@@ -19,7 +19,7 @@ internal static class PhysicalStart
         await RequireUnusedAsync(paths, cancellation);
         await ReplaceVolumeAsync(
             paths, folder => folder.Save(order, uri, ImportStatus.Of(order) with { Server = check.Server }), cancellation);
-        return await ImportProgress.ShowAsync(paths, isJson: false, client => client.StartAsync(null, uri, cancellation));
+        return await ImportProgress.ShowAsync(paths, client => client.StartAsync(null, uri, cancellation));
     }
 
     /// <summary>After a cancel, makes a cluster empty again that has only a part of a physical import. Any other stays as it is.</summary>
@@ -44,7 +44,7 @@ internal static class PhysicalStart
             : null;
         if (obstacle is not null)
         {
-            throw new CliException($"{spec.Name} {obstacle}, and a physical import replaces its volume; import into a new cluster.");
+            throw new CliException($"{spec.Name} {obstacle}, and a physical import replaces its volume", "import into a new cluster.");
         }
     }
 

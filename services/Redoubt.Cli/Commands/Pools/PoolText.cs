@@ -1,6 +1,6 @@
 using Redoubt.Cli.Inspect;
+using Redoubt.CommandLine;
 using Redoubt.Local.Pools;
-using Spectre.Console;
 
 namespace Redoubt.Cli.Commands.Pools;
 
@@ -15,7 +15,7 @@ internal static class PoolText
         [
             node.Name, node.Zone, State(node.State, node.Message),
             .. node.Pid is null ? new string?[3]
-                : [$"{node.Pid}", $"{copies[node.Name].Count()}", ListCommand.Size(copies[node.Name].Sum(copy => copy.UsedBytes))],
+                : [$"{node.Pid}", $"{copies[node.Name].Count()}", ListedCluster.Size(copies[node.Name].Sum(copy => copy.UsedBytes))],
         ]));
         Print(["cluster", "volume", "state", "nodes", "largest copy", "quota"], status.Tenants.GroupBy(one => one.Volume).Select(Row));
     }
@@ -24,19 +24,17 @@ internal static class PoolText
     [
         copies.Last().Cluster, copies.Key,
         string.Join(", ", copies.Select(copy => State(copy.Parked ? "parked" : copy.State, copy.Message)).Distinct()),
-        string.Join(", ", copies.Select(copy => copy.Node)), ListCommand.Size(copies.Max(copy => copy.UsedBytes)),
-        copies.Max(copy => copy.QuotaBytes) is { } quota ? ListCommand.Size(quota) : null,
+        string.Join(", ", copies.Select(copy => copy.Node)), ListedCluster.Size(copies.Max(copy => copy.UsedBytes)),
+        copies.Max(copy => copy.QuotaBytes) is { } quota ? ListedCluster.Size(quota) : null,
     ];
 
     private static string State(string state, string? message) => message is null ? state : $"{state}: {message}";
 
     private static void Print(string[] columns, IEnumerable<string?[]> rows)
     {
-        var table = new Table().RoundedBorder().AddColumns(columns);
-        rows.ToList().ForEach(row => table.AddRow([.. row.Select(cell => Markup.Escape(cell ?? "-"))]));
-        if (table.Rows.Count > 0)
+        if (rows.Select(row => Array.ConvertAll(row, cell => cell ?? "-")).ToList() is [_, ..] filled)
         {
-            AnsiConsole.Write(table);
+            Console.WriteLine($"\n{Table.Format(columns, filled)}");
         }
     }
 }

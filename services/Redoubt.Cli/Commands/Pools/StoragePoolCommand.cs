@@ -50,7 +50,7 @@ internal static class StoragePoolCommand
 
             if (!await AnnounceAsync(life, paths, $"To stop it: ./redoubt storage-pool down {paths.Options}"))
             {
-                throw new CliException($"A node cannot start; see {paths.Common.Logs}.");
+                throw new CliException("A node cannot start", $"see {paths.Common.Logs}.");
             }
         });
     }
@@ -72,7 +72,7 @@ internal static class StoragePoolCommand
 
     private static Command Status()
     {
-        var output = ClusterOptions.Output();
+        var output = SharedOptions.Output();
         var command = new Command("status", $"Show a pool's nodes, and what each cluster uses.{Example}status -o json") { output };
         return OnPool(command, async (parsed, paths, cancellation) =>
         {
@@ -146,8 +146,8 @@ internal static class StoragePoolCommand
         {
             var paths = PoolPaths.Of(parsed.GetValue(name)!, parsed.GetValue(dir));
             return parsed.IsGiven(name) && parsed.IsGiven(dir) && File.Exists(paths.Spec) && paths.Load().Name != parsed.GetValue(name)
-                ? throw new CliException(
-                    $"The pool in {paths.Folder} is {paths.Load().Name}; correct --name or --dir.", CliException.WrongUsage)
+                ? throw CliException.Usage(
+                    $"The pool in {paths.Folder} is {paths.Load().Name}", "correct --name or --dir.")
                 : action(parsed, paths, cancellation);
         });
         return command;

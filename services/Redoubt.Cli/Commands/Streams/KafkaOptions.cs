@@ -3,9 +3,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Unicode;
+using Redoubt.CommandLine;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
-using Redoubt.Local;
 using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands.Streams;

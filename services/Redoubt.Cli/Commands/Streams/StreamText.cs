@@ -1,7 +1,7 @@
 using System.Globalization;
+using Redoubt.CommandLine;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Clusters;
-using Spectre.Console;
 
 namespace Redoubt.Cli.Commands.Streams;
 
@@ -9,38 +9,30 @@ namespace Redoubt.Cli.Commands.Streams;
 internal static class StreamText
 {
     /// <summary>A row for each stream, and below it what a person must know.</summary>
-    public static void PrintTable(IReadOnlyList<StreamListing> streams)
-    {
-        var table = new Table().RoundedBorder().AddColumns("stream", "database", "destination", "state", "position", "lag");
-        foreach (var stream in streams)
+    public static string[] List(IReadOnlyList<StreamListing> streams) =>
+    [
+        Table.Format(["stream", "database", "destination", "state", "position", "lag"], streams.Select(stream => new[]
         {
-            string state = stream.Reason is { } reason ? $"{stream.State}: {reason}" : stream.State;
-            string?[] cells = [stream.Name, stream.Database, stream.Destination, state, stream.Position, Lag(stream)];
-            table.AddRow([.. cells.Select(cell => Markup.Escape(cell ?? "-"))]);
-        }
-
-        AnsiConsole.Write(table);
-        foreach (string why in streams.Where(s => s.State is StreamListing.Down).Select(s => s.Message).OfType<string>().Distinct())
-        {
-            Console.WriteLine(why);
-        }
-
-        PrintWarnings(streams, Console.Out);
-    }
+            stream.Name, stream.Database ?? "-", stream.Destination ?? "-",
+            stream.Reason is { } reason ? $"{stream.State}: {reason}" : stream.State, stream.Position ?? "-", Lag(stream) ?? "-",
+        })),
+        .. streams.Where(s => s.State is StreamListing.Down).Select(s => s.Message).OfType<string>().Distinct(),
+        .. Warnings(streams),
+    ];
 
     /// <summary>A line for each stream that has stopped or waits, and for each slot that is at risk.</summary>
-    public static void PrintWarnings(IEnumerable<StreamListing> streams, TextWriter to)
+    public static IEnumerable<string> Warnings(IEnumerable<StreamListing> streams)
     {
         foreach (var stream in streams)
         {
             if (stream.State is StreamStates.Stopped or StreamStates.Waiting)
             {
-                to.WriteLine($"Warning: stream {stream.Name} is {stream.State.ToLowerInvariant()}: {stream.Message}");
+                yield return $"Warning: stream {stream.Name} is {stream.State.ToLowerInvariant()}: {stream.Message}";
             }
 
             if (stream.SlotWarning is { } warning)
             {
-                to.WriteLine($"Warning: stream {stream.Name}: {warning}");
+                yield return $"Warning: stream {stream.Name}: {warning}";
             }
         }
     }

@@ -21,11 +21,10 @@ internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : ICon
         paths.Folder == ClusterPaths.Of(name, null).Folder ? ["--name", name] : ["--name", name, "--dir", paths.Folder],
         IsKubernetes: false);
 
-    private ClusterSpec Spec =>
-        ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
+    private ClusterSpec Spec => paths.RequireSpec();
 
     public Task<ClusterView> ReadClusterAsync(CancellationToken cancellation) =>
-        AsTypedAsync(async () => LocalViews.Cluster(await StatusCommand.ReadAsync(paths, cancellation), Spec));
+        AsTypedAsync(async () => LocalViews.Cluster(await StatusPage.ReadAsync(paths, cancellation), Spec));
 
     public Task<IReadOnlyList<BranchView>> ReadBranchesAsync(CancellationToken cancellation) =>
         AsTypedAsync<IReadOnlyList<BranchView>>(async () =>
@@ -67,9 +66,9 @@ internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : ICon
         {
             return await read();
         }
-        catch (Exception e) when (Failure.Foreseen(e) is { } failure)
+        catch (Exception e) when (CliException.Foreseen(e) is { } failure)
         {
-            throw new ConsoleException(CommandName.AsTyped(failure.Message));
+            throw new CliException(CommandName.AsTyped(failure.Message));
         }
     }
 }

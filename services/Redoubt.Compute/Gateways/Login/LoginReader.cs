@@ -7,8 +7,6 @@ namespace Redoubt.Compute.Gateways.Login;
 
 /// <summary>Tells how roles log in to one run of PostgreSQL: their verifiers, and the lines of the pg_hba.conf in force.</summary>
 /// <remarks>Names reach PostgreSQL as hexadecimal bytes, which is also how it compares a startup packet with pg_authid.</remarks>
-/// <param name="session">Asks PostgreSQL.</param>
-/// <param name="hbaPath">Its pg_hba.conf.</param>
 internal sealed class LoginReader(KeptSession session, string hbaPath)
 {
     private const int MaxNameBytes = 63; // NAMEDATALEN - 1
@@ -136,7 +134,6 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
         static int Index(string?[] row) => int.Parse(row[0]!, CultureInfo.InvariantCulture);
     }
 
-    /// <param name="File">The rules in force.</param>
     /// <param name="At"><c>pg_conf_load_time()</c> when that was last checked.</param>
     private sealed record Loaded(HbaFile File, string At);
 }

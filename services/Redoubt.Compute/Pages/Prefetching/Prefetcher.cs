@@ -10,7 +10,6 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// Decides what is fetched before PostgreSQL reads it: pages that PostgreSQL announces, those ahead of a scan, and the neighbours of a miss
 /// while the cache has spare room. For one thread at a time.
 /// </summary>
-/// <param name="queue">Fetches them.</param>
 /// <param name="mostAhead">Pages that scans may be read ahead.</param>
 /// <param name="hasSpareRoom">True while more pages evict nothing, and no disk is busy.</param>
 internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<bool> hasSpareRoom) : IDisposable

@@ -30,7 +30,6 @@ public sealed class LoadPage
     }
 
     /// <summary>The report as lines of text.</summary>
-    /// <param name="report">The report.</param>
     /// <param name="subject">Completes "Load of".</param>
     /// <param name="screen">What it is drawn on.</param>
     public static string Draw(LoadReport report, string subject, Screen screen)

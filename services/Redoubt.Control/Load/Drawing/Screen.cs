@@ -15,7 +15,6 @@ public sealed record Screen(int? Width, bool HasColor)
     public int Points => Math.Clamp(Width ?? ChartInPipe, Narrowest, WidestChart) - LoadChart.Margin - 1;
 
     /// <param name="columns">What the terminal reports, which is 0 if it does not know; null without a terminal.</param>
-    /// <param name="variable">Reads the environment.</param>
     internal static Screen Of(int? columns, Func<string, string?> variable)
     {
         if (columns is null)
@@ -28,8 +27,6 @@ public sealed record Screen(int? Width, bool HasColor)
     }
 
     /// <summary>A user's text on one line, without anything that a terminal would obey, cut where the line ends.</summary>
-    /// <param name="text">The text.</param>
-    /// <param name="column">Where it begins.</param>
     internal string Fit(string text, int column)
     {
         var line = new StringBuilder();
@@ -59,6 +56,5 @@ public sealed record Screen(int? Width, bool HasColor)
     internal string Dim(string text) => Styled("2", text);
 
     /// <param name="style">The parameters of an SGR sequence; null: none.</param>
-    /// <param name="text">The text.</param>
     internal string Styled(string? style, string text) => HasColor && style is not null && text != "" ? $"\e[{style}m{text}\e[0m" : text;
 }

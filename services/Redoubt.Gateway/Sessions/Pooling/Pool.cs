@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Redoubt.Gateway.Login;
-using Redoubt.Gateway.Sessions.State;
 using Redoubt.Gateway.Wire;
 using Redoubt.Postgres.Wire;
 
@@ -55,7 +54,9 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     /// <summary>Takes in a session with a backend that has just logged in.</summary>
     public void Join(PoolMember member, PooledBackend backend)
     {
-        (member.Pool, member.Backend, member.HasHadTurn) = (this, backend, false);
+        member.Pool = this;
+        member.Backend = backend;
+        member.HasHadTurn = false;
         _members++;
         GainedAt = Stopwatch.GetTimestamp();
         Recount(member);
@@ -143,7 +144,11 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     }
 
     /// <summary>A login needs the place of that backend, so it is closed instead of handed over, and not replaced at once.</summary>
-    public void Shed(PooledBackend backend) => (backend.IsPrivate, _opensAfter) = (true, Math.Max(_opensAfter, Now + PauseForLoginMs));
+    public void Shed(PooledBackend backend)
+    {
+        backend.IsPrivate = true;
+        _opensAfter = Math.Max(_opensAfter, Now + PauseForLoginMs);
+    }
 
     /// <summary>Fails the requests that have waited since before a time.</summary>
     public void Expire(long before, long limitMs)
@@ -250,7 +255,9 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
 
         Place(member, null);
-        (member.Backend, member.HasHadTurn, backend.Socket.Owner) = (backend, false, member.Session);
+        member.Backend = backend;
+        member.HasHadTurn = false;
+        backend.Socket.Owner = member.Session;
         Recount(member);
         member.Session.OnBackendChanged();
     }
@@ -312,7 +319,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
             opened.Dispose();
             if (isOfUse && waits)
             {
-                lender.Session.Refuse(Obstacle.OlderServer.Reason);
+                lender.Session.Refuse("pooling is off on the server; its log says why");
             }
 
             return;

@@ -63,14 +63,14 @@ internal sealed class PoolMember
     public bool CanYield => IsCounted && Session.IsAtRest && (HasHadTurn || !Session.HasRequest);
 
     /// <summary>Sends the client's bytes to its backend, behind a handover if that has another state.</summary>
-    /// <param name="request">The bytes.</param>
     /// <param name="isFirst">Whether the session was idle.</param>
     /// <param name="isWhole">See <see cref="Relay.MessageTracker.HasWholeRequest"/>.</param>
     /// <returns>Null, or why the session cannot move; nothing is sent then.</returns>
     public string? Send(ReadOnlySpan<byte> request, bool isFirst, bool isWhole)
     {
         var backend = Backend!;
-        (HasHadTurn, _busySince) = (true, isFirst ? Pool.Now : _busySince);
+        HasHadTurn = true;
+        _busySince = isFirst ? Pool.Now : _busySince;
         if (!backend.NeedsHandover)
         {
             backend.Send(request);

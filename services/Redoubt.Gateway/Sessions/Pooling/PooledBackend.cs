@@ -21,16 +21,24 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
     public PooledBackend(EventLoop loop, Backend backend, StartupPacket startup, ISocketOwner owner)
     {
-        var (key, generation, isCurrent) = ("", "", false);
+        string key = "", generation = "";
         for (ReadOnlySpan<byte> report = backend.Report; Sections.Take(ref report, out char tag, out var section);)
         {
-            Identity = tag == Sections.Identity ? section.ToArray() : Identity;
-            key += tag is Sections.Identity or Sections.Key ? Encoding.Latin1.GetString(section) : "";
-            generation = tag == Sections.Generation ? Encoding.Latin1.GetString(section) : generation;
-            isCurrent |= tag == Sections.Current;
+            if (tag == Sections.Identity)
+            {
+                Identity = section.ToArray();
+            }
+
+            if (tag is Sections.Identity or Sections.Key)
+            {
+                key += Encoding.Latin1.GetString(section);
+            }
+            else if (tag == Sections.Generation)
+            {
+                generation = Encoding.Latin1.GetString(section);
+            }
         }
 
-        Library = new StatementLibrary(isCurrent);
         (Backend, Key, Wal) = (backend, new PoolKey(startup.Database, startup.User, backend.Admission, key), new FlushedWal(generation));
         ProcessId = SessionId.In(backend.Greeting) ?? backend.ProcessId;
         backend.Greeting.Clear();
@@ -43,7 +51,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
 
     public PoolKey Key { get; }
 
-    public StatementLibrary Library { get; }
+    public StatementLibrary Library { get; } = new();
 
     /// <summary>See <see cref="Sections.Identity"/>.</summary>
     public byte[] Identity { get; } = [];

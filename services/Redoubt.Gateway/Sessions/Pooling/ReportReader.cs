@@ -30,7 +30,6 @@ internal sealed class ReportReader
         void Receive(ReadOnlySpan<byte> message);
     }
 
-    /// <param name="data">The next bytes.</param>
     /// <param name="spare">At least as long as those.</param>
     /// <param name="receiver">Is called before this returns.</param>
     /// <returns>The other bytes, in one piece.</returns>
@@ -53,7 +52,8 @@ internal sealed class ReportReader
             }
 
             data[passFrom..start].CopyTo(spare[copied..]);
-            (copied, passFrom) = (copied + start - passFrom, at);
+            copied += start - passFrom;
+            passFrom = at;
             if (isComplete && _partial.IsEmpty)
             {
                 receiver.Receive(data[start..at]);

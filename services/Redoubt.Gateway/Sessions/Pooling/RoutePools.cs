@@ -7,7 +7,6 @@ using Redoubt.Gateway.Startup;
 namespace Redoubt.Gateway.Sessions.Pooling;
 
 /// <summary>The pools of one route, their limits, and the clock of their queues. On the loop only.</summary>
-/// <param name="shared">The gateway's.</param>
 /// <param name="route">Its primary's agent tells the limits.</param>
 /// <param name="hurry">Makes the sessions that have a backend look whether they are overdue.</param>
 internal sealed class RoutePools(PoolResources shared, Route route, Action hurry)

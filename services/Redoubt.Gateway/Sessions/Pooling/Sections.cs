@@ -5,7 +5,7 @@ using System.Net;
 namespace Redoubt.Gateway.Sessions.Pooling;
 
 /// <summary>
-/// The parts of pgshim's reports and of handovers (session_pool.c): a letter, a little-endian 32-bit length, and bytes. A report has only
+/// The parts of pgshim's reports and of handovers (pool/backend.c): a letter, a little-endian 32-bit length, and bytes. A report has only
 /// those that have changed. What the gateway merely keeps and sends back is opaque to it.
 /// </summary>
 internal static class Sections
@@ -46,14 +46,11 @@ internal static class Sections
     /// <summary>The definition of the unnamed statement; empty without one.</summary>
     public const char Unnamed = 'U';
 
-    /// <summary>The other opaque ones, in a handover's order: defaults, settings, generation, parameters and sequences.</summary>
-    public const string Kept = "DSGPQ";
-
-    /// <summary>Reports: the backend is of a later release than 0.3.0. Only such a one knows the next five.</summary>
-    public const char Current = 'V';
-
-    /// <summary><see cref="Kept"/>, the numbers that sequences have reserved, the modules, and a digest of settings.</summary>
-    public const string AllKept = Kept + "HMF";
+    /// <summary>
+    /// The other opaque ones, in a handover's order: defaults, settings, generation, parameters, sequences, the numbers that those have
+    /// reserved, modules, and a digest of settings.
+    /// </summary>
+    public const string Kept = "DSGPQHMF";
 
     /// <summary>Handovers: the session has logged in after the backend's last handover with this section.</summary>
     public const char Newer = 'W';
@@ -72,12 +69,6 @@ internal static class Sections
 
     /// <summary>Handovers: empties the backend's library of definitions.</summary>
     public const char ClearLibrary = 'Z';
-
-    /// <summary>Handovers to release 0.3.0: a definition for the library's next slot.</summary>
-    public const char Definition = 'L';
-
-    /// <summary>Handovers to release 0.3.0: a slot, and then the name and the time as in <see cref="Prepared"/>.</summary>
-    public const char Binding = 'B';
 
     private const int HeaderBytes = 5;
 

@@ -9,7 +9,7 @@ namespace Redoubt.Gateway.Sessions.Pooling;
 /// <summary>A pooled session's state as of the end of its last transaction. It depends on no backend and on no server.</summary>
 internal sealed class SessionImage(int processId, byte[] identity, StatementCatalog catalog)
 {
-    private readonly Bytes[] _kept = new Bytes[Sections.AllKept.Length];
+    private readonly Bytes[] _kept = new Bytes[Sections.Kept.Length];
     private readonly StatementDirectory _statements = new(catalog);
     private readonly long _loggedInAt = catalog.NextId();
     private Bytes _unnamed;
@@ -54,7 +54,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
             case Sections.Prepared or Sections.Deallocated:
                 _statements.Apply(tag, section);
                 break;
-            case var _ when Sections.AllKept.IndexOf(tag, StringComparison.Ordinal) is >= 0 and var index:
+            case var _ when Sections.Kept.IndexOf(tag, StringComparison.Ordinal) is >= 0 and var index:
                 _kept[index].Set(section);
                 break;
         }
@@ -77,7 +77,6 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
 
     /// <summary>Writes the messages that give a backend this state.</summary>
     /// <param name="output">Is empty.</param>
-    /// <param name="library">That of the backend.</param>
     /// <param name="withUnnamed">False if the client's first message replaces the unnamed statement.</param>
     public void WriteHandover(ArrayBufferWriter<byte> output, StatementLibrary library, bool withUnnamed)
     {
@@ -86,9 +85,9 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
         output.Write<byte>([ReportReader.Type, 0, 0, 0, 0]);
         BinaryPrimitives.WriteInt32LittleEndian(number, processId);
         Sections.Write(output, Sections.ProcessId, number[..sizeof(int)]);
-        for (int i = 0; i < (library.IsCurrent ? Sections.AllKept : Sections.Kept).Length; i++)
+        for (int i = 0; i < Sections.Kept.Length; i++)
         {
-            Sections.Write(output, Sections.AllKept[i], _kept[i].Span);
+            Sections.Write(output, Sections.Kept[i], _kept[i].Span);
         }
 
         if (UnflushedIn is not null)
@@ -97,7 +96,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
             Sections.Write(output, Sections.Commit, number);
         }
 
-        if (library.IsCurrent && library.RenewedAt < _loggedInAt)
+        if (library.RenewedAt < _loggedInAt)
         {
             library.RenewedAt = catalog.NextId();
             Sections.Write(output, Sections.Newer, []);

@@ -38,7 +38,7 @@ internal sealed class StatementCatalog : IEqualityComparer<byte[]>
     }
 
     /// <param name="id">Never used again, so a backend's library can outlive the entry.</param>
-    /// <param name="bytes">As pgshim's session_pool_statements.c made them.</param>
+    /// <param name="bytes">As pgshim's pool/notes.c made them.</param>
     internal sealed class Entry(long id, byte[] bytes)
     {
         public long Id => id;

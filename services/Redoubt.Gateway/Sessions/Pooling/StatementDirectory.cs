@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>A session's named statements. A backend gets them as a hash table (session_pool_library.c).</summary>
+/// <summary>A session's named statements. A backend gets them as a hash table (pool/library.c).</summary>
 internal sealed class StatementDirectory(StatementCatalog catalog)
 {
     private const int HeaderBytes = 2 * sizeof(int);
@@ -29,7 +29,8 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
     {
         int nameEnd = section.IndexOf((byte)0), bindingEnd = nameEnd + 1 + sizeof(long);
         string name = Encoding.Latin1.GetString(section[..nameEnd]);
-        (Id, _table) = (catalog.NextId(), null);
+        Id = catalog.NextId();
+        _table = null;
         if (_statements.Remove(name, out var former))
         {
             catalog.Release(former.Definition);
@@ -89,7 +90,6 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
     }
 
     /// <param name="Binding">Its name, a zero, and the time of its preparation.</param>
-    /// <param name="Definition">Shared with other sessions.</param>
     internal readonly record struct Statement(byte[] Binding, StatementCatalog.Entry Definition)
     {
         public ReadOnlySpan<byte> Name => Binding.AsSpan(..^(1 + sizeof(long)));

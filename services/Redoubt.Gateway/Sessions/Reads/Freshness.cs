@@ -1,6 +1,6 @@
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>The values of <c>redoubt.read_consistency</c>, and what a floor is good for, as session_reads.c numbers them.</summary>
+/// <summary>The values of <c>redoubt.read_consistency</c>, and what a floor is good for, as pool/reads.c numbers them.</summary>
 internal enum Freshness : byte
 {
     Global,

@@ -56,7 +56,12 @@ internal sealed class ReplicaAnswer
     {
         Bytes.Clear();
         Parameters.Clear();
-        (Verdict, Error, IsSuspended, HasObstacle, HasTraces, Status) = (default, null, false, false, false, default);
+        Verdict = default;
+        Error = null;
+        IsSuspended = false;
+        HasObstacle = false;
+        HasTraces = false;
+        Status = default;
         Commands = Reads = 0;
     }
 

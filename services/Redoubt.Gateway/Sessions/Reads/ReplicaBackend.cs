@@ -32,7 +32,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         Node = new LinkedListNode<ReplicaBackend>(this);
     }
 
-    /// <summary>Has borrowed it.</summary>
+    /// <summary>The session that has borrowed the backend.</summary>
     internal interface IUser
     {
         /// <summary><see cref="Answer"/> is complete, or too long.</summary>
@@ -52,9 +52,6 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <summary>In its pool's list while it is idle.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
 
-    /// <inheritdoc cref="Sections.Current"/>
-    public bool IsCurrent => _library.IsCurrent;
-
     public long IdleSince { get; set; }
 
     /// <summary>Counts the handovers, so that a session can tell whether the backend still has its state.</summary>
@@ -72,7 +69,9 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <param name="request">A whole one.</param>
     public void Run(IUser user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
     {
-        (_user, _isRunning, _isCancelled) = (user, true, false);
+        _user = user;
+        _isRunning = true;
+        _isCancelled = false;
         var buffer = Pool.Shared.TakeBuffer();
         if (image is not null)
         {
@@ -155,7 +154,8 @@ internal sealed class ReplicaBackend : ISocketOwner
             _input.Consume(size);
             if (Answer.Status != default && _isRunning)
             {
-                (_isRunning, _isInTransaction) = (false, Answer.Status != 'I');
+                _isRunning = false;
+                _isInTransaction = Answer.Status != 'I';
                 _isSpoiled |= Answer.HasObstacle || Answer.HasTraces;
                 Finish();
             }

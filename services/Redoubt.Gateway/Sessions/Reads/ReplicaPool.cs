@@ -145,7 +145,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
 
         var backend = new ReplicaBackend(this, opened, connector.Startup);
-        if (backend.Key != key || !backend.IsCurrent)
+        if (backend.Key != key)
         {
             backend.Close();
             return null;

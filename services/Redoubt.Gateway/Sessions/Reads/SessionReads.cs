@@ -10,10 +10,7 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// Takes one session's reads to replicas, one request at a time (docs/internals/replica-reads.md). A request that a replica does not
 /// answer in full goes back to the held bytes, as if it had never left. On the loop only.
 /// </summary>
-/// <param name="session">Its owner.</param>
-/// <param name="member">Has the session's state.</param>
 /// <param name="held">The client's bytes that no server has got.</param>
-/// <param name="route">The replicas.</param>
 /// <param name="maxBytes">Of a request that is routed.</param>
 internal sealed class SessionReads(IReadingSession session, PoolMember member, ByteQueue held, RouteReads route, int maxBytes)
     : ReplicaBackend.IUser, IDisposable
@@ -70,26 +67,29 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             return IsUnderWay || _backend is not null;
         }
 
-        if (_log is null && (!route.IsOn || member.Obstacle is not null || member.Image.UnflushedIn is not null))
+        if (_log is null && WhyNoReplicaMayRead() is { } reason)
         {
-            (_isForPrimary, Reason) = (true, !route.IsOn ? "unavailable" : member.Obstacle is null ? "unflushed" : "pinned");
+            LeaveToPrimary(reason);
             return false;
         }
 
         _scan = _scanner.Scan(held.Span);
-        bool isCandidate = _log is not null || IsCandidate(_scan)
-            || (_scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
-                && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next));
+        bool isCandidate = _log is not null || IsCandidate(_scan) || IsResetBeforeCandidate();
         if (isCandidate && (_scan.IsArriving || (_scan.Length > 0 && !canStart)))
         {
+            // It stays held until it is complete, and the client has taken the last answer.
             return true;
         }
 
         if (_log is null && (!isCandidate || _scan.Length == 0))
         {
-            _isForPrimary = true;
-            Reason = _scan.Begins ? "transaction" : _scan.HasOther ? "mixed"
-                : isCandidate || _scan.First is null ? "unsuitable" : "mode";
+            LeaveToPrimary(_scan switch
+            {
+                { Begins: true } => "transaction",
+                { HasOther: true } => "mixed",
+                { First: not null } when !isCandidate => "mode",
+                _ => "unsuitable",
+            });
             return false;
         }
 
@@ -112,7 +112,18 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     }
 
     /// <summary>The primary has got a request, so the session may have changed, and may have seen anything.</summary>
-    public void NotePrimary() => (_isForPrimary, _last, _home, _stop) = (false, default, null, _log is null ? null : _stop);
+    public void NotePrimary()
+    {
+        _isForPrimary = false;
+        _last = default;
+        _home = null;
+
+        // While the primary repeats a transaction, the cancelled request is still to come.
+        if (_log is null)
+        {
+            _stop = null;
+        }
+    }
 
     /// <summary>The gateway answers the held requests with an error.</summary>
     /// <returns>Whether that fails an open transaction.</returns>
@@ -203,6 +214,24 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     void ReplicaBackend.IUser.OnFault(Exception exception) => member.Session.OnFault(exception);
 
     private int Shape => HashCode.Combine(_scan.Shape, member.Pool.Key.Database, member.Pool.Key.Role);
+
+    private string? WhyNoReplicaMayRead() => member switch
+    {
+        _ when !route.IsOn => "unavailable",
+        { Obstacle: not null } => "pinned",
+        { Image.UnflushedIn: not null } => "unflushed",
+        _ => null,
+    };
+
+    private void LeaveToPrimary(string reason)
+    {
+        _isForPrimary = true;
+        Reason = reason;
+    }
+
+    // Npgsql sends DISCARD ALL in front of the first statement on a reused connection.
+    private bool IsResetBeforeCandidate() => _scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
+        && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next);
 
     private bool IsCandidate(ReadRequest request) => request switch
     {
@@ -347,7 +376,16 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     {
         byte[] request = _request!;
         (_request, _stop) = (null, null);
-        _home = _freshness == Freshness.Global ? backend.Pool : _scan.MayRead && _home != backend.Pool ? null : _home;
+        if (_freshness == Freshness.Global)
+        {
+            _home = backend.Pool;
+        }
+        else if (_scan.MayRead && _home != backend.Pool)
+        {
+            // This replica may have shown what the session's own has not replayed yet.
+            _home = null;
+        }
+
         route.Metrics.ReadsOnReplicas.Inc(answer.Reads);
         session.Deliver(answer);
         if (answer.Status == 'I')
@@ -386,7 +424,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             held.Append(all);
         }
 
-        (_isForPrimary, _request, _last) = (!held.IsEmpty, null, default);
+        _isForPrimary = !held.IsEmpty;
+        _request = null;
+        _last = default;
         Release();
     }
 

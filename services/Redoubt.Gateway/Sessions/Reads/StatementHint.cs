@@ -45,9 +45,15 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
             var (kind, hasOneSnapshot) = (StatementKind.Begin, false);
             while ((word = Next(ref rest)) is not ([] or [(byte)';']))
             {
-                kind = Is(word, "WRITE") || Is(word, "SERIALIZABLE") ? StatementKind.Other
-                    : Is(word, "ONLY") && kind == StatementKind.Begin ? StatementKind.BeginReadOnly
-                    : kind;
+                if (Is(word, "WRITE") || Is(word, "SERIALIZABLE"))
+                {
+                    kind = StatementKind.Other;
+                }
+                else if (Is(word, "ONLY") && kind == StatementKind.Begin)
+                {
+                    kind = StatementKind.BeginReadOnly;
+                }
+
                 hasOneSnapshot |= Is(word, "REPEATABLE");
             }
 

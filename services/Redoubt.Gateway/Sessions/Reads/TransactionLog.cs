@@ -36,7 +36,8 @@ internal sealed class TransactionLog
     public void Add(byte[] request, Verdict verdict)
     {
         _steps.Add(request);
-        (_bytes, Verdict) = (_bytes + request.Length + BytesOfStep, verdict);
+        _bytes += request.Length + BytesOfStep;
+        Verdict = verdict;
     }
 
     /// <summary>The client has been told that the transaction has failed.</summary>
@@ -49,7 +50,7 @@ internal sealed class TransactionLog
     }
 
     /// <summary>The next step for the primary; null after the last.</summary>
-    public (byte[] Order, byte[] Request)? Next(bool isCurrent)
+    public (byte[] Order, byte[] Request)? Next()
     {
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)
         {
@@ -57,7 +58,7 @@ internal sealed class TransactionLog
         }
 
         IsRepeating = _next < _steps.Count;
-        return IsRepeating ? (ReadOrder.Repeat(Verdict, isCurrent), _steps[_next]) : null;
+        return IsRepeating ? (ReadOrder.Repeat(Verdict), _steps[_next]) : null;
     }
 
     /// <summary>Takes a message of the primary's answer to a step.</summary>
@@ -69,7 +70,8 @@ internal sealed class TransactionLog
         }
         else if (message.Type == 'Z')
         {
-            (_next, IsRepeating) = (_next + 1, false);
+            _next++;
+            IsRepeating = false;
         }
     }
 }

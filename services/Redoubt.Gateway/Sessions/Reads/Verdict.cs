@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>What a replica's pgshim says of a request before its ReadyForQuery (session_reads.c).</summary>
+/// <summary>What a replica's pgshim says of a request before its ReadyForQuery (pool/reads.c).</summary>
 /// <param name="Outcome">One of the constants; 0 without a verdict.</param>
 /// <param name="Wanted">The session's <c>redoubt.read_consistency</c> now.</param>
 /// <param name="Began">The start of the transaction, as PostgreSQL counts time.</param>

@@ -60,7 +60,13 @@ internal sealed class Visibility(EventLoop loop, Route route)
                     continue;
                 }
 
-                (tries, _missed) = (0, !isCovered && each.Link == link && answer is not null ? _known : _missed);
+                if (!isCovered && each.Link == link && answer is not null)
+                {
+                    // The primary answers, but has not caught up in time.
+                    _missed = _known;
+                }
+
+                tries = 0;
                 each.Answer(isCovered);
             }
         }

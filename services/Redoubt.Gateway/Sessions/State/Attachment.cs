@@ -6,7 +6,6 @@ using Redoubt.Gateway.Wire;
 namespace Redoubt.Gateway.Sessions.State;
 
 /// <summary>Opens a backend for a session that has none and is not pooled, and restores its state there. On the loop only.</summary>
-/// <param name="session">Its owner.</param>
 /// <param name="tracker">Has the session's unnamed statement.</param>
 /// <param name="held">The requests that need the backend.</param>
 /// <param name="timeout">For restoring.</param>

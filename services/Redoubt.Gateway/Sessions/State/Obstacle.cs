@@ -8,7 +8,6 @@ internal sealed record Obstacle(string Reason, bool IsLasting)
     public static readonly Obstacle Replication = new("it is a replication connection", true);
     public static readonly Obstacle RelayedLogin = new("its authentication method cannot be repeated without the client", true);
     public static readonly Obstacle NoList = new("the server does not list its settings", true);
-    public static readonly Obstacle OlderServer = new("the server runs an older version of Redoubt than its last one", true);
     public static readonly Obstacle Unreadable = new("its state could not be read", false);
     public static readonly Obstacle TooLarge = new("its settings and prepared statements are too large", false);
     public static readonly Obstacle Busy = new("a transaction or a statement was under way", false);

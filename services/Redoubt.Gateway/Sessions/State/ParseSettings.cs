@@ -11,7 +11,7 @@ internal sealed record ParseSettings(IReadOnlyList<string> Values)
     /// <summary>With this client encoding the server converts nothing, and texts are in its own encoding, as they were read.</summary>
     public const string Verbatim = "SQL_ASCII";
 
-    /// <summary>As <c>parse_setting_names</c> in pgshim's session_analysis.c, which has <c>client_encoding</c> after them.</summary>
+    /// <summary>As <c>parse_setting_names</c> in pgshim's statements/analysis.c, which has <c>client_encoding</c> after them.</summary>
     public static readonly IReadOnlyList<string> Names =
     [
         "standard_conforming_strings", "backslash_quote", "array_nulls", "transform_null_equals", "xmloption", "DateStyle", "IntervalStyle",

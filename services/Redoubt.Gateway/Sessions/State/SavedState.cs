@@ -33,7 +33,8 @@ internal struct SavedState
         bool isSame = SessionState.WithoutUnnamed(value).SequenceEqual(SessionState.WithoutUnnamed(Value));
         _needlessSaves = isSame ? Math.Min(_needlessSaves + 1, SavesBeforeSlowing) : 0;
         Obstacle = value is null ? Obstacle.Unreadable : parsed.Obstacle;
-        (Value, IsCurrent) = (Obstacle is null ? value : null, true);
+        Value = Obstacle is null ? value : null;
+        IsCurrent = true;
         string? timeout = parsed.Settings.GetValueOrDefault("idle_session_timeout").Value;
         IdleTimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
     }

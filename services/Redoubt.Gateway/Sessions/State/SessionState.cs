@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Redoubt.Gateway.Startup;
 
 namespace Redoubt.Gateway.Sessions.State;
 
@@ -16,17 +15,14 @@ internal sealed class SessionState
     {
     }
 
-    /// <summary>False for format 1: the session logged in on a compute of 0.2.0, and has no <see cref="SessionId"/>.</summary>
-    public bool HasId { get; private init; }
-
     /// <summary>By name, with its ASCII letters in lower case.</summary>
     public Dictionary<string, Setting> Settings { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What <c>RESET</c> gives, where that is not the built-in value. Complete only with <see cref="HasId"/>.</summary>
+    /// <summary>What <c>RESET</c> gives, where that is not the built-in value.</summary>
     public Dictionary<string, Setting> Defaults { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The line that says which contents of unlogged relations the session knows; null in format 1.</summary>
-    public string? GenerationLine { get; private set; }
+    /// <summary>The line that says which contents of unlogged relations the session knows.</summary>
+    public string GenerationLine { get; private set; } = "";
 
     /// <summary>The OIDs of the database and of the role that logged in. A name may come to mean another object.</summary>
     public (string Database, string Role) Login { get; private set; }
@@ -39,7 +35,7 @@ internal sealed class SessionState
     /// <summary>The settings under which the unnamed statement was parsed.</summary>
     public ParseSettings? UnnamedSettings { get; private set; }
 
-    /// <summary>The parameters and columns of the unnamed statement; null without one, and in format 1.</summary>
+    /// <summary>The parameters and columns of the unnamed statement; null without one.</summary>
     public string? UnnamedShape { get; private set; }
 
     /// <summary>Null if the session can move.</summary>
@@ -50,8 +46,11 @@ internal sealed class SessionState
     {
         var shared = new Dictionary<string, ParseSettings>(StringComparer.Ordinal);
         string[] lines = Encoding.Latin1.GetString(value ?? []).Split('\n');
-        var state = new SessionState { HasId = lines[0] == "2" };
-        if (lines[0] is not ("1" or "2") || !lines.Skip(1).All(line => state.Add(line, shared)))
+        var state = new SessionState();
+
+        // Release 0.4.0 gives a state that is too large the format number 1.
+        bool isKnownFormat = lines is ["2", ..] or ["1", "x size"];
+        if (!isKnownFormat || !lines.Skip(1).All(line => state.Add(line, shared)))
         {
             state.Obstacle = Obstacle.NoList;
         }
@@ -106,9 +105,6 @@ internal sealed class SessionState
         string[] fields = [.. line.Split(' ').Select(Unescape)];
         switch (fields)
         {
-            case ["d", SessionId.Parameter, ..]:
-                // A compute of 0.2.0 takes the gateway's option for a custom parameter.
-                return true;
             case ["s", var name, var value]:
                 Settings[KeyOf(name)] = new Setting(SettingOrigin.Session, value);
                 return true;
@@ -125,7 +121,8 @@ internal sealed class SessionState
                 UnnamedShape = line;
                 return true;
             case ["i", var database, var login, var session, var current]:
-                (Login, Roles) = ((database, login), (session, current));
+                Login = (database, login);
+                Roles = (session, current);
                 return true;
             case ["e", var name]:
                 Settings[KeyOf(name)] = new Setting(SettingOrigin.Reset, "");

@@ -30,18 +30,12 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
     }
 
     /// <summary>Gives a backend that has just logged in the state of a session.</summary>
-    /// <param name="saved">The state.</param>
     /// <param name="unnamed">The body of the unnamed statement's Parse message; empty for none.</param>
     /// <returns>Null if the backend has that state now; otherwise why not, to complete "The session cannot move because".</returns>
     public async Task<string?> RestoreAsync(SessionState saved, byte[] unnamed)
     {
         var current = SessionState.Parse(await ReadAsync());
         var errors = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (current.Obstacle is null && saved.HasId && !current.HasId)
-        {
-            return Obstacle.OlderServer.Reason;
-        }
-
         if (current.Obstacle is null && current.Login != saved.Login)
         {
             return $"the name of its {(current.Login.Database == saved.Login.Database ? "role" : "database")} now belongs to another one";
@@ -137,11 +131,6 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
     /// <summary>Restores what <c>RESET</c> gives, and what the session knows of unlogged relations. No value in force changes.</summary>
     private async Task<string?> FinishAsync(SessionState current, SessionState saved)
     {
-        if (saved.GenerationLine is not { } generation)
-        {
-            return null;
-        }
-
         // Only now are the roles those of the saved list, which decide what a list shows. The server's configuration may change.
         List<(string What, string Line)> steps = [];
         foreach (string name in saved.Defaults.Keys.Union(current.Defaults.Keys))
@@ -154,7 +143,7 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
             }
         }
 
-        steps.Add(("its view of unlogged tables", generation));
+        steps.Add(("its view of unlogged tables", saved.GenerationLine));
         string? failure = null;
         for (int attempt = 0; attempt < MaxReads && (attempt == 0 || failure is not null); attempt++)
         {

@@ -8,7 +8,6 @@ namespace Redoubt.Gateway.Sessions.State;
 /// null or the end of the sentence "The session cannot move because".
 /// </summary>
 /// <param name="exchange">Sends a batch to the backend, and returns a result for each step.</param>
-/// <param name="saved">The session's state.</param>
 /// <param name="unnamed">The body of the unnamed statement's Parse message; empty for none.</param>
 internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>>> exchange, SessionState saved, byte[] unnamed)
 {
@@ -66,7 +65,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
 
     /// <summary>
     /// A driver keeps the description of a statement, and would misread rows of another shape. So pgshim puts each statement that failed
-    /// or changed back as it was, for PostgreSQL to judge at its next use. Without that help, and if it is the unnamed one, it is dropped.
+    /// or changed back as it was, for PostgreSQL to judge at its next use. The unnamed statement is dropped instead.
     /// </summary>
     /// <param name="current">The backend's state after <see cref="PrepareAsync"/>.</param>
     public async Task<string?> ReplaceOutdatedAsync(SessionState current)
@@ -84,11 +83,8 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
             foreach (var statement in InOrder(outdated))
             {
                 Require(Describe(statement)).Close(statement.Name);
-                if (saved.HasId)
-                {
-                    Adopt(statement.Settings, Describe(statement));
-                    Require(Describe(statement), isStatement: true).Restore(statement.Line);
-                }
+                Adopt(statement.Settings, Describe(statement));
+                Require(Describe(statement), isStatement: true).Restore(statement.Line);
             }
         });
     }
@@ -112,7 +108,8 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
     {
         for (int attempt = 1; ; attempt++)
         {
-            (_batch, _inForce) = (new RequestBatch(), null);
+            _batch = new RequestBatch();
+            _inForce = null;
             _required.Clear();
             Array.ForEach(Timeouts, name => _batch.Set(name, "0"));
             _batch.Set(ClientEncodingName, Verbatim);

@@ -10,7 +10,6 @@ namespace Redoubt.History.Recovery.Restoring;
 /// </summary>
 /// <param name="sessions">The live transaction has loaded the rows, and will be rolled back.</param>
 /// <param name="replaced">The live tables that have their past rows.</param>
-/// <param name="cancellation">Ends the search.</param>
 internal sealed class NeededTables(Sessions sessions, IReadOnlyCollection<uint> replaced, CancellationToken cancellation)
 {
     private readonly HashSet<uint> _added = [];

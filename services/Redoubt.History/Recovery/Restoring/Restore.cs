@@ -28,7 +28,6 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
     private readonly NpgsqlConnection _live = sessions.Live;
 
     /// <summary>Leaves the live transaction open.</summary>
-    /// <param name="host">The cluster.</param>
     /// <param name="named">The transaction of <c>--before</c>.</param>
     public async Task RunAsync(IRecoveryHost host, ulong? named)
     {

@@ -8,7 +8,6 @@ internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryRepo
 {
     /// <summary>Call it before the past state is changed.</summary>
     /// <param name="others">Dropped objects beside the plan's tables.</param>
-    /// <param name="host">For advice.</param>
     public async Task AddAsync(IEnumerable<CatalogObject> others, IRecoveryHost host)
     {
         var all = plan.AllTables;

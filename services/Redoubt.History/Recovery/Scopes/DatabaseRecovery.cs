@@ -44,7 +44,6 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
     /// <param name="past">Is of no use afterwards.</param>
     /// <param name="beside">Any other database of the live cluster.</param>
     /// <param name="request">Has the name, and <c>--as</c> or <c>--replace</c>.</param>
-    /// <param name="host">The cluster.</param>
     /// <param name="cancellation">Drops the temporary database.</param>
     /// <exception cref="HistoryException">It is refused, and the cluster is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(

@@ -13,7 +13,6 @@ internal static class RecoveryRun
     /// <param name="past">Is of no use afterwards.</param>
     /// <param name="live">The same database now, or the empty one that takes its place.</param>
     /// <param name="request">Has the names, and <c>--as</c> or <c>--replace</c>.</param>
-    /// <param name="host">The cluster.</param>
     /// <param name="cancellation">Rolls back.</param>
     /// <exception cref="HistoryException">It is refused, and the live database is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(

@@ -5,7 +5,6 @@ namespace Redoubt.Local.Toolchain.Postgres;
 /// compiled in. A link names the attempt that was completed.
 /// </summary>
 /// <param name="parent">Holds the attempts, the link and a lock file.</param>
-/// <param name="name">Name of the link.</param>
 internal sealed class InstallFolder(string parent, string name)
 {
     /// <summary>EWOULDBLOCK, as .NET reports a file that another process has locked.</summary>
@@ -21,7 +20,6 @@ internal sealed class InstallFolder(string parent, string name)
 
     /// <summary>Installs unless that is done. Of concurrent callers one installs, and the others wait for it.</summary>
     /// <param name="install">Creates the folder that it is given, with <c>bin/postgres</c>.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <returns>The folder of programs.</returns>
     /// <exception cref="CliException">The installation failed, and left nothing behind.</exception>
     public async Task<string> EnsureAsync(Func<string, Task> install, CancellationToken cancellation)
@@ -39,7 +37,7 @@ internal sealed class InstallFolder(string parent, string name)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"PostgreSQL cannot be installed in {parent} ({e.Message.TrimEnd('.')}); set REDOUBT_HOME to a writable folder.");
+                $"PostgreSQL cannot be installed in {parent} ({e.Message.TrimEnd('.')})", "set REDOUBT_HOME to a writable folder.");
         }
     }
 
@@ -69,7 +67,7 @@ internal sealed class InstallFolder(string parent, string name)
             await install(prefix);
             if (!PostgresFolders.HasServer(bin))
             {
-                throw new CliException($"The download of {name} has no postgres and initdb; install PostgreSQL, or set REDOUBT_PG_BIN.");
+                throw new CliException($"The download of {name} has no postgres and initdb", "install PostgreSQL, or set REDOUBT_PG_BIN.");
             }
 
             // PostgreSQL may run as another user, whatever the umask was.

@@ -27,7 +27,7 @@ internal sealed partial class NpmRegistry
         string registry = Setting($"{NpmPackage.Scope}:registry") ?? Setting("registry") ?? Default;
         if (!Uri.TryCreate(registry.TrimEnd('/') + "/", UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
-            throw new CliException("npm's registry setting is not an http or https URL; correct it in npm_config_registry or .npmrc.");
+            throw new CliException("npm's registry setting is not an http or https URL", "correct it in npm_config_registry or .npmrc.");
         }
 
         _address = new Uri(address.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped));

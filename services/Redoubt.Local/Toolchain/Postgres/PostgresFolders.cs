@@ -1,7 +1,6 @@
 namespace Redoubt.Local.Toolchain.Postgres;
 
 /// <summary>Where PostgreSQL's programs may be on a machine.</summary>
-/// <param name="Variable">Reads an environment variable.</param>
 /// <param name="Cache">Where Redoubt keeps its downloads.</param>
 /// <param name="Usr">Where the system's packages are.</param>
 internal sealed record PostgresFolders(Func<string, string?> Variable, string Cache, string Usr = "/usr")

@@ -11,11 +11,10 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <remarks>
 /// It fails with <see cref="BeforeArchiveException"/>, <see cref="ArchiveException"/> or <see cref="ObjectStoreException"/>.
 /// </remarks>
-/// <param name="archive">The root's.</param>
 /// <param name="log">Proves that the archive is the root's own.</param>
 /// <param name="isTemporary">The branch will not copy the pages.</param>
 /// <param name="requireAllowed">Throws a <see cref="SnapshotException"/> if this branch cannot start from a base backup.</param>
-internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool isTemporary, Func<Task> requireAllowed)
+internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool isTemporary, Action requireAllowed)
 {
     /// <summary>Applying so much WAL takes about as long as fetching the first pages of a base backup.</summary>
     private const ulong ShortReplayBytes = 64 << 20;
@@ -57,7 +56,7 @@ internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool 
         var point = await _planner.AtLsnAsync(new Lsn(lsn), cancellation).ConfigureAwait(false);
         var groups = await _bases.GroupsAsync(point.Base.At, cancellation).ConfigureAwait(false)
             ?? throw new ArchiveException(ArchiveTrust.Describe(point.Base.At, point.Base.At));
-        await requireAllowed().ConfigureAwait(false);
+        requireAllowed();
         long bytes = (groups.Sum(group => group.Pages) * PageRedo.PageSize) + (RowsPerWal * (long)(point.At - point.Base.At));
         return BranchPoint.InArchive(point.At, point.Base.At, Math.Max(1, bytes));
     }

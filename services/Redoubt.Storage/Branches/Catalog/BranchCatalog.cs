@@ -4,9 +4,6 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>The branches that this process knows: the pins of the root's group 0 that are entries. Thread-safe.</summary>
-/// <param name="context">Of that segment.</param>
-/// <param name="ledger">Of that segment.</param>
-/// <param name="quorum">The other copies.</param>
 internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger, CatalogQuorum quorum) : IBranchCatalog
 {
     private CatalogView? _view;

@@ -8,10 +8,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Lists, changes and deletes branches. No call opens one, unless it has just expired.</summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
-/// <param name="expiry">Hides what has expired.</param>
-/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchDirectory(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry, BranchSettler settler)
 {
@@ -68,11 +64,11 @@ internal sealed class BranchDirectory(
     /// <exception cref="SnapshotException">There is no such branch, it cannot be backed up, or too few copies answer.</exception>
     public async Task<Branch> SetBackupAsync(SetBackupRequest request, CancellationToken cancellation)
     {
-        var reading = await quorum.ReadAsync(cancellation, hearsAll: request.Backup).ConfigureAwait(false);
+        _ = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
         var pin = Visible(request.Volume);
         if (request.Backup)
         {
-            BranchLimits.RequireBackup(context.Options, reading, request.LastScript);
+            BranchLimits.RequireBackup(context.Options, request.LastScript);
         }
 
         var changed = pin.Branch! with { Backup = pin.Branch.Backup.Changed(request.Backup, request.Backup ? request.LastScript : "") };

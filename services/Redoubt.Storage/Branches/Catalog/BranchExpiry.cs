@@ -7,8 +7,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Hides the branches whose time is over, unless a restore reads a snapshot of theirs. Thread-safe.</summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
 /// <param name="points">Asks the branches' own copies.</param>
 internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points)
 {
@@ -27,7 +25,6 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
 
     /// <summary>Hides what is due, right after a read of the catalog.</summary>
     /// <param name="agreedUnixMs">As in <see cref="CatalogQuorum.Reading"/>.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task HideDueAsync(long agreedUnixMs, CancellationToken cancellation)
     {
         var view = catalog.View;

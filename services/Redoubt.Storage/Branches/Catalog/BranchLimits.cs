@@ -45,15 +45,10 @@ internal static class BranchLimits
     }
 
     /// <exception cref="SnapshotException">No branch can be backed up, or the script's id is malformed.</exception>
-    public static void RequireBackup(VolumeOptions options, CatalogQuorum.Reading reading, string lastScript)
+    public static void RequireBackup(VolumeOptions options, string lastScript)
     {
         Require(lastScript.Length == 0 || Guid.TryParseExact(lastScript, "D", out _), $"{Quote(lastScript)} is not the id of a script");
         Require(options.Tenant.Archive is not null, "the cluster has no archive, which a branch's backup needs; give it one first");
-        if (reading.WithoutBackups is { } older)
-        {
-            throw new SnapshotException(
-                Refusal.OlderRelease, $"{older} runs a release that cannot back up branches; upgrade all storage first");
-        }
     }
 
     /// <summary>The size limit that a request means.</summary>

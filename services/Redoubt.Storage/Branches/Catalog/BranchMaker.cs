@@ -13,11 +13,8 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// its volume id has stopped.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
 /// <param name="points">Finds and pins points in parents.</param>
 /// <param name="expiry">Frees the names of expired branches.</param>
-/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchMaker(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
@@ -71,16 +68,10 @@ internal sealed class BranchMaker(
         var time = context.Time;
         for (long begun = time.GetTimestamp(), attempt = 1; ; attempt++)
         {
-            bool hearsAll = catalog.View.InForce.Count == 0 || request.Backup || VersionOf(request, catalog.View) is not null;
-            var reading = await quorum.ReadAsync(cancellation, hearsAll).ConfigureAwait(false);
-            if (reading.OlderCopy is { } older)
-            {
-                throw new SnapshotException(Refusal.OlderRelease, $"{older} runs a release without branches; upgrade all storage first");
-            }
-
+            var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
             if (request.Backup && catalog.View.PinOf(request.Volume) is null)
             {
-                BranchLimits.RequireBackup(context.Options, reading, request.LastScript);
+                BranchLimits.RequireBackup(context.Options, request.LastScript);
             }
 
             if (attempt <= WaitsForRival && InTheWay(request).Any())
@@ -94,13 +85,6 @@ internal sealed class BranchMaker(
             var view = catalog.View;
             var known = view.PinOf(request.Volume);
             RequirePossible(request, view, known);
-            if (known is null && VersionOf(request, view) is { } version && reading.WithoutVersions is { } unaware)
-            {
-                throw new SnapshotException(
-                    Refusal.OlderRelease,
-                    $"{unaware} runs a release that cannot hold a branch of PostgreSQL {(int)version}; upgrade all storage first");
-            }
-
             var (votes, pin) = await AttemptAsync(request, view, known, cancellation).ConfigureAwait(false);
             if (votes.IsQuorum)
             {
@@ -191,20 +175,12 @@ internal sealed class BranchMaker(
         return mayReadArchive ? _searches.RunAsync(request, FindAsync, cancellation) : FindAsync(cancellation);
 
         Task<BranchPoint> FindAsync(CancellationToken ending) =>
-            points.FindAsync(request, view, quorum.NowUnixMs, () => RequireArchivedAsync(ending), ending);
+            points.FindAsync(request, view, quorum.NowUnixMs, RequireSameVersion, ending);
 
-        async Task RequireArchivedAsync(CancellationToken ending)
-        {
-            // A store without a parent redoes all of its changes by one major version.
-            BranchLimits.Require(
-                VersionOf(request, view) is null,
-                "a branch from the archive has the cluster's major version; create it, and then a branch of it with the newer version");
-            if ((await quorum.ReadAsync(ending, hearsAll: true).ConfigureAwait(false)).WithoutArchived is { } older)
-            {
-                throw new SnapshotException(
-                    Refusal.OlderRelease, $"{older} runs a release that cannot branch from the archive; upgrade all storage first");
-            }
-        }
+        // A store without a parent redoes all of its changes by one major version.
+        void RequireSameVersion() => BranchLimits.Require(
+            VersionOf(request, view) is null,
+            "a branch from the archive has the cluster's major version; create it, and then a branch of it with the newer version");
     }
 
     /// <summary>

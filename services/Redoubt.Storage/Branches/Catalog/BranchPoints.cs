@@ -11,7 +11,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>The pins of branches in their parents: where they are, and putting and deleting them. A call opens a closed parent.</summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="ledger">Of the same.</param>
 /// <param name="copies">All copies, this process among them.</param>
 /// <param name="archive">The root's; null: it has none.</param>
 internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive)
@@ -24,13 +23,10 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
 
     /// <summary>Finds the point that a request names.</summary>
     /// <param name="request">Its parent is known to exist.</param>
-    /// <param name="view">The catalog.</param>
-    /// <param name="nowUnixMs">The copies' time.</param>
     /// <param name="requireArchived">Throws if this branch cannot start from a base backup.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">There is no such point, or too few copies answer.</exception>
     public async Task<BranchPoint> FindAsync(
-        CreateBranchRequest request, CatalogView view, long nowUnixMs, Func<Task> requireArchived, CancellationToken cancellation)
+        CreateBranchRequest request, CatalogView view, long nowUnixMs, Action requireArchived, CancellationToken cancellation)
     {
         var parent = SnapshotsOf(request.ParentVolume);
         var past = PastOf(request.ParentVolume, ArchiveOf(request.ParentVolume) is { } own

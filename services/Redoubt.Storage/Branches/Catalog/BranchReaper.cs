@@ -8,11 +8,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// that can have no child any more. Every copy runs it, each a little later than the one before, so that one is enough.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
-/// <param name="points">The pins in parents.</param>
-/// <param name="expiry">Knows what has expired.</param>
-/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchReaper(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {

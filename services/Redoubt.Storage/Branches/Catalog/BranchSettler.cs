@@ -9,8 +9,6 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// write quorum may have voted for that already, and given up otherwise. Thread-safe.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
-/// <param name="catalog">This process's.</param>
-/// <param name="quorum">All copies' catalogs.</param>
 internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum)
 {
     private const int Ballots = 8;
@@ -82,7 +80,6 @@ internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalo
             await SettleAsync(Later(pin), cancellation).ConfigureAwait(false);
         }
 
-        // A copy of release 0.2.0 reads only the stage and IsAbandoned.
         var ballot = BranchBallot.For(number, keeps ? BranchVerdict.Keep : BranchVerdict.GiveUp);
         var vote = pin.Branch with { Ballot = ballot, IsAbandoned = !keeps };
         var votes = await quorum.VoteAsync(pin with { Branch = vote }, 0, cancellation).ConfigureAwait(false);

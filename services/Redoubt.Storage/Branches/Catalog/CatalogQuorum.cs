@@ -27,7 +27,6 @@ internal sealed class CatalogQuorum
     private long _skewMs;
 
     /// <param name="context">Of the root's group 0.</param>
-    /// <param name="ledger">Of the same.</param>
     /// <param name="copies">All copies, this process among them.</param>
     public CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
     {
@@ -44,14 +43,12 @@ internal sealed class CatalogQuorum
     private int Blocking => _shape.Copies - _shape.WriteQuorum + 1;
 
     /// <summary>Learns everything that a write quorum has stored.</summary>
-    /// <param name="cancellation">Ends it.</param>
-    /// <param name="hearsAll">Waits a while for every copy, to find those of an older release.</param>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
-    public async Task<Reading> ReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    public async Task<Reading> ReadAsync(CancellationToken cancellation)
     {
         for (long begun = _context.Time.GetTimestamp(); ;)
         {
-            var reading = await TryReadAsync(cancellation, hearsAll).ConfigureAwait(false);
+            var reading = await TryReadAsync(cancellation).ConfigureAwait(false);
             if (reading.Problem is null)
             {
                 return reading;
@@ -69,59 +66,31 @@ internal sealed class CatalogQuorum
     }
 
     /// <summary>One attempt of <see cref="ReadAsync"/>.</summary>
-    public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    public async Task<Reading> TryReadAsync(CancellationToken cancellation)
     {
         _poll.Learn(_ledger.Members.Configuration);
-        string? older = null, withoutBackups = null, withoutVersions = null, withoutArchived = null;
         var answers = await _poll.AskAsync(
-            async (peer, id, _) =>
-            {
-                var reply = await SyncAsync(peer, id, [], cancellation).ConfigureAwait(false);
-                older = reply.Digest.IsEmpty ? peer.Name : older;
-                withoutBackups = reply.BranchBackups ? withoutBackups : peer.Name;
-                withoutVersions = reply.BranchVersions ? withoutVersions : peer.Name;
-                withoutArchived = reply.ArchivedBranches ? withoutArchived : peer.Name;
-                return reply;
-            },
-            reply => reply.Vote,
-            QuorumKind.Blocking,
-            cancellation,
-            hearsAll ? StragglerWait : null).ConfigureAwait(false);
+            (peer, id, _) => SyncAsync(peer, id, [], cancellation), reply => reply.Vote, QuorumKind.Blocking, cancellation)
+            .ConfigureAwait(false);
         Merge(answers);
-        long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).Where(now => now != 0).OrderDescending()];
+        long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).OrderDescending()];
         if (clocks.Length >= Blocking)
         {
             Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.Pins.NowUnixMs());
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
-        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0)
-        {
-            WithoutBackups = withoutBackups,
-            WithoutVersions = withoutVersions,
-            WithoutArchived = withoutArchived,
-        };
+        return new Reading(problem, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0);
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
-    /// <param name="pins">Entries.</param>
     /// <param name="what">Ends "too few copies know that …".</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
         _poll.Learn(_ledger.Members.Configuration);
-        bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
-        bool hasVersion = pins.Any(p => p.Branch is { PgVersion: not null });
-        bool hasArchived = pins.Any(p => p.IsOverArchive());
         var answers = await _poll.WriteAsync(
-            (peer, id, _) => SyncAsync(peer, id, pins, cancellation),
-            reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) || (hasVersion && !reply.BranchVersions)
-                || (hasArchived && !reply.ArchivedBranches)
-                ? null
-                : reply.Vote,
-            null,
-            cancellation).ConfigureAwait(false);
+            (peer, id, _) => SyncAsync(peer, id, pins, cancellation), reply => reply.Vote, null, cancellation).ConfigureAwait(false);
         Merge(answers);
         if (!answers.IsQuorum)
         {
@@ -133,7 +102,6 @@ internal sealed class CatalogQuorum
     /// <summary>Asks for the copies' votes on an entry (<see cref="BranchVotes"/>).</summary>
     /// <param name="pin">The entry as it shall be.</param>
     /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <param name="holders">Of each shard, that must have the versions of such a proposal.</param>
     public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation, int holders = 0)
     {
@@ -141,7 +109,7 @@ internal sealed class CatalogQuorum
             (peer, id, generation) => peer.Snapshots.PutPinAsync(
                 new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
                 .ResponseAsync,
-            answer => SnapshotPin.BranchOf(answer)?.BackupVersion >= pin.Branch!.Backup.Version ? answer.Vote : null,
+            answer => answer.Vote,
             null,
             cancellation,
             SnapshotMaker.HeldBy(holders)).ConfigureAwait(false);
@@ -196,17 +164,6 @@ internal sealed class CatalogQuorum
 
     /// <summary>What a read has found beside the entries.</summary>
     /// <param name="Problem">Why the answers are too few; null: they are not.</param>
-    /// <param name="OlderCopy">A copy whose program has no branches; null: none has answered.</param>
     /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have told theirs.</param>
-    internal sealed record Reading(string? Problem, string? OlderCopy, long AgreedUnixMs)
-    {
-        /// <summary>A copy whose program does not back up branches; null: none has answered.</summary>
-        public string? WithoutBackups { get; init; }
-
-        /// <summary>A copy whose program has no branches of a newer major version; null: none has answered.</summary>
-        public string? WithoutVersions { get; init; }
-
-        /// <summary>A copy whose program has no branches from the archive; null: none has answered.</summary>
-        public string? WithoutArchived { get; init; }
-    }
+    internal sealed record Reading(string? Problem, long AgreedUnixMs);
 }

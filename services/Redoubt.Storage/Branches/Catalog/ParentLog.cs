@@ -12,9 +12,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>A volume's durable WAL of the past, from the log files of its copies and from its archive.</summary>
-/// <param name="poll">Asks its copies.</param>
 /// <param name="archive">Its own; null: it has none.</param>
-/// <param name="time">The clock.</param>
 internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvider time)
 {
     /// <summary>Copies that have just started need some turns of their archivers for the proof.</summary>
@@ -22,10 +20,8 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
     private static readonly TimeSpan LogTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Frames with all entries of a group that end in a range. They may overlap, and reach beyond it at both ends.</summary>
-    /// <param name="group">Protection group.</param>
     /// <param name="after">A position in the group.</param>
     /// <param name="upTo">A volume LSN that is durable.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="WalGoneException">Some of it is not to be had.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
         int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)

@@ -13,10 +13,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Finds an LSN or a time in a volume's past, and the pins from which a branch can begin there.</summary>
-/// <param name="volume">The parent.</param>
-/// <param name="shape">Its shape.</param>
-/// <param name="snapshots">Asks its copies.</param>
-/// <param name="log">Its past WAL.</param>
 /// <param name="time">What waiting goes by.</param>
 internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, ParentLog log, TimeProvider time)
 {
@@ -59,9 +55,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     }
 
     /// <summary>The point that <see cref="TimeSearch"/> finds for a time that has come.</summary>
-    /// <param name="moment">The time.</param>
     /// <param name="entry">The volume's, if it is a branch.</param>
-    /// <param name="cancellation">Ends it.</param>
     /// <exception cref="SnapshotException">It is too far back, or too few copies answer.</exception>
     public async Task<BranchPoint> AtTimeAsync(DateTimeOffset moment, SnapshotPin? entry, CancellationToken cancellation)
     {
@@ -276,7 +270,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         throw TooFew(problem);
     }
 
-    /// <returns>Null: the copy cannot tell, as one of release 0.2.0.</returns>
+    /// <returns>Null: the copy cannot tell.</returns>
     private static async Task<FindTimeReply?> FindInSummariesAsync(Peer peer, FindTimeRequest request, CancellationToken cancellation)
     {
         try

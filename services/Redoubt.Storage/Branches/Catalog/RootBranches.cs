@@ -16,7 +16,6 @@ internal sealed class RootBranches
     private readonly SegmentLedger _ledger;
 
     /// <param name="context">Of the root's group 0.</param>
-    /// <param name="ledger">Of the same.</param>
     /// <param name="copies">All copies by index, this process among them.</param>
     /// <param name="archive">The root's; null: it has none.</param>
     public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive = null)

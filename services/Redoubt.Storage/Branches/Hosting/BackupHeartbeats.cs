@@ -13,7 +13,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Writes the <see cref="Heartbeat"/> of branches whose archivers have stopped, so that a time at which a branch slept can be restored.
 /// It opens no branch. An acknowledged commit is on a write quorum, so a read quorum whose WAL is all archived shows that there is none.
 /// </summary>
-/// <param name="root">The process's.</param>
 /// <param name="members">Knows this copy's WAL of each branch.</param>
 internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
 {
@@ -30,7 +29,6 @@ internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
 
     /// <summary>Runs until cancelled.</summary>
     /// <param name="sleeping">The jobs that are finished, of branches that exist.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task RunAsync(Func<List<BackupJob>> sleeping, CancellationToken cancellation)
     {
         var time = root.Options.Time;

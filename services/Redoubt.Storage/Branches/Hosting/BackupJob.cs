@@ -26,7 +26,6 @@ internal sealed class BackupJob : IDisposable
     private volatile string _endProblem = "";
 
     /// <param name="root">The process's, which has an archive.</param>
-    /// <param name="entry">The branch.</param>
     public BackupJob(VolumeHost root, BranchEntry entry)
     {
         var own = root.Options.Tenant.Archive!;
@@ -96,7 +95,6 @@ internal sealed class BackupJob : IDisposable
     /// <summary>Archives until nothing is left to do, or the backup is turned off.</summary>
     /// <param name="volume">Held open by the caller.</param>
     /// <param name="current">The entry as it is now; null ends the run early.</param>
-    /// <param name="cancellation">Ends it.</param>
     public async Task RunAsync(VolumeHost volume, Func<BranchEntry?> current, CancellationToken cancellation)
     {
         var entry = current();

@@ -13,11 +13,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>The remote base of a branch from the archive. It reads only while the root has proved that the archive is its own.</summary>
-/// <param name="root">The process's.</param>
-/// <param name="log">The root's.</param>
 /// <param name="at">The LSN of the base backup.</param>
 /// <param name="shared">Null: the cluster has no archive.</param>
-/// <param name="peers">The branch's other copies.</param>
 internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at, SharedBase? shared, PeerSet peers) : RestoreSource
 {
     public override string Name => $"the base backup at {new Lsn(at)}";

@@ -14,8 +14,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Runs the <see cref="BackupJob"/> of each branch that is backed up whenever its archive may lack something, and holds the branch open
 /// meanwhile (docs/decisions/0185). Nothing of it is stored: a new process looks at each such branch once.
 /// </summary>
-/// <param name="root">The process's.</param>
-/// <param name="catalog">Its branches.</param>
 /// <param name="members">Knows the WAL of closed ones.</param>
 /// <param name="open">The open ones.</param>
 internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open)

@@ -7,8 +7,6 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>The folders <c>volumes/ID</c> of a data directory. Thread-safe; only one caller at a time works on the same branch.</summary>
-/// <param name="dataDir">The root's.</param>
-/// <param name="time">Dates the visits.</param>
 internal sealed class BranchFolders(string dataDir, TimeProvider time)
 {
     private const string Removed = ".removed", Damaged = ".damaged";

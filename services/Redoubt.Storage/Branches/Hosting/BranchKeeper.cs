@@ -11,11 +11,8 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Makes the open branches follow the catalog, closes the idle ones, and removes the folders of those that are gone. While none is open it
 /// runs only when the catalog changes.
 /// </summary>
-/// <param name="root">The process's.</param>
-/// <param name="catalog">Its branches.</param>
 /// <param name="members">This disk's membership in them.</param>
 /// <param name="open">The open ones.</param>
-/// <param name="folders">Of the data directory.</param>
 internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is its garbage freed.</summary>
@@ -94,9 +91,7 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             cancellation);
     }
 
-    /// <param name="wanted">Ends a pause.</param>
     /// <param name="round">Returns the pause after it.</param>
-    /// <param name="cancellation">Ends the loop.</param>
     private async Task RepeatAsync(WakeUp wanted, Func<CancellationToken, Task<TimeSpan>> round, CancellationToken cancellation)
     {
         var failures = new Repeated();

@@ -14,10 +14,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
-/// <param name="volumes">The tenant's factory.</param>
 /// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
 /// <param name="members">This disk's membership in branches.</param>
-/// <param name="folders">The tenant's branch folders.</param>
 /// <param name="archived">For the branches that start from a base backup.</param>
 internal sealed class BranchOpener(
     VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders, ArchivedBranches archived)

@@ -9,11 +9,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Opens closed branches in the background: a few at a time of those that have to join, catch up or give up history, and one at a time
 /// of those that are due for a scrub and a garbage collection. A branch without a folder is never visited.
 /// </summary>
-/// <param name="root">The process's.</param>
-/// <param name="catalog">Its branches.</param>
-/// <param name="members">Says which are behind.</param>
 /// <param name="open">The open ones.</param>
-/// <param name="folders">Of the data directory.</param>
 internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     private const int RepairsAtOnce = 4;

@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>One branch from the first request for it until it is closed. <see cref="OpenBranches"/> changes it, under its lock.</summary>
 /// <param name="entry">As of the request.</param>
-/// <param name="logger">Names the branch.</param>
 internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();

@@ -11,9 +11,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// lease, and opens again only after that. Thread-safe; no disk or peer is waited for under its lock.
 /// </summary>
 /// <param name="root">Always open.</param>
-/// <param name="catalog">The root's branches.</param>
-/// <param name="opener">Makes their hosts.</param>
-/// <param name="folders">Of the data directory.</param>
 internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, BranchOpener opener, BranchFolders folders)
 {
     /// <summary>A branch that has failed to open is refused for so long without another attempt.</summary>

@@ -15,8 +15,6 @@ internal sealed class BranchMembers
     private readonly BranchSync[] _syncs;
 
     /// <param name="roots">The root's segments, by group.</param>
-    /// <param name="catalog">The root's branches.</param>
-    /// <param name="peers">The root's.</param>
     public BranchMembers(IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> roots, IBranchCatalog catalog, PeerSet peers)
     {
         _catalog = catalog;

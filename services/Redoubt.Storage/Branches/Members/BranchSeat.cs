@@ -5,7 +5,6 @@ namespace Redoubt.Storage.Branches.Members;
 
 /// <summary>Ties the ledger of one group of a branch to the root's membership.</summary>
 /// <param name="group">The branches of the root's group.</param>
-/// <param name="volume">The branch's.</param>
 /// <param name="made">The generation under which the branch was made.</param>
 internal sealed class BranchSeat(GroupBranches group, string volume, ulong made) : IBranchSeat
 {

@@ -12,10 +12,6 @@ namespace Redoubt.Storage.Branches.Members;
 /// Gossip for all branches of one protection group, in one call to a peer. It joins those that have never been opened, and finds those
 /// that have to be opened to join or to catch up.
 /// </summary>
-/// <param name="context">Of the root's segment.</param>
-/// <param name="group">Its branches.</param>
-/// <param name="catalog">Of the root.</param>
-/// <param name="peers">The root's.</param>
 /// <param name="looked">Called after each round.</param>
 internal sealed class BranchSync(SegmentContext context, GroupBranches group, IBranchCatalog catalog, PeerSet peers, Action looked)
 {

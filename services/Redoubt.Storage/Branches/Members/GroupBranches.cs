@@ -73,7 +73,6 @@ internal sealed class GroupBranches
             || HasOtherPartitions(entry.Volume));
 
     /// <summary>The ledger has read its folder, and has not voted yet. A first opening is durable when this returns.</summary>
-    /// <param name="volume">The branch's.</param>
     /// <param name="ledger">Follows the root from now on.</param>
     /// <param name="folderId">From its segment file; another than the recorded one means that the folder was lost and made anew.</param>
     /// <exception cref="SegmentNotReadyException">The branch is gone, and its record may be.</exception>
@@ -153,7 +152,6 @@ internal sealed class GroupBranches
     }
 
     /// <summary>A peer has something for a branch. An open one asks at once, and a closed one becomes wanted.</summary>
-    /// <param name="volume">The branch's.</param>
     /// <param name="lacksLog">False: only pins differ.</param>
     public void MarkBehind(string volume, bool lacksLog)
     {

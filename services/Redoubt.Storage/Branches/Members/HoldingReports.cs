@@ -10,8 +10,6 @@ namespace Redoubt.Storage.Branches.Members;
 /// <summary>This copy's part of the inventory: what it has of each snapshot and branch (docs/decisions/0227). It opens none.</summary>
 internal static class HoldingReports
 {
-    /// <param name="groups">All of the root's.</param>
-    /// <param name="catalog">The root's branches.</param>
     public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, IBranchCatalog catalog)
     {
         foreach (var pin in groups[0].Root.Pins.All.Where(pin => pin.HoldsData()))

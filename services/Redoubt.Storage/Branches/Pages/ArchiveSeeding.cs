@@ -13,9 +13,6 @@ namespace Redoubt.Storage.Branches.Pages;
 /// Makes a segment of a branch from a base backup and the WAL after it. The pages of relations stay in its <see cref="RemoteBase"/>.
 /// The segment file comes last, and after a crash the next attempt goes on with what the store has.
 /// </summary>
-/// <param name="options">The branch's.</param>
-/// <param name="group">The protection group.</param>
-/// <param name="folder">The segment's.</param>
 /// <param name="cache">For the store's blocks.</param>
 /// <param name="limit">Narrows a store to this copy's shards.</param>
 internal sealed class ArchiveSeeding(VolumeOptions options, int group, string folder, RocksCache cache, Action<PageStore> limit)

@@ -22,9 +22,6 @@ namespace Redoubt.Storage.Branches.Pages;
 internal static class BranchSeeding
 {
     /// <summary>Makes the segment unless its folder has a segment file. Waits a few seconds for the parent.</summary>
-    /// <param name="options">The branch's.</param>
-    /// <param name="group">Which group's copy.</param>
-    /// <param name="folder">The segment's.</param>
     /// <param name="parent">The same group of the parent.</param>
     /// <param name="at">Where the branch's own WAL begins.</param>
     /// <param name="cache">For the store's blocks.</param>
@@ -156,8 +153,6 @@ internal static class BranchSeeding
     public static bool IsSeeded(IDisk disk, string folder) => disk.FileExists(Path.Combine(folder, SegmentFile.FileName));
 
     /// <summary>Where page stores are kept.</summary>
-    /// <param name="Disk">Has the segment's folder.</param>
     /// <param name="Open">Opens or makes the store in a folder.</param>
-    /// <param name="Remove">Removes such a folder.</param>
     internal sealed record Stores(IDisk Disk, Func<string, PageStore> Open, Action<string> Remove);
 }

@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Pages.Bases;
 /// Pages go into files that the store takes over as they are, below its other rows (docs/decisions/0097). The cursor is written after
 /// the pages, so a crash never leaves it ahead of them.
 /// </remarks>
-/// <param name="remote">The base.</param>
 /// <param name="fileBytes">After so many bytes the cursor is stored.</param>
 internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
 {

@@ -5,7 +5,6 @@ namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>The row <c>Mhydrated</c>, which a store has for as long as its base is remote.</summary>
 /// <param name="At">The LSN of the base's pages.</param>
-/// <param name="Pages">How many are copied.</param>
 /// <param name="Total">About how many there are.</param>
 /// <param name="Cursor">The key of the last page that is copied; empty before the first.</param>
 internal sealed record HydrationMark(ulong At, ulong Pages, ulong Total, byte[] Cursor)

@@ -10,7 +10,6 @@ internal interface IBaseView : IDisposable
     (ulong End, PgVersion Version) SharedLog => default;
 
     /// <summary>Makes the base's version of a page.</summary>
-    /// <param name="key">The page.</param>
     /// <param name="reader">Keeps the buffers for reads in a parent from one view to the next.</param>
     /// <param name="page">Gets the 8192 bytes if the answer is <see cref="PageAnswer.Page"/>.</param>
     BasePage Read(in PageKey key, ref PageReader? reader, Span<byte> page);

@@ -5,7 +5,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>A remote base as one <see cref="PageView"/> sees it. It answers only what it can prove without the source.</summary>
-/// <param name="remote">The base.</param>
 /// <param name="local">What the view's rows have of it.</param>
 /// <param name="fetched">What the reader has fetched.</param>
 internal sealed class RemoteView(RemoteBase remote, LocalKeys local, FetchedPages? fetched) : IBaseView

@@ -4,9 +4,6 @@ namespace Redoubt.Storage.Pages.Garbage;
 
 /// <summary>The result of one call of <see cref="Pruner.Prune"/>.</summary>
 /// <param name="Range">What it covered. It ends early when the limit of rows was reached.</param>
-/// <param name="IsPartial">It ended early.</param>
-/// <param name="Seen">Rows that it read.</param>
-/// <param name="Removed">Rows that it deleted.</param>
 /// <param name="RemovedBytes">About their size, uncompressed.</param>
 /// <param name="Prospects">Of the rows that stay.</param>
 internal readonly record struct Pruned(RowRange Range, bool IsPartial, long Seen, long Removed, long RemovedBytes, Prospects Prospects)

@@ -9,7 +9,6 @@ namespace Redoubt.Storage.Pages.Garbage;
 /// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. Over a base, the
 /// row that a chain begins with goes only for a later image, first change or cut: the base's page never shows again.
 /// </remarks>
-/// <param name="store">The store.</param>
 /// <param name="version">Of the pages.</param>
 /// <param name="horizon">Where the oldest read may be. It never goes back for a store: what an earlier one needs may be gone.</param>
 /// <param name="settled">See <see cref="Collector.Settled"/>.</param>

@@ -52,7 +52,6 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
     }
 
     /// <summary>Does a bounded part of the work. A failure ends the job.</summary>
-    /// <param name="freeBytes">Of the disk.</param>
     /// <param name="isBusy">The volume takes much WAL.</param>
     public void Step(long freeBytes, bool isBusy)
     {

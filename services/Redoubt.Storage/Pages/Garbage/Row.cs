@@ -1,7 +1,6 @@
 namespace Redoubt.Storage.Pages.Garbage;
 
 /// <summary>A version as the collector sees it.</summary>
-/// <param name="Key">Its key.</param>
 /// <param name="First">LSN in its key.</param>
 /// <param name="Last">Newest LSN in it.</param>
 /// <param name="Kind">Of a page's row: what it is.</param>
@@ -12,7 +11,6 @@ internal readonly record struct Row(byte[] Key, ulong First, ulong Last, RowKind
     /// <summary>Of its value, if that was read.</summary>
     public int Bytes { get; init; }
 
-    /// <param name="key">Its key.</param>
     /// <param name="value">Its value; empty when it stands in a blob file.</param>
     public static Row Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

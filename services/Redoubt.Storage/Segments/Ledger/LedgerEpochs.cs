@@ -114,8 +114,6 @@ internal sealed class LedgerEpochs(
     }
 
     /// <summary>Takes over a peer's truncations when they are newer.</summary>
-    /// <param name="truncations">The peer's.</param>
-    /// <param name="peer">Its name.</param>
     /// <param name="vdl">Its VDL; 0: unknown.</param>
     public void Learn(IReadOnlyList<Truncation> truncations, string peer, ulong vdl = 0)
     {

@@ -7,7 +7,6 @@ internal sealed class LedgerHold(LedgerState shared)
     private (ulong From, ulong Scl)? _next;
 
     /// <summary>Stores a writer's hold durably, unless the copy obeys another epoch.</summary>
-    /// <param name="epoch">The writer's.</param>
     /// <param name="from">The first LSN that stays; 0 releases the hold.</param>
     public void Set(ulong epoch, ulong from)
     {

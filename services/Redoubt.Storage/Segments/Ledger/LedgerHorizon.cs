@@ -32,7 +32,6 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     /// So many other copies were asked after <see cref="HorizonAsked"/> was read as make a write quorum impossible without one of them:
     /// what they know is merged, and none of them takes a pin below any more.
     /// </summary>
-    /// <param name="horizon">What was asked.</param>
     public void GrantHorizon(ulong horizon)
     {
         lock (shared.Gate)

@@ -270,7 +270,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         SeatChanged?.Invoke();
     }
 
-    /// <param name="generation">The caller's; 0: a program of release 33c64ee, which goes by <see cref="ReleasedMembers"/>.</param>
+    /// <param name="generation">The caller's; 0: it has heard no configuration.</param>
     /// <exception cref="GenerationRefusedException">It is not this copy's.</exception>
     internal void RequireGeneration(ulong generation)
     {
@@ -300,7 +300,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
             writer.Fail(new GenerationRefusedException($"{context.Name} has configuration {Generation} now"));
         }
 
-        // A compute of release 33c64ee names no generation. It sees the new one in the next acknowledgement, and greets again.
+        // A writer that has greeted no vote sees the new generation in the next acknowledgement.
         shared.WakeWriters();
     }
 

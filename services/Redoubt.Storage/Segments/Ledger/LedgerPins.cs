@@ -50,7 +50,6 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     /// </summary>
     /// <param name="epoch">In which that was seen: a recovery since then may not have known of it.</param>
     /// <param name="pin">Without <see cref="SnapshotPin.IsHeld"/> and <see cref="SnapshotPin.RecordStart"/>.</param>
-    /// <param name="generation">Of the caller's configuration.</param>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="SegmentNotReadyException">The segment is not complete up to it, or counts in no quorum.</exception>
     /// <exception cref="HorizonException">Versions that old may be gone here or on another copy.</exception>
@@ -96,7 +95,6 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     }
 
     /// <summary>Takes over what another copy knows of pins, durably, and says all that is known here.</summary>
-    /// <param name="theirs">What it knows.</param>
     /// <param name="floor">It is about to collect below: no new pin there is taken from now on.</param>
     public IReadOnlyList<SnapshotPin> Merge(IEnumerable<SnapshotPin> theirs, ulong floor = 0)
     {

@@ -138,11 +138,8 @@ internal sealed class LedgerStatus(
             ReplicasXmin = shared.Reads.ReplicasXmin,
         };
         DescribeRollbacks(state);
-        if (context.Seat is null)
-        {
-            ReleasedMembers.Describe(state, shared.File, context.Options.Index, members.Quorum.SeatOf(shared.File.DiskId));
-        }
-
+        state.Members.AddRange(shared.File.Members.Where(m => members.Joined || m.Copy != context.Options.Index)
+            .Select(static m => new Member { Copy = (uint)m.Copy, Epoch = m.Epoch, Id = m.Id }));
         state.Truncations.AddRange(shared.HistoryLocked());
         state.ArchiveTokens.AddRange(archive.Tokens.Select(static token => token.ToMessage()));
         (state.State, state.Message) = (Failure, store.Repairing, members.Joined) switch

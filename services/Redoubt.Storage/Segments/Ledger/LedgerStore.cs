@@ -77,7 +77,6 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
     }
 
     /// <summary>Pages are made up to here. Said of a store that does not count any more, it is not heard.</summary>
-    /// <param name="generation">Of the store.</param>
     /// <param name="applied">End of the last record in pages.</param>
     /// <param name="position">End of the last entry taken: beyond <paramref name="applied"/> while a record's parts come.</param>
     public void PublishApplied(int generation, ulong applied, ulong position)
@@ -241,7 +240,6 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
 
     /// <summary>The store in the folder <c>rebuild</c> counts in place of one that has fewer partitions. The log stays as it is.</summary>
     /// <param name="generation">Of the store that it replaces.</param>
-    /// <param name="at">What it has applied.</param>
     /// <param name="oldest">Below it, the pages that have come have only the versions of pins.</param>
     /// <param name="keeps">Whether it has the versions of such a pin.</param>
     /// <returns>False: another store counts, the log behind it has gone, or a read that it could not serve is under way.</returns>

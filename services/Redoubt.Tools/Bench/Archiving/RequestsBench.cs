@@ -4,7 +4,7 @@ using Redoubt.Archive;
 namespace Redoubt.Tools.Bench.Archiving;
 
 /// <summary>The requests that a cluster and its follower make of the store, counted at the store and scaled to 30 days.</summary>
-internal static class RequestsBench
+internal sealed class RequestsBench(BenchRun run, TimeSpan latency) : Measurement(run)
 {
     private const string Source = "source";
     private const string Follower = "follower";
@@ -14,39 +14,39 @@ internal static class RequestsBench
     /// <summary>PostgreSQL logs its running transactions once more, up to 15 s after the last commit.</summary>
     private static readonly TimeSpan LastRecordAfter = TimeSpan.FromSeconds(17);
 
-    public static async Task RunAsync(BenchOptions options, ArchiveBenchOptions own, BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await using var store = new DelayedS3(own.Latency);
-        await using var source = await BenchCluster.StartAsync(options, cancellation, archive: store.UrlFor(Source));
+        await using var store = new DelayedS3(latency);
+        await using var source = await StartRedoubtAsync(archive: store.UrlFor(Source));
         var archive = new VolumeArchive(store.Objects, new ObjectSeal(), source.Volume.ToString("D"));
-        await ArchiveBench.CaughtUpAsync(archive, source, cancellation);
-        await BenchSql.ExecuteAsync(source.ConnectionString, "CREATE TABLE commits (at timestamptz)", cancellation);
-        await BenchSql.ExecuteAsync(source.ConnectionString, "CHECKPOINT", cancellation);
-        await ArchiveBench.CaughtUpAsync(archive, source, cancellation);
-        var checkpoint = await new RestorePlanner(archive).AtCheckpointAsync(cancellation);
+        await ArchiveBench.CaughtUpAsync(archive, source, Cancellation);
+        await ExecuteAsync(source, "CREATE TABLE commits (at timestamptz)");
+        await ExecuteAsync(source, "CHECKPOINT");
+        await ArchiveBench.CaughtUpAsync(archive, source, Cancellation);
+        var checkpoint = await new RestorePlanner(archive).AtCheckpointAsync(Cancellation);
         await using var follower =
-            await BenchCluster.RestoreAsync(options, store.UrlFor(Follower), cancellation, checkpoint, follows: true);
-        await follower.WholeAsync(cancellation);
+            await BenchCluster.RestoreAsync(Options, store.UrlFor(Follower), Cancellation, checkpoint, follows: true);
+        await follower.WholeAsync(Cancellation);
 
-        await CountAsync("busy", () => BenchSql.ExecuteAsync(source.ConnectionString, "INSERT INTO commits VALUES (now())", cancellation));
-        options.Say("waiting until the standby cluster polls less often");
-        await Task.Delay(LastRecordAfter + ListingPace.IdleAfter, cancellation);
+        await CountAsync("busy", () => ExecuteAsync(source, "INSERT INTO commits VALUES (now())"));
+        Say("waiting until the standby cluster polls less often");
+        await Task.Delay(LastRecordAfter + ListingPace.IdleAfter, Cancellation);
         await CountAsync("idle", () => Task.CompletedTask);
-        report.Notes.Add($"Requests were counted for {options.Seconds} s each; busy is ten commits per second. Merging begins after "
+        Report.Notes.Add($"Requests were counted for {Options.Seconds} s each; busy is ten commits per second. Merging begins after "
             + $"{2 * LogMerger.DefaultRunLength} objects and adds a GET and a DELETE for each small one; a shorter count misses it.");
 
         async Task CountAsync(string state, Func<Task> work)
         {
-            options.Say($"counting requests for {options.Seconds} s, {state}");
+            Say($"counting requests for {Options.Seconds} s, {state}");
             var (bySource, byFollower, clock) = (store.RequestsOf(Source), store.RequestsOf(Follower), Stopwatch.StartNew());
-            while (clock.Elapsed.TotalSeconds < options.Seconds)
+            while (clock.Elapsed.TotalSeconds < Options.Seconds)
             {
-                await Task.WhenAll(work(), Task.Delay(CommitEvery, cancellation));
+                await Task.WhenAll(work(), Task.Delay(CommitEvery, Cancellation));
             }
 
             double scale = Month / clock.Elapsed;
-            report.Add($"requests per month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
-            report.Add(
+            Report.Add($"requests per month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
+            Report.Add(
                 $"requests per month, standby cluster ({state})",
                 "requests",
                 Math.Round((store.RequestsOf(Follower) - byFollower) * scale));

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Redoubt.Archive;
-using Redoubt.Local;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -8,24 +7,24 @@ using Redoubt.Wal;
 namespace Redoubt.Tools.Bench.Archiving;
 
 /// <summary>A restore from a store with latency, with one log object for each of many small commits after the base backup.</summary>
-internal static class SmallCommitsBench
+internal sealed class SmallCommitsBench(BenchRun run, int commits, TimeSpan latency) : Measurement(run)
 {
-    public static async Task RunAsync(BenchOptions options, ArchiveBenchOptions own, BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await using var store = new DelayedS3(own.Latency);
-        options.Say($"archiving {own.Objects} commits");
-        var archive = await CommitAsync(options, store, own.Objects, cancellation);
-        var start = (await new RestorePlanner(archive).EndAsync(cancellation)).Base;
-        await CutAtCommitsAsync(archive, start, cancellation);
+        await using var store = new DelayedS3(latency);
+        Say($"archiving {commits} commits");
+        var archive = await CommitAsync(store);
+        var start = (await new RestorePlanner(archive).EndAsync(Cancellation)).Base;
+        await CutAtCommitsAsync(archive, start);
         await RestoreAsync("unmerged");
 
         var merger = new LogMerger(archive, 0, start.GroupEnd, TimeProvider.System) { Grace = TimeSpan.Zero };
         for (bool hasMore = true; hasMore;)
         {
-            hasMore = (await merger.MergeAsync(cancellation)).HasMore;
+            hasMore = (await merger.MergeAsync(Cancellation)).HasMore;
             while (merger.IsDeletionDue)
             {
-                await merger.DeleteReplacedAsync(cancellation);
+                await merger.DeleteReplacedAsync(Cancellation);
             }
         }
 
@@ -33,55 +32,50 @@ internal static class SmallCommitsBench
 
         async Task RestoreAsync(string how)
         {
-            var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, cancellation);
-            estimate = estimate with { Latency = own.Latency, LocalCopies = options.Copies };
-            options.Say($"restoring from {estimate.Objects} WAL objects, {how}");
+            var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, Cancellation);
+            estimate = estimate with { Latency = latency, LocalCopies = Options.Copies };
+            Say($"restoring from {estimate.Objects} WAL objects, {how}");
             var clock = Stopwatch.StartNew();
-            await using var restored = await BenchCluster.RestoreAsync(options, store.UrlFor(how), cancellation);
-            long rows = await BenchSql.QueryAsync<long>(restored.ConnectionString, "SELECT count(*) FROM commits", cancellation);
+            await using var restored = await BenchCluster.RestoreAsync(Options, store.UrlFor(how), Cancellation);
+            long rows = await QueryAsync<long>(restored, "SELECT count(*) FROM commits");
             double seconds = clock.Elapsed.TotalSeconds;
-            if (rows != own.Objects)
-            {
-                throw new CliException($"The restored cluster has {rows} of {own.Objects} commits; please report this as a bug.");
-            }
-
-            report.Add($"restore after {own.Objects} small commits, {how}", "s", seconds, estimate.Seconds, "estimate in the status");
-            report.Notes.Add($"{how}: {estimate.Objects} WAL objects after the base backup, {store.RequestsOf(how)} requests of "
-                + $"{own.Latency.TotalMilliseconds:0} ms each by {Plural.Of(options.Copies, "copy", "copies")}.");
+            Require(rows == commits, $"The restored cluster has {rows} of {commits} commits");
+            Report.Add($"restore after {commits} small commits, {how}", "s", seconds, estimate.Seconds, "estimate in the status");
+            Report.Notes.Add($"{how}: {estimate.Objects} WAL objects after the base backup, {store.RequestsOf(how)} requests of "
+                + $"{latency.TotalMilliseconds:0} ms each by {Plural.Of(Options.Copies, "copy", "copies")}.");
         }
     }
 
-    private static async Task<VolumeArchive> CommitAsync(BenchOptions options, DelayedS3 store, int commits, CancellationToken cancellation)
+    private async Task<VolumeArchive> CommitAsync(DelayedS3 store)
     {
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, archive: store.UrlFor("source"));
+        await using var cluster = await StartRedoubtAsync(archive: store.UrlFor("source"));
         var archive = new VolumeArchive(store.Objects, new ObjectSeal(), cluster.Volume.ToString("D"));
-        await ArchiveBench.CaughtUpAsync(archive, cluster, cancellation);
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, "CREATE TABLE commits (id int PRIMARY KEY, pad text)", cancellation);
-        await BenchSql.ExecuteAsync(
-            cluster.ConnectionString,
+        await ArchiveBench.CaughtUpAsync(archive, cluster, Cancellation);
+        await ExecuteAsync(cluster, "CREATE TABLE commits (id int PRIMARY KEY, pad text)");
+        await ExecuteAsync(
+            cluster,
             $"""
             DO $$ BEGIN FOR i IN 1..{commits} LOOP
                 PERFORM set_config('synchronous_commit', CASE WHEN i = {commits} THEN 'on' ELSE 'off' END, true);
                 INSERT INTO commits VALUES (i, md5(i::text)); COMMIT;
             END LOOP; END $$
-            """,
-            cancellation);
-        await ArchiveBench.CaughtUpAsync(archive, cluster, cancellation);
+            """);
+        await ArchiveBench.CaughtUpAsync(archive, cluster, Cancellation);
         return archive;
     }
 
     /// <summary>Stores group 0's log after a base as a writer would have that met each commit in a second of its own.</summary>
-    private static async Task CutAtCommitsAsync(VolumeArchive archive, BaseManifest start, CancellationToken cancellation)
+    private async Task CutAtCommitsAsync(VolumeArchive archive, BaseManifest start)
     {
-        var pieces = await LogReader.ReadAsync(archive, 0, start.GroupEnd, ulong.MaxValue, ReadAhead.Default, cancellation)
-            .ToListAsync(cancellation);
+        var pieces = await LogReader.ReadAsync(archive, 0, start.GroupEnd, ulong.MaxValue, ReadAhead.Default, Cancellation)
+            .ToListAsync(Cancellation);
         long time = start.Time;
         foreach (var (piece, frames) in pieces.Where(p => !p.Frames.IsEmpty))
         {
-            await archive.DeleteAsync(piece.Name, cancellation);
+            await archive.DeleteAsync(piece.Name, Cancellation);
             foreach (var (part, contents) in Cut(piece, frames, time))
             {
-                await archive.PutLogAsync(part, contents, cancellation);
+                await archive.PutLogAsync(part, contents, Cancellation);
             }
 
             time = piece.Time;

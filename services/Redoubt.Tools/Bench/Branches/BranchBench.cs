@@ -3,37 +3,44 @@ using Redoubt.Local.Requests;
 namespace Redoubt.Tools.Bench.Branches;
 
 /// <summary>What a branch costs: time, space, and the parent's throughput.</summary>
-internal static class BranchBench
+internal sealed class BranchBench(BenchRun run) : Measurement(run)
 {
-    public const string Create = "create";
-    public const string Space = "space";
-    public const string Idle = "idle";
-
-    /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Create, Space, Idle];
+    private const string Create = "create", Space = "space", Idle = "idle";
 
     /// <summary>What one unit of pgbench's scale takes, with its index.</summary>
     private const double MiBPerScale = 15;
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, BranchBenchOptions own, CancellationToken cancellation)
+    private static readonly NumbersOption Sizes =
+        NumbersOption.MiB("--mb", "Sizes of the parent database, in MiB. The part space uses the smallest.", [100, 5120], Create, Space);
+
+    private static readonly NumberOption Rounds =
+        new("--rounds", "Number of measurements of each kind.", 10, Most: 1000, Parts: [Create, Idle]);
+
+    private static readonly NumberOption Branches = new("--branches", "Number of idle branches.", 1000, Most: 10_000, Parts: [Idle]);
+
+    private static readonly ChoiceOption Part = ChoiceOption.OnePart(
+        [Create, Space, Idle],
+        "create: the time to a branch and to its first answer; space: what one changed row adds to a copy; "
+            + "idle: the parent's commits beside idle branches.");
+
+    public static Benchmark Declaration => new("branch", run => new BranchBench(run).RunAsync())
     {
-        var report = new BenchReport("branch");
-        foreach (int mib in own.Part is null or Create ? options.MiB.Distinct() : [])
+        Summary = "Measure the time and the space that a branch takes, against CREATE DATABASE … TEMPLATE. "
+            + "Also measures what idle branches cost their parent.",
+        Example = "--part create --mb 100,5120",
+        Options = [NumberOption.Seconds(10, Idle), Sizes, Rounds, Branches, Part],
+    };
+
+    public async Task RunAsync()
+    {
+        foreach (int mib in Has(Create) ? Value(Sizes).Distinct() : [])
         {
-            await new CreationBench(options, mib, own.Rounds).RunAsync(report, cancellation);
+            await new CreationBench(Run, mib, Value(Rounds)).RunAsync();
         }
 
-        if (own.Part is null or Space)
-        {
-            await ChangedRowBench.RunAsync(report, options, cancellation);
-        }
-
-        if (own.Part is null or Idle)
-        {
-            await IdleBranchesBench.RunAsync(report, options, own, cancellation);
-        }
-
-        return report;
+        await RunPartsAsync(
+            (Space, new ChangedRowBench(Run, Value(Sizes).Min()).RunAsync),
+            (Idle, new IdleBranchesBench(Run, Value(Branches), Value(Rounds)).RunAsync));
     }
 
     /// <summary>The scale at which pgbench's tables take about so many MiB.</summary>

@@ -7,37 +7,35 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Tools.Bench.Branches;
 
 /// <summary>What a branch with one changed row takes on a copy's disk, against the size of its database.</summary>
-internal static class ChangedRowBench
+internal sealed class ChangedRowBench(BenchRun run, int mib) : Measurement(run)
 {
     private const double MiB = 1 << 20;
 
-    public static async Task RunAsync(BenchReport report, BenchOptions options, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        int mib = options.MiB.Min();
-        options.Say($"space: a branch of {mib} MiB with one changed row");
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, hasGateway: true);
-        await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), cancellation);
-        long whole = await BenchSql.QueryAsync<long>(cluster.ConnectionString, "SELECT pg_database_size('postgres')", cancellation);
+        Say($"space: a branch of {mib} MiB with one changed row");
+        await using var cluster = await StartRedoubtAsync(hasGateway: true);
+        await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), Cancellation);
+        long whole = await QueryAsync<long>(cluster, "SELECT pg_database_size('postgres')");
         var branch = (await BranchBench.AskAsync(cluster, BranchVerb.Create, "changed"))[0];
-        await BenchSql.ExecuteAsync(
-            LocalDatabase.Parse(branch.Uri).ToString(), "UPDATE pgbench_accounts SET abalance = 1 WHERE aid = 50000", cancellation);
-        long running = await LargestFolderAsync(cluster, branch.Volume, cancellation);
+        await ExecuteAsync(LocalDatabase.Parse(branch.Uri).ToString(), "UPDATE pgbench_accounts SET abalance = 1 WHERE aid = 50000");
+        long running = await LargestFolderAsync(cluster, branch.Volume);
         await cluster.Supervisor.Branches.Computes.StopAsync(branch.Volume);
-        long stopped = await LargestFolderAsync(cluster, branch.Volume, cancellation);
+        long stopped = await LargestFolderAsync(cluster, branch.Volume);
         long listed = (await BranchBench.AskAsync(cluster, BranchVerb.List))[0].Bytes;
 
         const string Peer = "a whole copy of the database";
-        report.Add("one changed row adds to a copy, while the branch runs", "MiB", running / MiB, whole / MiB, Peer);
-        report.Add("one changed row adds to a copy, after its shutdown", "MiB", stopped / MiB, whole / MiB, Peer);
-        report.Add("one changed row adds to a copy, by branch list", "MiB", listed / MiB, whole / MiB, Peer);
+        Report.Add("one changed row adds to a copy, while the branch runs", "MiB", running / MiB, whole / MiB, Peer);
+        Report.Add("one changed row adds to a copy, after its shutdown", "MiB", stopped / MiB, whole / MiB, Peer);
+        Report.Add("one changed row adds to a copy, by branch list", "MiB", listed / MiB, whole / MiB, Peer);
     }
 
     /// <summary>The blocks that the branch's files take, on the copy where they take most.</summary>
-    private static async Task<long> LargestFolderAsync(BenchCluster cluster, string volume, CancellationToken cancellation)
+    private async Task<long> LargestFolderAsync(BenchCluster cluster, string volume)
     {
         var folders = cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage)
             .Select(p => Path.Combine(p.DataDir, "volumes", volume)).Where(Directory.Exists);
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-sk", .. folders], cancellation: cancellation);
+        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-sk", .. folders], cancellation: Cancellation);
         return du.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Max(line => long.Parse(line.Split('\t')[0], CultureInfo.InvariantCulture)) << 10;
     }

@@ -10,7 +10,8 @@ using Redoubt.Processes;
 namespace Redoubt.Tools.Bench.Branches;
 
 /// <summary>The time to a new branch and to its first answer at one size, against <c>CREATE DATABASE</c> and a stock start.</summary>
-internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
+internal sealed class CreationBench(BenchRun run, int mib, int rounds)
+    : Measurement(run.With("max_wal_size", "2GB").With("maintenance_work_mem", "256MB"))
 {
     private const string Query = "SELECT abalance FROM pgbench_accounts WHERE aid = 50000";
     private const string Change = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 50000 RETURNING abalance";
@@ -21,82 +22,65 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
 
     private static readonly string[] Strategies = ["WAL_LOG", "FILE_COPY"];
 
-    private readonly BenchOptions _options = given with
+    public async Task RunAsync()
     {
-        Settings = new Dictionary<string, string>(given.Settings) { ["max_wal_size"] = "2GB", ["maintenance_work_mem"] = "256MB" },
-    };
-
-    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
-    {
-        var options = _options with { Copies = CopiesThatFit() };
-        if (options.Copies != given.Copies)
+        int copies = CopiesThatFit();
+        if (copies != Options.Copies)
         {
-            report.Notes.Add($"{mib} MiB ran on {Plural.Of(options.Copies, "copy", "copies")}: {given.Copies} do not fit the disk.");
+            Report.Notes.Add($"{mib} MiB ran on {Plural.Of(copies, "copy", "copies")}: {Options.Copies} do not fit the disk.");
         }
 
-        var (strategy, copyMs, answerMs, startMs) = await MeasureStockAsync(cancellation);
-        options.Say($"{mib} MiB: loading Redoubt, {Plural.Of(options.Copies, "copy", "copies")}");
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, CacheMiB, hasGateway: true);
-        await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), cancellation);
-        long bytes = await BenchSql.QueryAsync<long>(cluster.ConnectionString, "SELECT pg_database_size('postgres')", cancellation);
-        await cluster.SettleAsync(cancellation);
+        var (strategy, copyMs, answerMs, startMs) = await MeasureStockAsync();
+        Say($"{mib} MiB: loading Redoubt, {Plural.Of(copies, "copy", "copies")}");
+        await using var cluster = await StartRedoubtAsync(Options with { Copies = copies }, cacheSizeMb: CacheMiB, hasGateway: true);
+        await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), Cancellation);
+        long bytes = await QueryAsync<long>(cluster, "SELECT pg_database_size('postgres')");
+        await cluster.SettleAsync(Cancellation);
 
-        options.Say($"{mib} MiB: {rounds} rounds of a branch through the API, one through the command, and a first answer");
+        Say($"{mib} MiB: {rounds} rounds of a branch through the API, one through the command, and a first answer");
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         List<double> api = [], command = [], answer = [];
 
         // Round 0 opens the connections to storage, and is not counted.
         for (int round = 0; round <= rounds; round++)
         {
-            int balance = await BenchSql.QueryAsync<int>(cluster.ConnectionString, Change, cancellation);
+            int balance = await QueryAsync<int>(cluster, Change);
             long began = Stopwatch.GetTimestamp();
             string uri = (await BranchBench.AskAsync(cluster, BranchVerb.Create, "api"))[0].Uri;
             api.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
 
             began = Stopwatch.GetTimestamp();
-            int seen = await BenchSql.QueryAsync<int>(LocalDatabase.Parse(uri).ToString(), Query, cancellation);
+            int seen = await QueryAsync<int>(LocalDatabase.Parse(uri).ToString(), Query);
             answer.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
-            if (seen != balance)
-            {
-                throw new CliException($"A new branch answered {seen} where its parent has {balance}; report this as a bug.");
-            }
-
+            Require(seen == balance, $"A new branch answered {seen} where its parent has {balance}");
             _ = await BranchBench.AskAsync(cluster, BranchVerb.Delete, "api");
-            command.Add(await RunCommandAsync(cluster, cancellation));
+            command.Add(1000 * (await CommandAsync(cluster, ["branch", "create", "command"])).Seconds);
             _ = await BranchBench.AskAsync(cluster, BranchVerb.Delete, "command");
         }
 
-        string peer = $"CREATE DATABASE … TEMPLATE, {strategy}, stock {options.Postgres}";
+        string peer = $"CREATE DATABASE … TEMPLATE, {strategy}, stock {Options.Postgres}";
         Add("creation through the API", api[1..], copyMs);
         Add("creation through the command", command[1..], copyMs);
         Add("first answer", answer[1..], answerMs);
         Add("creation and first answer", [.. api.Zip(answer, (made, answered) => made + answered).Skip(1)], copyMs + answerMs);
-        report.Add(
+        Report.Add(
             $"{mib} MiB, first answer against a server's start, p50", "ms", LatencyFigures.Of(answer[1..]).MedianMs, startMs,
-            $"start of stock {options.Postgres}");
-        report.Notes.Add($"{mib} MiB: the database has {bytes >> 20} MiB. The cluster's first branch took {api[0]:0} ms, "
+            $"start of stock {Options.Postgres}");
+        Report.Notes.Add($"{mib} MiB: the database has {bytes >> 20} MiB. The cluster's first branch took {api[0]:0} ms, "
             + $"and its first answer {answer[0]:0} ms.");
 
         void Add(string name, List<double> ms, double peerMs)
         {
             var figures = LatencyFigures.Of(ms);
-            report.Add($"{mib} MiB, {name}, p50", "ms", figures.MedianMs, peerMs, peer);
-            report.Add($"{mib} MiB, {name}, max", "ms", figures.LongestMs);
+            Report.Add($"{mib} MiB, {name}, p50", "ms", figures.MedianMs, peerMs, peer);
+            Report.Add($"{mib} MiB, {name}, max", "ms", figures.LongestMs);
         }
-    }
-
-    private static async Task<double> RunCommandAsync(BenchCluster cluster, CancellationToken cancellation)
-    {
-        string[] arguments = [RepositoryLayout.CommandLine, "branch", "create", "command", "--dir", cluster.Paths.Folder];
-        long began = Stopwatch.GetTimestamp();
-        var run = await Tool.RunAsync(RepositoryLayout.DotnetHost, arguments, cancellation: cancellation);
-        return run.ExitCode == 0 ? Stopwatch.GetElapsedTime(began).TotalMilliseconds : throw new CliException(run.LastLine);
     }
 
     private int CopiesThatFit()
     {
         long freeMiB = NativeFile.Room(RepositoryLayout.Home).Free >> 20;
-        return ((int[])[given.Copies, 3, 1]).Where(copies => copies <= given.Copies)
+        return ((int[])[Options.Copies, 3, 1]).Where(copies => copies <= Options.Copies)
             .FirstOrDefault(copies => ((long)mib * ((copies * DiskPerCopy) + 1)) + (3 * CacheMiB) < freeMiB) is > 0 and var fitting
             ? fitting
             : throw new CliException($"{mib} MiB do not fit the {freeMiB} MiB that are free in {RepositoryLayout.Home}; lower --mb.");
@@ -106,31 +90,31 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
     /// The faster of PostgreSQL's two strategies, its time, and the time to the copy's first answer. Then the median time from the server's
     /// start to its first answer.
     /// </returns>
-    private async Task<(string Strategy, double CopyMs, double AnswerMs, double StartMs)> MeasureStockAsync(CancellationToken cancellation)
+    private async Task<(string Strategy, double CopyMs, double AnswerMs, double StartMs)> MeasureStockAsync()
     {
-        _options.Say($"{mib} MiB: loading stock PostgreSQL, and copying the database with each strategy");
-        await using var stock = await StockCluster.StartAsync(_options, cancellation);
-        await new PgBench(stock.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), cancellation);
+        Say($"{mib} MiB: loading stock PostgreSQL, and copying the database with each strategy");
+        await using var stock = await StartStockAsync();
+        await new PgBench(stock.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), Cancellation);
         string other = In("template1");
         List<(string Strategy, double CopyMs, double AnswerMs)> copies = [];
         foreach (string strategy in Strategies)
         {
-            await BenchSql.ExecuteAsync(other, "CHECKPOINT", cancellation);
+            await ExecuteAsync(other, "CHECKPOINT");
             var clock = Stopwatch.StartNew();
-            await BenchSql.ExecuteAsync(other, $"CREATE DATABASE copy TEMPLATE postgres STRATEGY {strategy}", cancellation);
+            await ExecuteAsync(other, $"CREATE DATABASE copy TEMPLATE postgres STRATEGY {strategy}");
             double copyMs = clock.Elapsed.TotalMilliseconds;
-            _ = await BenchSql.QueryAsync<int>(In("copy"), Query, cancellation);
+            _ = await QueryAsync<int>(In("copy"), Query);
             copies.Add((strategy, copyMs, clock.Elapsed.TotalMilliseconds - copyMs));
-            await BenchSql.ExecuteAsync(other, "DROP DATABASE copy WITH (FORCE)", cancellation);
+            await ExecuteAsync(other, "DROP DATABASE copy WITH (FORCE)");
         }
 
         List<double> starts = [];
         for (int round = 0; round < rounds; round++)
         {
-            await stock.Primary.StopAsync(fast: true, cancellation);
+            await stock.Primary.StopAsync(fast: true, Cancellation);
             long began = Stopwatch.GetTimestamp();
-            await stock.StartPrimaryAsync(cancellation, waitForConnections: false);
-            await BenchSql.UntilDoneAsync(stock.ConnectionString, Query, TimeSpan.FromMinutes(1), cancellation);
+            await stock.StartPrimaryAsync(Cancellation, waitForConnections: false);
+            await UntilDoneAsync(stock, Query, TimeSpan.FromMinutes(1));
             starts.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
 

@@ -1,47 +1,60 @@
+using Redoubt.CommandLine;
+using Redoubt.Local;
+
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>What an empty or too small cache costs. The baseline is the same cluster with the pages on the compute's disk.</summary>
-internal static class ColdBench
+internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buffers", "32MB").With("autovacuum", "off"))
 {
     /// <summary>What every row is compared with.</summary>
     public const string Peer = "the same cluster, warm";
-
-    /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Scan, Random, Warm];
 
     private const string Scan = "scan";
     private const string Random = "random";
     private const string Warm = "warm";
 
-    /// <param name="options">The table has the first size.</param>
-    /// <param name="only">One of <see cref="Parts"/>; null: all.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="CliException">The cluster does not verify after a part.</exception>
-    public static async Task<BenchReport> RunAsync(BenchOptions options, string? only, CancellationToken cancellation)
-    {
-        options = options with
-        {
-            Settings = new Dictionary<string, string>(options.Settings) { ["shared_buffers"] = "32MB", ["autovacuum"] = "off" },
-        };
-        var report = new BenchReport("cold");
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation);
-        var accounts = new AccountsTable(cluster, options.Say);
+    private static readonly NumberOption Seconds = NumberOption.Seconds(5);
 
-        // Random reads come last: they limit the cache, and may need another table.
-        (string Name, Func<Task> Run)[] parts =
-        [
-            (Scan, () => new ColdScan(cluster, accounts, options).RunAsync(report, cancellation)),
-            (Warm, () => new TimeToWarm(cluster, accounts, options).RunAsync(report, cancellation)),
-            (Random, () => new RandomReads(cluster, accounts, options).RunAsync(report, cancellation)),
-        ];
-        foreach (var (name, run) in parts.Where(part => only is null || part.Name == only))
+    private static readonly ChoiceOption Part = ChoiceOption.OnePart(
+        [Scan, Random, Warm],
+        "scan: a sequential scan with an empty cache; random: reads by primary key that mostly miss the cache; "
+            + "warm: the time until a new compute has 80% of its warm throughput.");
+
+    public static NumberOption Size { get; } = NumberOption.MiB("--mb", "Size of the table, and of the working set, in MiB.", 512);
+
+    public static Benchmark Declaration => new("cold", run => new ColdBench(run).RunAsync())
+    {
+        Summary = "Measure a scan, random reads and the time to warm with a cold cache, against the same cluster with a warm one.",
+        Example = "--mb 512 --part scan",
+        Options = [Seconds, Size, Part],
+    };
+
+    /// <exception cref="CliException">The cluster does not verify after a part.</exception>
+    public async Task RunAsync()
+    {
+        if (Run.Parts is [Scan] && Run.IsGiven(Seconds))
         {
-            await run();
-            options.Say($"{name}: verifying the cluster");
-            await cluster.VerifyAsync(options.Say, cancellation);
+            throw new CliException(
+                "A scan takes as long as it takes; leave out --seconds, and set its size with --mb.", CliException.WrongUsage);
         }
 
-        report.Notes.Add("Shared buffers are 32 MB on both sides. The cluster verified clean after each part.");
-        return report;
+        await using var cluster = await StartRedoubtAsync();
+        var accounts = new AccountsTable(cluster, Say);
+
+        // Random reads come last: they limit the cache, and may need another table.
+        await RunPartAsync(Scan, new ColdScan(Run, cluster, accounts).RunAsync);
+        await RunPartAsync(Warm, new TimeToWarm(Run, cluster, accounts).RunAsync);
+        await RunPartAsync(Random, new RandomReads(Run, cluster, accounts).RunAsync);
+        Report.Notes.Add("Shared buffers are 32 MB on both sides. The cluster verified clean after each part.");
+
+        async Task RunPartAsync(string name, Func<Task> measure)
+        {
+            if (Has(name))
+            {
+                await measure();
+                Say($"{name}: verifying the cluster");
+                await cluster.VerifyAsync(Say, Cancellation);
+            }
+        }
     }
 }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>How long a compute with a wiped disk takes to reach its earlier throughput, with self-warming and without.</summary>
-internal sealed class TimeToWarm(BenchCluster cluster, AccountsTable accounts, BenchOptions options)
+internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTable accounts) : Measurement(run)
 {
     private const double WarmShare = 0.8;
     private const int MostStaySeconds = 3;
@@ -14,51 +14,51 @@ internal sealed class TimeToWarm(BenchCluster cluster, AccountsTable accounts, B
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(200);
 
     /// <summary>So much of the table is about <c>--mb</c> together with its part of the index.</summary>
-    private int Scale => Math.Clamp((int)Math.Round(options.MiB[0] / MiBOfScale), 1, accounts.Scale);
+    private int Scale => Math.Clamp((int)Math.Round(Value(ColdBench.Size) / MiBOfScale), 1, accounts.Scale);
 
-    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await accounts.EnsureAsync(options.MiB[0], fillFactor: 100, cancellation);
-        options.Say("warm: with the working set cached");
+        await accounts.EnsureAsync(Value(ColdBench.Size), fillFactor: 100, Cancellation);
+        Say("warm: with the working set cached");
         cluster.SetSelfWarming(true);
-        await cluster.RestartComputeAsync(cancellation, wipe: true);
-        await accounts.PrewarmAsync(Scale, cancellation);
-        double warm = (await ReadTurn.RunAsync(cluster, ReadTurn.Clients, Scale, options.Seconds, evictedFirst: 0, cancellation)).Tps;
-        await UntilListIsSavedAsync(cancellation);
+        await cluster.RestartComputeAsync(Cancellation, wipe: true);
+        await accounts.PrewarmAsync(Scale, Cancellation);
+        double warm = (await ReadTurn.RunAsync(cluster, ReadTurn.Clients, Scale, Options.Seconds, evictedFirst: 0, Cancellation)).Tps;
+        await UntilListIsSavedAsync();
 
-        await MeasureAsync(report, "time to warm", warm, cancellation);
+        await MeasureAsync("time to warm", warm);
         cluster.SetSelfWarming(false);
-        await MeasureAsync(report, "time to warm without self-warming", warm, cancellation);
-        report.Notes.Add(
+        await MeasureAsync("time to warm without self-warming", warm);
+        Report.Notes.Add(
             $"Time to warm runs from the first answer until {ReadTurn.Clients} clients on {(int)(Scale * MiBOfScale)} MiB "
             + $"of table and index reach {(int)(WarmShare * 100)}% of their warm throughput and stay there.");
     }
 
     /// <summary>A compute that has run for long has saved its working set. No further save comes if the last one has all of it.</summary>
-    private async Task UntilListIsSavedAsync(CancellationToken cancellation)
+    private async Task UntilListIsSavedAsync()
     {
-        async Task<double?> SavesAsync() => MetricsText.Sum(await cluster.MetricsAsync(cancellation), "redoubt_working_set_saves_total");
+        async Task<double?> SavesAsync() => MetricsText.Sum(await cluster.MetricsAsync(Cancellation), "redoubt_working_set_saves_total");
         double? before = await SavesAsync();
         for (var clock = Stopwatch.StartNew(); before is not null && clock.Elapsed < SaveDeadline && await SavesAsync() == before;)
         {
-            await Task.Delay(PollEvery, cancellation);
+            await Task.Delay(PollEvery, Cancellation);
         }
     }
 
-    private async Task MeasureAsync(BenchReport report, string row, double warmTps, CancellationToken cancellation)
+    private async Task MeasureAsync(string row, double warmTps)
     {
-        options.Say($"warm: {row}");
+        Say($"warm: {row}");
         await cluster.WipeAsync("compute");
         var clock = Stopwatch.StartNew();
-        await BenchSql.UntilDoneAsync(cluster.ConnectionString, "SELECT 1", StartDeadline, cancellation);
+        await UntilDoneAsync(cluster, "SELECT 1", StartDeadline);
         double start = clock.Elapsed.TotalSeconds, lastTps = 0;
         clock.Restart();
 
-        int limit = LimitInMeasurements * options.Seconds;
-        var curve = new WarmingCurve(WarmShare * warmTps, Math.Min(options.Seconds, MostStaySeconds));
+        int limit = LimitInMeasurements * Options.Seconds;
+        var curve = new WarmingCurve(WarmShare * warmTps, Math.Min(Options.Seconds, MostStaySeconds));
         using (var run = new PgBench(cluster.ConnectionString).StartReading(ReadTurn.Clients, limit, Scale))
         {
-            await foreach (var progress in run.ProgressAsync(cancellation))
+            await foreach (var progress in run.ProgressAsync(Cancellation))
             {
                 curve.Add(clock.Elapsed.TotalSeconds, lastTps = progress.Tps);
                 if (curve.WarmAt is not null)
@@ -68,17 +68,17 @@ internal sealed class TimeToWarm(BenchCluster cluster, AccountsTable accounts, B
             }
         }
 
-        var pages = await cluster.PagesAsync(cancellation);
-        report.Rows.Add(new BenchReport.Row(row, "s", curve.WarmAt is { } at ? Math.Round(at, 1) : null, null, null, null));
-        report.AddPart(row, "from the wipe to the first answer", "s", start, null);
-        report.AddPart(row, "throughput in the first second", "tps", curve.FirstTps, warmTps, ColdBench.Peer);
-        report.AddPart(row, "throughput in the last second", "tps", lastTps, warmTps, ColdBench.Peer);
-        report.AddPart(row, "pages from storage", "pages", pages.Fetched, null);
-        report.AddPart(row, "pages from self-warming", "pages", pages.Warmed, null);
-        report.AddPart(row, "misses", "pages", pages.Misses, null);
+        var pages = await cluster.PagesAsync(Cancellation);
+        Report.Rows.Add(new BenchReport.Row(row, "s", curve.WarmAt is { } at ? Math.Round(at, 1) : null, null, null, null));
+        Report.AddPart(row, "from the wipe to the first answer", "s", start, null);
+        Report.AddPart(row, "throughput in the first second", "tps", curve.FirstTps, warmTps, ColdBench.Peer);
+        Report.AddPart(row, "throughput in the last second", "tps", lastTps, warmTps, ColdBench.Peer);
+        Report.AddPart(row, "pages from storage", "pages", pages.Fetched, null);
+        Report.AddPart(row, "pages from self-warming", "pages", pages.Warmed, null);
+        Report.AddPart(row, "misses", "pages", pages.Misses, null);
         if (curve.WarmAt is null)
         {
-            report.Notes.Add($"The {row} is more than {limit} s; a larger --seconds waits longer.");
+            Report.Notes.Add($"The {row} is more than {limit} s; a larger --seconds waits longer.");
         }
     }
 }

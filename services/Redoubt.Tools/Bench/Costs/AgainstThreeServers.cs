@@ -3,11 +3,10 @@ using Redoubt.Tools.Bench.Disks;
 namespace Redoubt.Tools.Bench.Costs;
 
 /// <summary>Measures Redoubt as <c>up</c> makes it, and three stock servers. One side is gone before the other starts.</summary>
-internal static class AgainstThreeServers
+internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
 {
     /// <summary>The options of each side. Every server has a disk of its own.</summary>
-    /// <param name="options">What the user has asked for.</param>
-    /// <param name="memory">Sets <c>shared_buffers</c>; null: the options do.</param>
+    /// <remarks>A memory budget overrides the <c>shared_buffers</c> of the options.</remarks>
     public static (BenchOptions Redoubt, BenchOptions Stock) SidesOf(BenchOptions options, MemoryBudget? memory)
     {
         ServerDisks.RequireRoot();
@@ -19,25 +18,22 @@ internal static class AgainstThreeServers
         static BenchOptions WithBuffers(BenchOptions side, int? mib) => mib is null ? side : side.With("shared_buffers", $"{mib}MB");
     }
 
-    /// <param name="options">What the user has asked for.</param>
     /// <param name="memory">Of each server; null: any amount.</param>
     /// <param name="measure">Gets a side that is new and empty.</param>
-    /// <param name="cancellation">Stops the run.</param>
-    public static async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(
-        BenchOptions options, MemoryBudget? memory, Func<IBenchSide, Task<T>> measure, CancellationToken cancellation)
+    public async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(MemoryBudget? memory, Func<IBenchSide, Task<T>> measure)
     {
-        var sides = SidesOf(options, memory);
-        var (ours, theirs) = await options.InTurnAsync(
+        var sides = SidesOf(Options, memory);
+        var (ours, theirs) = await Run.InTurnAsync(
             async () =>
             {
-                options.Say("starting Redoubt");
-                await using var redoubt = await BenchCluster.StartAsync(sides.Redoubt, cancellation);
+                Say("starting Redoubt");
+                await using var redoubt = await StartRedoubtAsync(sides.Redoubt);
                 return await WithinMemoryAsync(redoubt);
             },
             async () =>
             {
-                await using var stock = await StockCluster.StartAsync(sides.Stock, cancellation);
-                await stock.AddStandbysAsync(cancellation);
+                await using var stock = await StartStockAsync(sides.Stock);
+                await stock.AddStandbysAsync(Cancellation);
                 return await WithinMemoryAsync(stock);
             });
         return (ours, theirs, sides.Stock.Peer);

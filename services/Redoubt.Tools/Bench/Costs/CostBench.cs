@@ -1,39 +1,50 @@
+using Redoubt.Tools.Bench.Disks;
+
 namespace Redoubt.Tools.Bench.Costs;
 
 /// <summary>What an idle second, a loaded MB and a transaction take of all servers together.</summary>
-internal sealed class CostBench(BenchOptions options, int megabytes, int rate, CancellationToken cancellation)
+internal sealed class CostBench(BenchRun run) : Measurement(run)
 {
     private const int Clients = 8;
 
-    private TimeSpan Rest => TimeSpan.FromSeconds(options.Seconds / 4.0);
+    private static readonly NumberOption Size = new("--mb", "Data size in MB.", 535, DiskOptions.MostMb);
+    private static readonly NumberOption Rate = new("--rate", "Transactions per second.", 80, Most: 100_000);
 
-    public async Task<BenchReport> RunAsync()
+    public static Benchmark Declaration => new("cost", run => new CostBench(run).RunAsync())
+    {
+        Summary = "Measure CPU, memory, writes and traffic against three servers. Needs root and sysbench.",
+        Example = "--copies 3",
+        Options = [NumberOption.Seconds(240), Size, Rate],
+        Repetitions = 1,
+    };
+
+    private TimeSpan Rest => TimeSpan.FromSeconds(Options.Seconds / 4.0);
+
+    public async Task RunAsync()
     {
         _ = Programs.Require("sysbench");
-        var (ours, theirs, peer) = await AgainstThreeServers.MeasureAsync(options, memory: null, MeasureAsync, cancellation);
-        var report = new BenchReport("cost");
-        report.Add("idle, memory", "MiB", ours[0].MemoryMiB, theirs[0].MemoryMiB, peer);
+        var (ours, theirs, peer) = await new AgainstThreeServers(Run).MeasureAsync(memory: null, MeasureAsync);
+        Report.Add("idle, memory", "MiB", ours[0].MemoryMiB, theirs[0].MemoryMiB, peer);
         foreach (var (name, our, their) in ((string[])["an idle second", "a loaded MB", "a transaction"]).Zip(ours, theirs))
         {
-            WorkCost.Report(report, name, our, their, peer);
+            WorkCost.Report(Report, name, our, their, peer);
         }
 
-        report.Notes.Add($"sysbench's oltp_write_only over {ours[1].Units:0} MB, at {rate} a second for {options.Seconds} s between two "
-            + "checkpoints. Clients and their traffic are not counted.");
-        return report;
+        Report.Notes.Add($"sysbench's oltp_write_only over {ours[1].Units:0} MB, at {Value(Rate)} a second for {Options.Seconds} s "
+            + "between two checkpoints. Clients and their traffic are not counted.");
     }
 
     private async Task<WorkCost[]> MeasureAsync(IBenchSide side)
     {
-        var sysbench = new Sysbench(side.ConnectionString, Sysbench.WriteOnly, megabytes, cancellation);
-        options.Say("resting");
-        await side.SettleAsync(cancellation);
+        var sysbench = new Sysbench(side.ConnectionString, Sysbench.WriteOnly, Value(Size), Cancellation);
+        Say("resting");
+        await side.SettleAsync(Cancellation);
         await RestAsync();
         return
         [
-            await WorkCost.OfAsync(side, RestAsync, cancellation),
+            await WorkCost.OfAsync(side, RestAsync, Cancellation),
             await SettledAsync("loading", sysbench.LoadAsync),
-            await SettledAsync("writing", async () => (await sysbench.RunAsync(Clients, options.Seconds, rate)).Transactions),
+            await SettledAsync("writing", async () => (await sysbench.RunAsync(Clients, Options.Seconds, Value(Rate))).Transactions),
         ];
 
         // What a side puts off belongs to the work that caused it.
@@ -41,18 +52,18 @@ internal sealed class CostBench(BenchOptions options, int megabytes, int rate, C
             side,
             async () =>
             {
-                options.Say(step);
+                Say(step);
                 double units = await work();
-                await side.SettleAsync(cancellation);
+                await side.SettleAsync(Cancellation);
                 await RestAsync();
                 return units;
             },
-            cancellation);
+            Cancellation);
     }
 
     private async Task<double> RestAsync()
     {
-        await Task.Delay(Rest, cancellation);
+        await Task.Delay(Rest, Cancellation);
         CommitTurn.FlushDisks();
         return Rest.TotalSeconds;
     }

@@ -4,11 +4,8 @@ using Redoubt.Local.Clusters;
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>What the gateway and sleep cost, against stock PostgreSQL, PgBouncer, and a client without the gateway.</summary>
-internal static class GatewayBench
+internal sealed class GatewayBench(BenchRun run) : Measurement(run)
 {
-    /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Wake, Idle, Throughput, Connections, Pool, State, Reads, Switchover];
-
     private const string Wake = "wake";
     private const string Idle = "idle";
     private const string Throughput = "throughput";
@@ -18,36 +15,59 @@ internal static class GatewayBench
     private const string Reads = "reads";
     private const string Switchover = "switchover";
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, GatewayBenchOptions own, CancellationToken cancellation)
+    private static readonly NumberOption Wakes = new(
+        "--wakes", "Number of wakes of each kind. A new agent and a switchover are measured a quarter as often.", 20, Most: 1000,
+        Parts: [Wake, Switchover]);
+
+    private static readonly NumberOption ConnectionCount = new(
+        "--connections",
+        "Number of idle connections, without TLS and then with it. In the part pool, a fifth of them are active.",
+        10_000,
+        Most: 20_000,
+        Parts: [Connections, Pool]);
+
+    private static readonly ChoiceOption Part = ChoiceOption.OnePart(
+        [Wake, Idle, Throughput, Connections, Pool, State, Reads, Switchover],
+        "wake: the time to the first answer; idle: memory and CPU time while the database sleeps; "
+            + "throughput: pgbench -S; connections: memory per idle connection; pool: many clients on 20 backends; "
+            + "state: pooled clients with 1,000 prepared statements, or with a schema each; "
+            + "reads: reads on a replica at 500 writes a second; switchover: a client's longest pause.");
+
+    public static Benchmark Declaration => new("gateway", run => new GatewayBench(run).RunAsync())
     {
-        var report = new BenchReport("gateway");
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, hasGateway: true);
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, WakeBench.Table, cancellation);
+        Summary = "Measure the time to wake and the cost of sleep, and the gateway's throughput and memory against PgBouncer.",
+        Example = "--part wake",
+        Options = [NumberOption.Seconds(3, Idle, Throughput, Pool, State, Reads), Wakes, ConnectionCount, Part],
+    };
+
+    public async Task RunAsync()
+    {
+        await using var cluster = await StartRedoubtAsync(hasGateway: true);
+        await ExecuteAsync(cluster, WakeBench.Table);
+        int connections = Value(ConnectionCount), slowRounds = Math.Max(1, Value(Wakes) / 4);
 
         // The switchover comes last: it gives the primary another name.
-        (string Name, Func<Task> Run)[] parts =
+        (string Name, Func<Task> RunAsync)[] parts =
         [
-            (Wake, () => new WakeBench(cluster, options, own).RunAsync(report, cancellation)),
-            (Idle, () => IdleCost.RunAsync(report, cluster, options, cancellation)),
-            (Throughput, () => ProxyThroughput.RunAsync(report, cluster, options, cancellation)),
-            (Connections, () => IdleConnections.RunAsync(report, cluster, options, own.Connections, cancellation)),
-            (Pool, () => new PoolBench(cluster, options, own.Connections).RunAsync(report, cancellation)),
-            (State, () => new SessionStateBench(cluster, options).RunAsync(report, cancellation)),
-            (Reads, () => new ReplicaReadsBench(cluster, options).RunAsync(report, cancellation)),
-            (Switchover, () => SwitchoverPause.RunAsync(report, cluster, options, own.SlowRounds, cancellation)),
+            (Wake, new WakeBench(Run, cluster, Value(Wakes), slowRounds).RunAsync),
+            (Idle, new IdleCost(Run, cluster).RunAsync),
+            (Throughput, new ProxyThroughput(Run, cluster).RunAsync),
+            (Connections, new IdleConnections(Run, cluster, connections).RunAsync),
+            (Pool, new PoolBench(Run, cluster, connections).RunAsync),
+            (State, new SessionStateBench(Run, cluster).RunAsync),
+            (Reads, new ReplicaReadsBench(Run, cluster).RunAsync),
+            (Switchover, new SwitchoverPause(Run, cluster, slowRounds).RunAsync),
         ];
-        foreach (var (_, run) in parts.Where(part => own.Part is null || part.Name == own.Part))
+        foreach (var part in parts.Where(part => Has(part.Name)))
         {
             await cluster.Supervisor.WakeAsync();
-            await run();
+            await part.RunAsync();
         }
 
-        if (own.Part is null or Throughput or Connections or Pool && PgBouncer.Program is null)
+        if (Has(Throughput, Connections, Pool) && PgBouncer.Program is null)
         {
-            report.Notes.Add("PgBouncer is missing, so throughput and memory have no baseline; install it: apt-get install pgbouncer");
+            Report.Notes.Add("PgBouncer is missing, so throughput and memory have no baseline; install it: apt-get install pgbouncer");
         }
-
-        return report;
     }
 
     /// <summary>The port on which the cluster's gateway takes clients.</summary>

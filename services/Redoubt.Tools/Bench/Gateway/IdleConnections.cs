@@ -1,30 +1,29 @@
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>The resident memory that a client costs who has logged in and sends nothing, in the gateway and in PgBouncer.</summary>
-internal static class IdleConnections
+internal sealed class IdleConnections(BenchRun run, BenchCluster cluster, int count) : Measurement(run)
 {
-    public static async Task RunAsync(
-        BenchReport report, BenchCluster cluster, BenchOptions options, int count, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        foreach (bool usesTls in options.WithoutTls ? [false] : new[] { false, true })
+        foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
         {
-            options.Say($"connections: opening {count}{(usesTls ? " with TLS" : "")}");
+            Say($"connections: opening {count}{(usesTls ? " with TLS" : "")}");
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls);
-            int pid = await GatewayBench.RestartAsync(cluster, usesTls, cancellation);
-            double own = await MeasureAsync(gateway, pid, count, cancellation);
+            int pid = await GatewayBench.RestartAsync(cluster, usesTls, Cancellation);
+            double own = await MeasureAsync(gateway, pid);
 
-            await using var bouncer = await PgBouncer.StartAsync(cluster, usesTls, cancellation);
+            await using var bouncer = await PgBouncer.StartAsync(cluster, usesTls, Cancellation);
             double? peer = bouncer is null ? null
-                : await MeasureAsync(GatewayBench.ConnectionString(bouncer.Port, usesTls), bouncer.Pid, count, cancellation);
+                : await MeasureAsync(GatewayBench.ConnectionString(bouncer.Port, usesTls), bouncer.Pid);
             string name = $"memory per idle connection{(usesTls ? ", TLS" : "")}";
-            report.Add(name, "KiB", own, peer, bouncer is null ? null : PgBouncer.Name, label: $"{name} ({count} of them)");
+            Report.Add(name, "KiB", own, peer, bouncer is null ? null : PgBouncer.Name, label: $"{name} ({count} of them)");
         }
     }
 
     /// <returns>KiB for each connection.</returns>
-    private static async Task<double> MeasureAsync(string connectionString, int pid, int count, CancellationToken cancellation)
+    private async Task<double> MeasureAsync(string connectionString, int pid)
     {
         await using var clients = new IdleClients(connectionString);
-        return await clients.OpenAsync(pid, count, sql: null, cancellation);
+        return await clients.OpenAsync(pid, count, sql: null, Cancellation);
     }
 }

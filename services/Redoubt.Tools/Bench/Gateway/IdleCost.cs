@@ -7,7 +7,7 @@ using Redoubt.Tools.Bench.Usage;
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>The memory and the CPU time of a cluster that sleeps.</summary>
-internal static partial class IdleCost
+internal sealed partial class IdleCost(BenchRun run, BenchCluster cluster) : Measurement(run)
 {
     /// <summary>The measurement lasts so many times <c>--seconds</c>: by default one poll of a peer.</summary>
     private const int Periods = 40;
@@ -15,29 +15,29 @@ internal static partial class IdleCost
     /// <summary>Storage moves its horizon a minute after the writer has left, and then collects and flushes once.</summary>
     private const int SettleSeconds = 140;
 
-    public static async Task RunAsync(BenchReport report, BenchCluster cluster, BenchOptions options, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        options.Say($"idle: sleeping for {SettleSeconds + (Periods * options.Seconds)} s");
+        Say($"idle: sleeping for {SettleSeconds + (Periods * Options.Seconds)} s");
         await cluster.Supervisor.SleepAsync();
         var processes = (await cluster.StatusAsync()).Processes;
         double StorageSeconds() => processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => CpuSeconds(p.Pid!.Value));
         double atSleep = StorageSeconds();
-        await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), cancellation);
-        report.Add($"CPU time of storage in the first {SettleSeconds} s, all copies", "ms", (StorageSeconds() - atSleep) * 1000);
+        await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), Cancellation);
+        Report.Add($"CPU time of storage in the first {SettleSeconds} s, all copies", "ms", (StorageSeconds() - atSleep) * 1000);
 
         double[] before = [.. processes.Select(p => CpuSeconds(p.Pid!.Value))];
         var clock = Stopwatch.StartNew();
-        await Task.Delay(TimeSpan.FromSeconds(Periods * options.Seconds), cancellation);
+        await Task.Delay(TimeSpan.FromSeconds(Periods * Options.Seconds), Cancellation);
         var used = processes.Select((p, i) => (p.Role, Seconds: CpuSeconds(p.Pid!.Value) - before[i])).ToList();
         double PerMinute(string role) => used.Where(p => p.Role == role).Sum(p => p.Seconds) * 1000 / clock.Elapsed.TotalMinutes;
 
-        report.Add("resident memory of the sleeping compute", "MiB", ProcFile.MemoryMiB(processes[0].Pid, "VmRSS"));
-        report.Add("CPU time of idle storage, all copies", "ms/min", PerMinute(ProcessRoles.Storage));
-        report.Add("CPU time of the sleeping compute", "ms/min", PerMinute(ProcessRoles.Primary));
-        report.Add("CPU time of the idle gateway", "ms/min", PerMinute(ProcessRoles.Gateway));
+        Report.Add("resident memory of the sleeping compute", "MiB", ProcFile.MemoryMiB(processes[0].Pid, "VmRSS"));
+        Report.Add("CPU time of idle storage, all copies", "ms/min", PerMinute(ProcessRoles.Storage));
+        Report.Add("CPU time of the sleeping compute", "ms/min", PerMinute(ProcessRoles.Primary));
+        Report.Add("CPU time of the idle gateway", "ms/min", PerMinute(ProcessRoles.Gateway));
         if ((await cluster.StatusAsync()).Processes[0].SleepingMs is not { } slept || slept < clock.ElapsedMilliseconds)
         {
-            report.Notes.Add("The database woke during the idle measurement, so its figures are too high.");
+            Report.Notes.Add("The database woke during the idle measurement, so its figures are too high.");
         }
     }
 

@@ -1,12 +1,10 @@
-using System.Diagnostics;
 using Redoubt.Control.Gateway;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>Reads through the gateway beside a steady stream of commits: with <c>--reads auto</c>, and all on the primary.</summary>
-internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions options)
+internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Measurement(run)
 {
     private const int WritesPerSecond = 500;
     private const int ReadsPerSecond = 500;
@@ -16,39 +14,36 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
     private const string Baseline = "the gateway with --reads primary";
     private static readonly TimeSpan LinkTimeout = TimeSpan.FromMinutes(1);
 
-    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, cancellation);
+        await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
 
         // The primary has the rows in its buffers, so the replica gets them too.
         string replica = await cluster.AddReplicaAsync();
-        await BenchSql.ExecuteAsync(replica, "SELECT sum(abalance) FROM pgbench_accounts", cancellation);
-        var rounds = new List<(Figures Auto, Figures Primary)>();
-        for (int round = 0; round < Rounds; round++)
-        {
-            options.Say($"reads: round {round + 1} of {Rounds}");
-            rounds.Add(await (options with { Round = round }).InTurnAsync(
-                () => MeasureAsync(GatewayReads.Auto, cancellation), () => MeasureAsync(GatewayReads.Primary, cancellation)));
-        }
-
-        await SetAsync(GatewayReads.Primary, cancellation);
+        await ExecuteAsync(replica, "SELECT sum(abalance) FROM pgbench_accounts");
+        List<(Figures Auto, Figures Primary)> rounds = await Turns.AlternateAsync(
+            Rounds,
+            () => MeasureAsync(GatewayReads.Auto),
+            () => MeasureAsync(GatewayReads.Primary),
+            announce: round => Say($"reads: round {round + 1} of {Rounds}"));
+        await SetAsync(GatewayReads.Primary);
         await cluster.RemoveReplicasAsync();
-        report.Add("reads on the replica", "%", 100.0 * rounds.Sum(r => r.Auto.OnReplica) / rounds.Sum(r => r.Auto.Reads));
-        report.Add("read, p50", "ms", rounds.Select(r => (r.Auto.Latencies.MedianMs, r.Primary.Latencies.MedianMs)), Baseline);
-        report.Add("read, p99", "ms", rounds.Select(r => (r.Auto.Latencies.P99Ms, r.Primary.Latencies.P99Ms)), Baseline);
-        report.Add("writes beside the reads", "tps", rounds.Select(r => (r.Auto.WriteRate, r.Primary.WriteRate)), Baseline);
+        Report.Add("reads on the replica", "%", 100.0 * rounds.Sum(r => r.Auto.OnReplica) / rounds.Sum(r => r.Auto.Reads));
+        Report.Add("read, p50", "ms", rounds.Select(r => (r.Auto.Latencies.MedianMs, r.Primary.Latencies.MedianMs)), Baseline);
+        Report.Add("read, p99", "ms", rounds.Select(r => (r.Auto.Latencies.P99Ms, r.Primary.Latencies.P99Ms)), Baseline);
+        Report.Add("writes beside the reads", "tps", rounds.Select(r => (r.Auto.WriteRate, r.Primary.WriteRate)), Baseline);
     }
 
-    private async Task<Figures> MeasureAsync(GatewayReads mode, CancellationToken cancellation)
+    private async Task<Figures> MeasureAsync(GatewayReads mode)
     {
-        await SetAsync(mode, cancellation);
+        await SetAsync(mode);
         var before = await CountsAsync();
 
         // The writes last longer than the reads and their second of warm-up.
         var writing = new PgBench(cluster.ConnectionString)
-            .WriteRowsAsync(Clients, options.Seconds + 2, WritesPerSecond, scale: 1, cancellation);
-        var reading = new PgBench(GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls: !options.WithoutTls))
-            .RunAtRateAsync(Read, Clients, options.Seconds, ReadsPerSecond, cancellation);
+            .WriteRowsAsync(Clients, Options.Seconds + 2, WritesPerSecond, scale: 1, Cancellation);
+        var reading = new PgBench(GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls: !Options.WithoutTls))
+            .RunAtRateAsync(Read, Clients, Options.Seconds, ReadsPerSecond, Cancellation);
         await Task.WhenAll(writing, reading);
         var (whole, latencies) = await reading;
 
@@ -58,16 +53,12 @@ internal sealed class ReplicaReadsBench(BenchCluster cluster, BenchOptions optio
         return new Figures(reads, after.OnReplica - before.OnReplica, latencies, (await writing).Tps);
     }
 
-    private async Task SetAsync(GatewayReads mode, CancellationToken cancellation)
+    private async Task SetAsync(GatewayReads mode)
     {
         await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(GatewayBench.PortOf(cluster)) { Reads = mode });
-        for (var clock = Stopwatch.StartNew(); (await cluster.StatusAsync()).Reads is { Replicas: [] }; await Task.Delay(50, cancellation))
-        {
-            if (clock.Elapsed > LinkTimeout)
-            {
-                throw new CliException("The replica took no reads from the gateway within a minute; report this as a bug.");
-            }
-        }
+        await Polling.UntilAsync(
+            async () => (await cluster.StatusAsync()).Reads is not { Replicas: [] },
+            intervalMs: 50, LinkTimeout, "The replica took no reads from the gateway within a minute; report this as a bug.", Cancellation);
     }
 
     private async Task<(long OnReplica, long All)> CountsAsync() =>

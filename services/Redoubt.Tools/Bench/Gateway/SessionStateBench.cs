@@ -5,7 +5,7 @@ using Redoubt.Local.Clusters;
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>What handovers cost when sessions have much state, or different state.</summary>
-internal sealed class SessionStateBench(BenchCluster cluster, BenchOptions options)
+internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Measurement(run)
 {
     private const int Texts = 1500;
     private const int Many = 1000;
@@ -27,16 +27,16 @@ internal sealed class SessionStateBench(BenchCluster cluster, BenchOptions optio
 
     private readonly List<NpgsqlConnection> _clients = [];
 
-    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, Schema, cancellation);
+        await ExecuteAsync(cluster, Schema);
         var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
         try
         {
             await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = 1 });
-            await CompareStatementsAsync(report, cancellation);
+            await CompareStatementsAsync();
             await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = Backends });
-            await CompareTenantsAsync(report, cancellation);
+            await CompareTenantsAsync();
         }
         finally
         {
@@ -46,28 +46,28 @@ internal sealed class SessionStateBench(BenchCluster cluster, BenchOptions optio
         await cluster.Supervisor.SetGatewayAsync(plain);
     }
 
-    private static async Task<NpgsqlCommand> PrepareAsync(NpgsqlConnection client, string sql, CancellationToken cancellation)
+    private async Task<NpgsqlCommand> PrepareAsync(NpgsqlConnection client, string sql)
     {
         var command = new NpgsqlCommand(sql, client) { Parameters = { new NpgsqlParameter<int> { TypedValue = 1 } } };
-        await command.PrepareAsync(cancellation);
+        await command.PrepareAsync(Cancellation);
         return command;
     }
 
-    private static async Task<double> MedianMsAsync(List<NpgsqlCommand[]> clients, CancellationToken cancellation)
+    private async Task<double> MedianMsAsync(List<NpgsqlCommand[]> clients)
     {
         List<double> times = [];
         for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < 1;)
         {
             var statements = clients[times.Count % clients.Count];
             long began = Stopwatch.GetTimestamp();
-            await statements[Random.Shared.Next(statements.Length)].ExecuteScalarAsync(cancellation);
+            await statements[Random.Shared.Next(statements.Length)].ExecuteScalarAsync(Cancellation);
             times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
 
         return LatencyFigures.Of(times).MedianMs;
     }
 
-    private static async Task<double> RateAsync(NpgsqlCommand[] clients, CancellationToken cancellation)
+    private async Task<double> RateAsync(NpgsqlCommand[] clients)
     {
         int done = 0;
         var clock = Stopwatch.StartNew();
@@ -75,67 +75,59 @@ internal sealed class SessionStateBench(BenchCluster cluster, BenchOptions optio
         {
             for (; clock.Elapsed.TotalSeconds < 1; Interlocked.Increment(ref done))
             {
-                await statement.ExecuteScalarAsync(cancellation);
+                await statement.ExecuteScalarAsync(Cancellation);
             }
         }));
         return done / clock.Elapsed.TotalSeconds;
     }
 
-    private async Task CompareStatementsAsync(BenchReport report, CancellationToken cancellation)
+    private async Task CompareStatementsAsync()
     {
-        options.Say("state: preparing statements");
+        Say("state: preparing statements");
         List<NpgsqlCommand[]> many = [], few = [];
         for (int i = 0; i < 2 * ClientsInTurn; i++)
         {
-            var client = await OpenAsync(tenant: 0, cancellation);
+            var client = await OpenAsync(tenant: 0);
             List<NpgsqlCommand> statements = [];
             foreach (int text in Enumerable.Range(0, Texts).Shuffle().Take(i < ClientsInTurn ? Many : Few))
             {
-                statements.Add(await PrepareAsync(client, $"SELECT amount AS c{text} FROM account WHERE id = $1", cancellation));
+                statements.Add(await PrepareAsync(client, $"SELECT amount AS c{text} FROM account WHERE id = $1"));
             }
 
             (i < ClientsInTurn ? many : few).Add([.. statements]);
         }
 
-        var rounds = await AlternateAsync(() => MedianMsAsync(many, cancellation), () => MedianMsAsync(few, cancellation));
-        report.Add($"read with {Many} prepared statements, p50", "ms", rounds, $"the same with {Few}");
+        var rounds = await AlternateAsync(() => MedianMsAsync(many), () => MedianMsAsync(few));
+        Report.Add($"read with {Many} prepared statements, p50", "ms", rounds, $"the same with {Few}");
     }
 
-    private async Task CompareTenantsAsync(BenchReport report, CancellationToken cancellation)
+    private async Task CompareTenantsAsync()
     {
-        options.Say("state: opening the tenants' clients");
+        Say("state: opening the tenants' clients");
         List<NpgsqlConnection> clients = [];
         while (clients.Count < 2 * Tenants)
         {
-            clients.Add(await OpenAsync(clients.Count < Tenants ? clients.Count : 0, cancellation));
+            clients.Add(await OpenAsync(clients.Count < Tenants ? clients.Count : 0));
         }
 
         foreach (var (name, sql) in new[] { ("read", "SELECT amount FROM account WHERE id = $1"), ("PL/pgSQL call", "SELECT balance($1)") })
         {
-            var all = await Task.WhenAll(clients.Select(client => PrepareAsync(client, sql, cancellation)));
-            var rounds = await AlternateAsync(() => RateAsync(all[..Tenants], cancellation), () => RateAsync(all[Tenants..], cancellation));
-            report.Add($"{Tenants} tenants on {Backends} backends, {name}", "tps", rounds, "the same with one schema");
+            var all = await Task.WhenAll(clients.Select(client => PrepareAsync(client, sql)));
+            var rounds = await AlternateAsync(() => RateAsync(all[..Tenants]), () => RateAsync(all[Tenants..]));
+            Report.Add($"{Tenants} tenants on {Backends} backends, {name}", "tps", rounds, "the same with one schema");
         }
     }
 
     // The first round is the warm-up.
-    private async Task<List<(double, double)>> AlternateAsync(Func<Task<double>> own, Func<Task<double>> baseline)
-    {
-        List<(double, double)> rounds = [];
-        while (rounds.Count <= options.Seconds)
-        {
-            rounds.Add(await (options with { Round = rounds.Count }).InTurnAsync(own, baseline));
-        }
+    private async Task<List<(double, double)>> AlternateAsync(Func<Task<double>> own, Func<Task<double>> baseline) =>
+        (await Turns.AlternateAsync(1 + Options.Seconds, own, baseline))[1..];
 
-        return rounds[1..];
-    }
-
-    private async Task<NpgsqlConnection> OpenAsync(int tenant, CancellationToken cancellation)
+    private async Task<NpgsqlConnection> OpenAsync(int tenant)
     {
         var client = new NpgsqlConnection(
             $"{GatewayBench.ConnectionString(GatewayBench.PortOf(cluster))};Pooling=false;Search Path=tenant{tenant},public");
         _clients.Add(client);
-        await client.OpenAsync(cancellation);
+        await client.OpenAsync(Cancellation);
         return client;
     }
 }

@@ -1,10 +1,9 @@
-using System.Diagnostics;
 using Npgsql;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
 /// <summary>The time from a client's request to its first answer while the database sleeps, against a stock server's start.</summary>
-internal sealed class WakeBench(BenchCluster cluster, BenchOptions options, GatewayBenchOptions own)
+internal sealed class WakeBench(BenchRun run, BenchCluster cluster, int wakes, int slowRounds) : Measurement(run)
 {
     /// <summary>Creates what the clients read.</summary>
     public const string Table = "CREATE TABLE notes AS SELECT i, md5(i::text) AS body FROM generate_series(1, 1000) i; "
@@ -14,52 +13,47 @@ internal sealed class WakeBench(BenchCluster cluster, BenchOptions options, Gate
 
     private readonly string _gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
 
-    public async Task RunAsync(BenchReport report, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        await using var stock = await StockCluster.StartAsync(options, cancellation);
-        await BenchSql.ExecuteAsync(stock.ConnectionString, Table, cancellation);
+        await using var stock = await StartStockAsync();
+        await ExecuteAsync(stock, Table);
         await using var session = new NpgsqlConnection(_gateway);
-        await session.OpenAsync(cancellation);
+        await session.OpenAsync(Cancellation);
         await using var statement = new NpgsqlCommand(Query, session);
-        await statement.PrepareAsync(cancellation);
+        await statement.PrepareAsync(Cancellation);
 
-        options.Say($"wake: {own.Wakes} rounds of a new connection, a kept session, and a stock server's start");
+        Say($"wake: {wakes} rounds of a new connection, a kept session, and a stock server's start");
         List<double> fresh = [], kept = [], started = [], replaced = [];
-        for (int round = 0; round < own.Wakes; round++)
+        for (int round = 0; round < wakes; round++)
         {
             await cluster.Supervisor.SleepAsync();
-            fresh.Add(await TimeAsync(() => BenchSql.ExecuteAsync(_gateway, Query, cancellation)));
+            fresh.Add(await TimeAsync(() => ExecuteAsync(_gateway, Query)));
             await cluster.Supervisor.SleepAsync();
-            kept.Add(await TimeAsync(() => statement.ExecuteScalarAsync(cancellation)));
-            await stock.Primary.StopAsync(fast: true, cancellation);
+            kept.Add(await TimeAsync(() => statement.ExecuteScalarAsync(Cancellation)));
+            await stock.Primary.StopAsync(fast: true, Cancellation);
             started.Add(await TimeAsync(async () =>
             {
-                await stock.StartPrimaryAsync(cancellation, waitForConnections: false);
-                await BenchSql.UntilDoneAsync(stock.ConnectionString, Query, TimeSpan.FromMinutes(1), cancellation);
+                await stock.StartPrimaryAsync(Cancellation, waitForConnections: false);
+                await UntilDoneAsync(stock, Query, TimeSpan.FromMinutes(1));
             }));
         }
 
-        options.Say($"wake: {own.SlowRounds} rounds without the agent and its directory");
-        for (int round = 0; round < own.SlowRounds; round++)
+        Say($"wake: {slowRounds} rounds without the agent and its directory");
+        for (int round = 0; round < slowRounds; round++)
         {
             await cluster.Supervisor.SleepAsync();
             await cluster.Supervisor.DrillAsync("stop", "compute", 0);
             await cluster.WipeAsync("compute");
             replaced.Add(await TimeAsync(() => Task.WhenAll(
-                BenchSql.ExecuteAsync(_gateway, Query, cancellation), cluster.Supervisor.DrillAsync("start", "compute", 0))));
+                ExecuteAsync(_gateway, Query), cluster.Supervisor.DrillAsync("start", "compute", 0))));
         }
 
-        string peer = $"start of stock {options.Postgres}";
-        GatewayBench.AddTimes(report, "wake to first answer, new connection", fresh, started, peer);
-        GatewayBench.AddTimes(report, "wake to first answer, kept session", kept, started, peer);
-        GatewayBench.AddTimes(report, "first answer with a new agent and an empty directory", replaced, started, peer);
-        report.Notes.Add("A new agent with an empty directory stands in for a deleted pod. Kubernetes adds the time to start the pod.");
+        string peer = $"start of stock {Options.Postgres}";
+        GatewayBench.AddTimes(Report, "wake to first answer, new connection", fresh, started, peer);
+        GatewayBench.AddTimes(Report, "wake to first answer, kept session", kept, started, peer);
+        GatewayBench.AddTimes(Report, "first answer with a new agent and an empty directory", replaced, started, peer);
+        Report.Notes.Add("A new agent with an empty directory stands in for a deleted pod. Kubernetes adds the time to start the pod.");
     }
 
-    private static async Task<double> TimeAsync(Func<Task> work)
-    {
-        long began = Stopwatch.GetTimestamp();
-        await work();
-        return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-    }
+    private static async Task<double> TimeAsync(Func<Task> work) => 1000 * await SecondsAsync(work);
 }

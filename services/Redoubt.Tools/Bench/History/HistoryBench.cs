@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Redoubt.CommandLine;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
@@ -8,50 +8,75 @@ using Redoubt.Processes;
 namespace Redoubt.Tools.Bench.History;
 
 /// <summary>The history commands as a user runs them, and what a history window costs.</summary>
-internal static class HistoryBench
+internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal_size", "512MB"))
 {
-    public const string Mistakes = "mistakes", Wal = "wal", Window = "window";
-
     /// <summary>Runs of a measurement. A row is their median.</summary>
     public const int Runs = 3;
 
     /// <summary>The compute's disk, so that a large database is not stored once more.</summary>
     public const int CacheMiB = 1024;
 
-    public static IReadOnlyList<string> Parts { get; } = [Mistakes, Wal, Window];
+    private const string Mistakes = "mistakes", Wal = "wal", Window = "window";
+
+    private static readonly NumbersOption Sizes =
+        NumbersOption.MiB("--mib", "Sizes of the table in which rows are deleted, in MiB.", [100, 5120], Mistakes);
+
+    private static readonly NumberOption Rows =
+        new("--rows", "Rows of the transaction that is undone.", 10_000, Most: 10_000_000, Parts: [Mistakes]);
+
+    private static readonly NumberOption TableSize =
+        NumberOption.MiB("--table-mib", "Size of the table that is dropped, in MiB.", 100, Mistakes);
+
+    private static readonly NumberOption WalSize = NumberOption.MiB("--wal-mib", "WAL that history searches, in MiB.", 5120, Wal);
+
+    private static readonly NumberOption FillSeconds =
+        new("--fill-seconds", "How long pgbench fills the window before the rates are measured.", 60, Most: 86_400, Parts: [Window]);
+
+    private static readonly NumberOption WindowSize = new(
+        "--window-mib",
+        "Measure a window of 24h that is at this size limit, in MiB. A default window has 1024 on each of six copies.",
+        Default: null,
+        NumberOption.MostMiB,
+        Least: 64, Parts: [Window]);
+
+    private static readonly NumberOption TurnCount =
+        new("--turns", "How often each side's commits are measured, for --seconds.", Runs, Most: 1000, Parts: [Window]);
+
+    private static readonly ChoiceOption Part = ChoiceOption.SomeParts(
+        [Mistakes, Wal, Window],
+        "mistakes: undo and table recovery; wal: history and branches in a long window; "
+            + "window: commits and cold reads with a full window and without one.");
 
     /// <summary>A window that loses nothing during a benchmark.</summary>
     public static LocalHistorySpec Unlimited { get; } = new((long)TimeSpan.FromDays(1).TotalMilliseconds, 1L << 40);
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, HistoryBenchOptions sizes, CancellationToken cancellation)
+    public static Benchmark Declaration => new("history", run => new HistoryBench(run).RunAsync())
     {
-        var report = new BenchReport("history");
-        options = options.With("max_wal_size", "512MB");
-        foreach (var (index, mib) in (sizes.Parts.Contains(Mistakes) ? options.MiB : []).Index())
+        Summary = "Measure undo and table recovery against stock point-in-time recovery, and what a history window costs.",
+        Example = "--mib 100 --wal-mib 512",
+        Options =
+        [
+            Sizes, Rows, TableSize, WalSize, FillSeconds, WindowSize, TurnCount,
+            NumberOption.Seconds(4, Window), NumberOption.Scale(10, Window), Part,
+        ],
+        Repetitions = 1,
+
+        // Six copies of the default sizes need 90 GiB of one disk.
+        Copies = 1,
+    };
+
+    public async Task RunAsync()
+    {
+        foreach (var (index, mib) in (Has(Mistakes) ? Value(Sizes) : []).Index())
         {
-            await new MistakeBench(options, mib, sizes.Rows, index == 0 ? sizes.TableMiB : 0, cancellation).RunAsync(report);
+            await new MistakeBench(Run, mib, Value(Rows), index == 0 ? Value(TableSize) : 0).RunAsync();
         }
 
-        await (sizes.Parts.Contains(Wal) ? new LongWalBench(options, sizes.WalMiB, cancellation).RunAsync(report) : Task.CompletedTask);
-        await (sizes.Parts.Contains(Window)
-            ? new WindowBench(options, sizes.FillSeconds, sizes.WindowMiB, sizes.Turns, cancellation).RunAsync(report)
-            : Task.CompletedTask);
-        report.Notes.Add($"Storage has {Plural.Of(options.Copies, "copy", "copies")}. A command's time includes its start.");
-        return report;
-    }
-
-    /// <summary>Runs a command on a cluster whose control socket is served.</summary>
-    /// <exception cref="CliException">It has failed.</exception>
-    public static async Task<(double Seconds, string Output)> CommandAsync(
-        BenchCluster cluster, string[] arguments, CancellationToken cancellation)
-    {
-        long began = Stopwatch.GetTimestamp();
-        var run = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [RepositoryLayout.CommandLine, .. arguments, "--dir", cluster.Paths.Folder],
-            cancellation: cancellation);
-        return run.ExitCode == 0
-            ? (Stopwatch.GetElapsedTime(began).TotalSeconds, run.Output)
-            : throw new CliException($"{arguments[0]} has failed: {run.Error.Trim().Split('\n')[^1]}");
+        int? windowMiB = Run.IsGiven(WindowSize) ? Value(WindowSize) : null;
+        await RunPartsAsync(
+            (Wal, new LongWalBench(Run, Value(WalSize)).RunAsync),
+            (Window, new WindowBench(Run, Value(FillSeconds), windowMiB, Value(TurnCount)).RunAsync));
+        Report.Notes.Add($"Storage has {Plural.Of(Options.Copies, "copy", "copies")}. A command's time includes its start.");
     }
 
     /// <summary>Runs statements in one transaction; the result is its XID.</summary>
@@ -66,25 +91,5 @@ internal static class HistoryBench
         // A file that goes meanwhile makes du fail, but it still prints the sum.
         var run = await Tool.RunAsync("du", ["-s", "-B1", folder], cancellation: cancellation);
         return long.TryParse(run.Output.Split('\t')[0], out long bytes) ? bytes : throw new CliException($"du has failed: {run.LastLine}");
-    }
-
-    public static double Median(IEnumerable<double> values) => BenchReport.Median(values.Select(value => (double?)value))!.Value;
-
-    /// <exception cref="CliException">The disk has less.</exception>
-    public static void RequireFree(long mib, string option)
-    {
-        if (NativeFile.Room(RepositoryLayout.Home).Free >> 20 is var free && free < mib)
-        {
-            throw new CliException($"The benchmark needs {mib} MiB, and {RepositoryLayout.Home} has {free} MiB free; lower {option}.");
-        }
-    }
-
-    /// <exception cref="CliException">The condition does not hold.</exception>
-    public static void Require(bool condition, string what)
-    {
-        if (!condition)
-        {
-            throw new CliException($"{what}; please report it.");
-        }
     }
 }

@@ -8,7 +8,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.History;
 
 /// <summary><c>history</c> and branches at random times in a window with much WAL, and what that window takes on a copy's disk.</summary>
-internal sealed class LongWalBench(BenchOptions options, int mib, CancellationToken cancellation)
+internal sealed class LongWalBench(BenchRun run, int mib) : Measurement(run)
 {
     private const int Branches = 5, SmallCommits = 100;
 
@@ -22,44 +22,43 @@ internal sealed class LongWalBench(BenchOptions options, int mib, CancellationTo
         FROM generate_series(1, 1000) r
         """;
 
-    public async Task RunAsync(BenchReport report)
+    public async Task RunAsync()
     {
-        RequireFree((3L * mib * options.Copies) + (2 * CacheMiB), "--wal-mib");
-        options.Say($"writing {mib} MiB of WAL into a window");
-        await using var cluster = await BenchCluster.StartAsync(
-            options with { History = Unlimited }, cancellation, CacheMiB, hasGateway: true);
+        RequireFree((3L * mib * Options.Copies) + (2 * CacheMiB), "--wal-mib");
+        Say($"writing {mib} MiB of WAL into a window");
+        await using var cluster = await StartRedoubtAsync(Options with { History = Unlimited }, cacheSizeMb: CacheMiB, hasGateway: true);
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         string server = cluster.ConnectionString;
-        await BenchSql.ExecuteAsync(server, Schema, cancellation);
-        string mistake = await CommitAsync(server, "DELETE FROM orders", cancellation);
-        await cluster.CatchUpAsync(cancellation);
-        var (stored, from) = (await StoredBytesAsync(cluster, cancellation), await BenchSql.LogEndAsync(server, cancellation));
-        var (times, end) = await WriteAsync(server, from + ((long)mib << 20));
-        await cluster.SettleAsync(cancellation);
-        report.Add("stored per byte of WAL, bulk load", "bytes", (await StoredBytesAsync(cluster, cancellation) - stored) / (end - from));
+        await ExecuteAsync(server, Schema);
+        string mistake = await CommitAsync(server, "DELETE FROM orders", Cancellation);
+        await cluster.CatchUpAsync(Cancellation);
+        var (stored, from) = (await StoredBytesAsync(cluster, Cancellation), await LogEndAsync(cluster));
+        var (times, end) = await WriteAsync(cluster, from + ((long)mib << 20));
+        await cluster.SettleAsync(Cancellation);
+        Report.Add("stored per byte of WAL, bulk load", "bytes", (await StoredBytesAsync(cluster, Cancellation) - stored) / (end - from));
 
-        options.Say("listing the history");
+        Say("listing the history");
         await ListAsync($"history over {mib} MiB of WAL", [], "marks");
         await ListAsync($"history over {mib} MiB of WAL, its oldest transaction", ["--table", "orders", "--min-rows", "1000"], mistake);
-        await BranchAsync(report, cluster, times);
-        report.Notes.Add($"The WAL has {times.Count} transactions of 7 MiB, and {SmallCommits} of one row after each.");
+        await BranchAsync(cluster, times);
+        Report.Notes.Add($"The WAL has {times.Count} transactions of 7 MiB, and {SmallCommits} of one row after each.");
 
         async Task ListAsync(string name, string[] filters, string expected)
         {
             List<double> seconds = [];
             while (seconds.Count < Runs)
             {
-                var run = await CommandAsync(cluster, ["history", "--since", "1 day ago", .. filters], cancellation);
+                var run = await CommandAsync(cluster, ["history", "--since", "1 day ago", .. filters]);
                 Require(run.Output.Contains(expected, StringComparison.Ordinal), $"The history lacks {expected}");
                 seconds.Add(run.Seconds);
             }
 
-            report.Add(name, "s", Median(seconds));
+            Report.Add(name, "s", Median(seconds));
         }
     }
 
     /// <returns>The time after each batch, and the end of the WAL.</returns>
-    private async Task<(List<DateTimeOffset> Times, long End)> WriteAsync(string server, long until)
+    private async Task<(List<DateTimeOffset> Times, long End)> WriteAsync(BenchCluster cluster, long until)
     {
         const int BatchesPerTruncation = 16;
         List<DateTimeOffset> times = [];
@@ -75,32 +74,32 @@ internal sealed class LongWalBench(BenchOptions options, int mib, CancellationTo
                     SET synchronous_commit = on;
                 END $$
                 """;
-            await BenchSql.ExecuteAsync(server, batch, cancellation);
+            await ExecuteAsync(cluster, batch);
             times.Add(DateTimeOffset.UtcNow);
         }
-        while ((end = await BenchSql.LogEndAsync(server, cancellation)) < until);
+        while ((end = await LogEndAsync(cluster)) < until);
         return (times, end);
     }
 
-    private async Task BranchAsync(BenchReport report, BenchCluster cluster, List<DateTimeOffset> times)
+    private async Task BranchAsync(BenchCluster cluster, List<DateTimeOffset> times)
     {
-        options.Say($"branching at {Branches} random times");
+        Say($"branching at {Branches} random times");
         List<(double Created, double Answered)> seconds = [];
         while (seconds.Count < Branches)
         {
             int batch = Random.Shared.Next(times.Count);
             var (created, output) = await CommandAsync(
-                cluster, ["branch", "create", $"b{seconds.Count}", "--at", PointInTime.Format(times[batch]), "-o", "json"], cancellation);
+                cluster, ["branch", "create", $"b{seconds.Count}", "--at", PointInTime.Format(times[batch]), "-o", "json"]);
             using var branch = JsonDocument.Parse(output);
             string server = LocalDatabase.Parse(branch.RootElement.GetProperty("uri").GetString()!).ToString();
             var clock = Stopwatch.StartNew();
-            long marks = await BenchSql.QueryAsync<long>(server, "SELECT count(*) FROM marks", cancellation);
+            long marks = await QueryAsync<long>(server, "SELECT count(*) FROM marks");
             Require(marks == (batch + 1L) * SmallCommits, $"A branch after batch {batch} has {marks} rows");
             seconds.Add((created, created + clock.Elapsed.TotalSeconds));
         }
 
-        report.Add("branch at a random time, p50", "s", Median(seconds.Select(s => s.Created)));
-        report.Add("branch at a random time, max", "s", seconds.Max(s => s.Created));
-        report.Add("branch at a random time and its first answer, max", "s", seconds.Max(s => s.Answered));
+        Report.Add("branch at a random time, p50", "s", Median(seconds.Select(s => s.Created)));
+        Report.Add("branch at a random time, max", "s", seconds.Max(s => s.Created));
+        Report.Add("branch at a random time and its first answer, max", "s", seconds.Max(s => s.Answered));
     }
 }

@@ -7,49 +7,49 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.History;
 
 /// <summary>Commits and cold reads of a cluster with a full window, against one without a window.</summary>
-internal sealed class WindowBench(BenchOptions options, int fillSeconds, int? limitMiB, int turns, CancellationToken cancellation)
+internal sealed class WindowBench(BenchRun run, int fillSeconds, int? limitMiB, int turns) : Measurement(run)
 {
     private const int Clients = 16, HorizonAgeMs = 2_000, ShortestWindowSeconds = 60;
     private const string Peer = "no window";
 
-    public async Task RunAsync(BenchReport report)
+    public async Task RunAsync()
     {
         // Any cluster keeps a minute, which is as long as the window that a benchmark can fill.
-        var none = options with { Tuning = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = HorizonAgeMs } };
+        var none = Options with { Tuning = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = HorizonAgeMs } };
         int windowSeconds = limitMiB is null ? Math.Max(ShortestWindowSeconds, fillSeconds) : (int)HistorySpec.DefaultLength.TotalSeconds;
         var window = none with { History = new LocalHistorySpec(windowSeconds * 1000L, ((long?)limitMiB << 20) ?? Unlimited.MaxBytes) };
-        await using var with = await BenchCluster.StartAsync(window, cancellation, suffix: "-window");
-        await using var without = await BenchCluster.StartAsync(none, cancellation);
+        await using var with = await StartRedoubtAsync(window, suffix: "-window");
+        await using var without = await StartRedoubtAsync(none);
         List<BenchCluster> sides = [with, without];
 
-        options.Say($"filling the window with {fillSeconds} s of pgbench on both sides");
-        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).InitializeAsync(options.Scale, cancellation)));
+        Say($"filling the window with {fillSeconds} s of pgbench on both sides");
+        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).InitializeAsync(Options.Scale, Cancellation)));
         await (limitMiB is { } mib ? FillToLimitAsync(sides, mib) : Task.CompletedTask);
-        await Task.WhenAll(sides.Select(side => side.SettleAsync(cancellation)));
-        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).TransactionsAsync(Clients, fillSeconds, cancellation)));
-        await Task.WhenAll(sides.Select(side => side.CatchUpAsync(cancellation)));
+        await Task.WhenAll(sides.Select(side => side.SettleAsync(Cancellation)));
+        await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).TransactionsAsync(Clients, fillSeconds, Cancellation)));
+        await Task.WhenAll(sides.Select(side => side.CatchUpAsync(Cancellation)));
         if ((await with.StatusAsync()).History is { Bytes: { } bytes, FromLsn: { } from })
         {
-            long wal = await BenchSql.LogEndAsync(with.ConnectionString, cancellation) - (long)Redoubt.Wal.Lsn.Parse(from).Value;
-            report.Add("stored per byte of WAL, pgbench", "bytes", (double)bytes / wal, label: "reported per byte of WAL, pgbench");
+            long wal = await LogEndAsync(with) - (long)Redoubt.Wal.Lsn.Parse(from).Value;
+            Report.Add("stored per byte of WAL, pgbench", "bytes", (double)bytes / wal, label: "reported per byte of WAL, pgbench");
         }
 
-        options.Say("commits and cold reads, in turns");
+        Say("commits and cold reads, in turns");
         var before = (await with.StatusAsync()).History;
-        var commits = await Turns.TakeAsync(sides, sides.Count, turns, async (side, _) =>
-            (await new PgBench(side.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps);
+        var commits = await Turns.TakeAloneAsync(sides, turns, async (side, _) =>
+            (await new PgBench(side.ConnectionString).TransactionsAsync(Clients, Options.Seconds, Cancellation)).Tps);
         if (limitMiB is not null)
         {
             var after = (await with.StatusAsync()).History;
             Require(after?.LimitedBy == HistoryLimits.Size, "The window has not stayed at its size limit");
-            report.Notes.Add($"Bulk writes have filled the window to its limit of {limitMiB} MiB. "
+            Report.Notes.Add($"Bulk writes have filled the window to its limit of {limitMiB} MiB. "
                 + $"During the commits, its start has moved from {before?.FromLsn} to {after!.FromLsn}.");
         }
 
-        var reads = await Turns.TakeAsync(sides, sides.Count, Runs, (side, _) => ReadColdAsync(side));
-        report.Add($"commits with a full window, {Clients} clients", "tps", commits[0].Zip(commits[1]), Peer);
-        report.Add("cold reads with a full window", "pages/s", reads[0].Zip(reads[1]), Peer);
-        report.Notes.Add($"The window is {windowSeconds} s, and pgbench at scale {options.Scale} has filled {fillSeconds} s of it. "
+        var reads = await Turns.TakeAloneAsync(sides, Runs, (side, _) => ReadColdAsync(side));
+        Report.Add($"commits with a full window, {Clients} clients", "tps", commits[0].Zip(commits[1]), Peer);
+        Report.Add("cold reads with a full window", "pages/s", reads[0].Zip(reads[1]), Peer);
+        Report.Notes.Add($"The window is {windowSeconds} s, and pgbench at scale {Options.Scale} has filled {fillSeconds} s of it. "
             + $"The other side keeps {HorizonAgeMs / 1000} s. A cold read scans the accounts on a compute with an empty disk.");
     }
 
@@ -61,7 +61,7 @@ internal sealed class WindowBench(BenchOptions options, int fillSeconds, int? li
             CREATE TABLE IF NOT EXISTS filler (t text) WITH (autovacuum_enabled = off);
             INSERT INTO filler SELECT repeat(md5(i::text), 32) FROM generate_series(1, 16000) i
             """;
-        RequireFree(4L * mib * options.Copies, "--window-mib");
+        RequireFree(4L * mib * Options.Copies, "--window-mib");
         string? first = null;
         for (int round = 0; ; round++)
         {
@@ -74,19 +74,19 @@ internal sealed class WindowBench(BenchOptions options, int fillSeconds, int? li
             }
 
             Require(round < (mib / RoundMiB) + SpareRounds, $"The window does not reach its size limit ({window?.Message})");
-            await Task.WhenAll(sides.Select(side => BenchSql.ExecuteAsync(side.ConnectionString, Round, cancellation)));
-            await Task.WhenAll(sides.Select(side => side.CatchUpAsync(cancellation)));
+            await Task.WhenAll(sides.Select(side => ExecuteAsync(side, Round)));
+            await Task.WhenAll(sides.Select(side => side.CatchUpAsync(Cancellation)));
         }
     }
 
     private async Task<double> ReadColdAsync(BenchCluster side)
     {
         const string Scan = "SELECT pg_relation_size('pgbench_accounts') / 8192, sum(abalance) FROM pgbench_accounts";
-        await side.CatchUpAsync(cancellation);
+        await side.CatchUpAsync(Cancellation);
         side.SetSelfWarming(false);
-        await side.RestartComputeAsync(cancellation, wipe: true);
-        await BenchSql.ExecuteAsync(side.ConnectionString, $"EXPLAIN {Scan}", cancellation);
+        await side.RestartComputeAsync(Cancellation, wipe: true);
+        await ExecuteAsync(side, $"EXPLAIN {Scan}");
         var clock = Stopwatch.StartNew();
-        return await BenchSql.QueryAsync<long>(side.ConnectionString, Scan, cancellation) / clock.Elapsed.TotalSeconds;
+        return await QueryAsync<long>(side, Scan) / clock.Elapsed.TotalSeconds;
     }
 }

@@ -3,7 +3,6 @@ using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Tools.Bench.Usage;
-using static Redoubt.Tools.Bench.Layouts.LayoutBenchOptions;
 
 namespace Redoubt.Tools.Bench.Layouts;
 
@@ -11,43 +10,66 @@ namespace Redoubt.Tools.Bench.Layouts;
 /// Three copies of each page against six full copies, with the same build, settings and TLS. The sides take turns, and a turn ends when
 /// the side's compactions have, so that no side leaves work to another's turn.
 /// </summary>
-internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, CancellationToken cancellation)
+internal sealed class LayoutBench(BenchRun run) : Measurement(run)
 {
+    private const string Load = "load", Rebuild = "rebuild", Update = "update", Commit = "commit", Capacity = "capacity";
     private const string Peer = "six full copies";
     private const int Clients = 16;
     private const double MiB = 1 << 20;
 
-    private readonly BenchReport _report = new("layout");
+    private static readonly NumberOption Size = NumberOption.MiB("--mb", "MiB that each turn loads.", 256, Load, Rebuild, Update);
 
-    /// <summary>The baseline first.</summary>
-    private readonly BenchOptions[] _layouts =
-        [options, .. own.Shards.Select(shards => options with { PageCopies = PageLayouts.Holders, PageShards = shards })];
+    private static readonly NumberOption DiskSize =
+        new("--disk-mb", "MiB of each disk that is filled.", 1024, NumberOption.MostMiB, Least: 400, Parts: [Capacity]);
+
+    private static readonly NumberOption Rounds = new(
+        "--rounds", "Number of turns of each side for each row. Those of the part commit share --seconds.", 3, Most: 100,
+        Parts: [Load, Rebuild, Update, Commit]);
+
+    private static readonly NumbersOption Shards =
+        new("--page-shards", "Numbers of shards to measure with three page copies: 2, 1 or 1,2.", [2], Most: 2);
+
+    private static readonly ChoiceOption Part = ChoiceOption.SomeParts(
+        [Load, Rebuild, Update, Commit, Capacity],
+        "load: COPY and the page bytes after it; rebuild: a wiped copy; update: a bulk UPDATE; "
+            + "commit: pgbench with 16 clients; capacity: the data that fits on equal disks, which needs root.");
 
     private readonly List<BenchCluster> _sides = [];
 
-    /// <exception cref="CliException">A part that was asked for by name cannot run here.</exception>
-    public async Task<BenchReport> RunAsync()
+    public static Benchmark Declaration => new("layout", run => new LayoutBench(run).RunAsync())
     {
-        string? obstacle = own.Has(Capacity) ? await MemoryDisks.ObstacleAsync(options.Copies, own.DiskMiB) : null;
-        if (obstacle is not null && own.Parts.Length < AllParts.Length)
+        Summary = "Measure disk space, capacity, commits, loads and a rebuild with three copies of each page, against six.",
+        Example = "--part load --page-shards 1,2",
+        Options = [Size, DiskSize, NumberOption.Seconds(12, Commit), NumberOption.Scale(20, Commit), Rounds, Shards, Part],
+        HasOwnLayouts = true,
+    };
+
+    /// <summary>The baseline first.</summary>
+    private BenchOptions[] Layouts =>
+        [Options, .. Value(Shards).Distinct().Select(shards => Options with { PageCopies = PageLayouts.Holders, PageShards = shards })];
+
+    /// <exception cref="CliException">A part that was asked for by name cannot run here.</exception>
+    public async Task RunAsync()
+    {
+        string? obstacle = Has(Capacity) ? await MemoryDisks.ObstacleAsync(Options.Copies, Value(DiskSize)) : null;
+        if (obstacle is not null && Run.Parts.Length < Part.Choices.Length)
         {
             throw new CliException($"The part {Capacity} cannot run: {obstacle}.");
         }
 
-        await (own.Has(LayoutBenchOptions.Load, Rebuild, Update) ? OnNewClustersAsync(options.Settings, BulkAsync) : Task.CompletedTask);
-        await (own.Has(Commit) ? OnNewClustersAsync(CommitBench.SettingsOf(options), CommitsAsync) : Task.CompletedTask);
-        await (own.Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
-        if (own.Rounds > 1 && own.Parts is not [Capacity])
+        var buffered = Options.With("shared_buffers", CommitBench.SharedBuffers);
+        await (Has(Load, Rebuild, Update) ? OnNewClustersAsync(Options.Settings, BulkAsync) : Task.CompletedTask);
+        await (Has(Commit) ? OnNewClustersAsync(buffered.Settings, CommitsAsync) : Task.CompletedTask);
+        await (Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
+        if (Value(Rounds) > 1 && Run.Parts is not [Capacity])
         {
-            _report.Notes.Add($"Times and rates are the medians of {own.Rounds} turns, with the lowest and the highest in brackets.");
+            Report.Notes.Add($"Times and rates are the medians of {Value(Rounds)} turns, with the lowest and the highest in brackets.");
         }
 
         if (obstacle is not null)
         {
-            _report.Notes.Add($"The part {Capacity} was skipped: {obstacle}.");
+            Report.Notes.Add($"The part {Capacity} was skipped: {obstacle}.");
         }
-
-        return _report;
     }
 
     private static string NameOf(BenchOptions layout) =>
@@ -57,10 +79,10 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
     {
         try
         {
-            foreach (var (index, layout) in _layouts.Index())
+            foreach (var (index, layout) in Layouts.Index())
             {
-                options.Say($"starting a cluster with {NameOf(layout)}");
-                _sides.Add(await BenchCluster.StartAsync(layout with { Settings = settings }, cancellation, suffix: $"-{index}"));
+                Say($"starting a cluster with {NameOf(layout)}");
+                _sides.Add(await StartRedoubtAsync(layout with { Settings = settings }, suffix: $"-{index}"));
             }
 
             await measure();
@@ -78,53 +100,53 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
 
     private async Task BulkAsync()
     {
-        int mib = options.MiB[0];
+        int mib = Value(Size);
         var copies = await TakeTurnsAsync(async (side, round) =>
         {
-            await BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Table, cancellation);
-            var step = await WriteAsync(side, () => CopyRows.SendAsync(side.ConnectionString, (long)mib << 20, cancellation));
-            await BenchSql.ExecuteAsync(side.ConnectionString, $"ALTER TABLE load RENAME TO load_{round}", cancellation);
+            await ExecuteAsync(side, CopyRows.Table);
+            var step = await WriteAsync(side, () => CopyRows.SendAsync(side.ConnectionString, (long)mib << 20, Cancellation));
+            await ExecuteAsync(side, $"ALTER TABLE load RENAME TO load_{round}");
             return step;
         });
         AddWrites("COPY", "MB/s", copies, seconds => mib * MiB / 1e6 / seconds);
-        if (own.Has(LayoutBenchOptions.Load, Rebuild))
+        if (Has(Load, Rebuild))
         {
-            options.Say("waiting for the page stores to flush, for up to a minute");
-            await Task.WhenAll(_sides.Select(side => side.Copies.FlushedAsync(cancellation)));
-            await Task.WhenAll(_sides.Select(side => side.Copies.QuietAsync(cancellation)));
+            Say("waiting for the page stores to flush, for up to a minute");
+            await Task.WhenAll(_sides.Select(side => side.Copies.FlushedAsync(Cancellation)));
+            await Task.WhenAll(_sides.Select(side => side.Copies.QuietAsync(Cancellation)));
             List<long[]>[] sizes = [.. _sides.Select(side => new List<long[]> { side.Copies.PageBytes() })];
             Add("page bytes on all disks", "MiB", sizes, bytes => bytes.Sum() / MiB,
                 ("largest page store", "MiB", bytes => bytes.Max() / MiB));
         }
 
-        if (own.Has(Rebuild))
+        if (Has(Rebuild))
         {
             var rebuilds = await TakeTurnsAsync((side, _) => RebuildAsync(side));
             Add("rebuild of a wiped copy", "s", rebuilds, r => r.Seconds,
                 ("time until its process answers", "s", r => r.StartSeconds), ("largest page store", "MiB", r => r.Bytes / MiB));
         }
 
-        if (own.Has(Update))
+        if (Has(Update))
         {
             var updates = await TakeTurnsAsync((side, round) => WriteAsync(
-                side, () => BenchSql.ExecuteAsync(side.ConnectionString, CopyRows.Update($"load_{round}"), cancellation)));
+                side, () => ExecuteAsync(side, CopyRows.Update($"load_{round}"))));
             AddWrites("bulk UPDATE", "s", updates, seconds => seconds);
         }
 
-        _report.Notes.Add($"Each turn loads or updates a table of {mib} MiB. Its time ends when every copy has applied its WAL.");
+        Report.Notes.Add($"Each turn loads or updates a table of {mib} MiB. Its time ends when every copy has applied its WAL.");
     }
 
     private async Task<Write> WriteAsync(BenchCluster side, Func<Task> work)
     {
-        await side.SettleAsync(cancellation);
+        await side.SettleAsync(Cancellation);
         var processes = await side.ProcessesAsync();
         var before = UsageSnapshot.Take(processes, new HashSet<int>());
         var clock = Stopwatch.StartNew();
         await work();
         double committed = clock.Elapsed.TotalSeconds;
-        await side.CatchUpAsync(cancellation);
+        await side.CatchUpAsync(Cancellation);
         double applied = clock.Elapsed.TotalSeconds;
-        await side.Copies.QuietAsync(cancellation);
+        await side.Copies.QuietAsync(Cancellation);
         var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes, new HashSet<int>()));
         return new Write(committed, applied, RoleParts.Sum(used, role => role.CpuSeconds, Roles.Storage) ?? 0);
     }
@@ -132,8 +154,8 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
     /// <summary>Wipes the last copy that holds pages, and waits until it holds them again, has applied all WAL and votes.</summary>
     private async Task<Rebuilt> RebuildAsync(BenchCluster side)
     {
-        await side.SettleAsync(cancellation);
-        var before = await side.Copies.UntilAsync("answer", _ => true, cancellation);
+        await side.SettleAsync(Cancellation);
+        var before = await side.Copies.UntilAsync("answer", _ => true, Cancellation);
         int copy = Array.FindLastIndex(before, state => state.Pages() != Protocol.Partitions.None);
         var old = before[copy];
 
@@ -147,47 +169,47 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
             started ??= clock.Elapsed.TotalSeconds;
             return state is { State: SegmentStates.Complete, Joined: true, Hydrating: false }
                 && state.Disk != old.Disk && state.Applied >= old.Applied && state.Pages() == old.Pages();
-        }, cancellation);
+        }, Cancellation);
         double seconds = clock.Elapsed.TotalSeconds;
-        await side.Copies.QuietAsync(cancellation);
+        await side.Copies.QuietAsync(Cancellation);
         return new Rebuilt(seconds, started!.Value, side.Copies.PageBytes().Max());
     }
 
     private async Task CommitsAsync()
     {
-        int seconds = Math.Max(1, options.Seconds / own.Rounds);
-        options.Say($"loading scale {options.Scale} into each side, and warming up");
+        int seconds = Math.Max(1, Options.Seconds / Value(Rounds));
+        Say($"loading scale {Options.Scale} into each side, and warming up");
         foreach (var side in _sides)
         {
-            await new PgBench(side.ConnectionString).InitializeAsync(options.Scale, cancellation, CommitBench.FillFactor);
-            await side.CatchUpAsync(cancellation);
-            await new PgBench(side.ConnectionString).TransactionsAsync(Clients, seconds, cancellation);
+            await new PgBench(side.ConnectionString).InitializeAsync(Options.Scale, Cancellation, CommitBench.FillFactor);
+            await side.CatchUpAsync(Cancellation);
+            await new PgBench(side.ConnectionString).TransactionsAsync(Clients, seconds, Cancellation);
         }
 
-        var turns = await TakeTurnsAsync((side, _) => CommitTurn.RunAsync(side, Clients, seconds, false, cancellation));
+        var turns = await TakeTurnsAsync((side, _) => CommitTurn.RunAsync(side, Clients, seconds, false, Cancellation));
         Add($"steady commits, {Clients} clients", "tps", turns, turn => turn.Tps, ("CPU time of storage per transaction", "us",
             turn => (RoleParts.Sum(turn.Roles, role => role.CpuSeconds, Roles.Storage) ?? 0) * 1e6 / turn.Transactions));
     }
 
     private async Task CapacityAsync()
     {
-        var fillings = new List<DiskFilling>[_layouts.Length];
-        foreach (var (index, layout) in _layouts.Index())
+        var fillings = new List<DiskFilling>[Layouts.Length];
+        foreach (var (index, layout) in Layouts.Index())
         {
-            options.Say($"filling {options.Copies} disks of {own.DiskMiB} MiB with {NameOf(layout)}");
-            fillings[index] = [await DiskFilling.MeasureAsync(layout, own.DiskMiB, cancellation)];
+            Say($"filling {Options.Copies} disks of {Value(DiskSize)} MiB with {NameOf(layout)}");
+            fillings[index] = [await DiskFilling.MeasureAsync(layout, Value(DiskSize), Cancellation)];
         }
 
         Add("data before SQLSTATE 53100", "MiB", fillings, f => f.DataMiB,
             ("largest page store", "MiB", f => f.PageMiB), ("free space on the fullest disk", "MiB", f => f.FreeMiB));
-        _report.Notes.Add($"The disks that were filled are file systems in memory of {own.DiskMiB} MiB each.");
+        Report.Notes.Add($"The disks that were filled are file systems in memory of {Value(DiskSize)} MiB each.");
     }
 
     private Task<List<T>[]> TakeTurnsAsync<T>(Func<BenchCluster, int, Task<T>> turn) =>
-        Turns.TakeAsync(_sides, _sides.Count, own.Rounds, async (side, round) =>
+        Turns.TakeAloneAsync(_sides, Value(Rounds), async (side, round) =>
         {
             // A side that stood still has to reconnect first.
-            await BenchSql.UntilDoneAsync(side.ConnectionString, "CHECKPOINT", TimeSpan.FromMinutes(1), cancellation);
+            await UntilDoneAsync(side, "CHECKPOINT", TimeSpan.FromMinutes(1));
             return await turn(side, round);
         });
 
@@ -200,16 +222,15 @@ internal sealed class LayoutBench(BenchOptions options, LayoutBenchOptions own, 
         string what, string unit, List<T>[] turns, Func<T, double> figure,
         params (string Name, string Unit, Func<T, double> Figure)[] parts)
     {
-        foreach (var (layout, ours) in _layouts.Zip(turns).Skip(1))
+        foreach (var (layout, ours) in Layouts.Zip(turns).Skip(1))
         {
             string name = $"{what}, {NameOf(layout)}";
-            _report.Add(name, unit, ours.Zip(turns[0], (our, their) => (figure(our), figure(their))), Peer);
-            var row = _report.Rows[^1];
-            options.Say($"{name}: {row.Redoubt:N1} against {row.Peer:N1} {unit}, {row.Ratio:0.00}x");
+            Report.Add(name, unit, ours.Zip(turns[0], (our, their) => (figure(our), figure(their))), Peer);
+            var row = Report.Rows[^1];
+            Say($"{name}: {row.Redoubt:N1} against {row.Peer:N1} {unit}, {row.Ratio:0.00}x");
             foreach (var part in parts)
             {
-                double? Median(List<T> side) => BenchReport.Median(side.Select(turn => (double?)part.Figure(turn)));
-                _report.AddPart(name, part.Name, part.Unit, Median(ours), Median(turns[0]));
+                Report.AddPart(name, part.Name, part.Unit, Median(ours.Select(part.Figure)), Median(turns[0].Select(part.Figure)));
             }
         }
     }

@@ -1,11 +1,15 @@
 using Redoubt.Tools.Bench.Costs;
+using Redoubt.Tools.Bench.Disks;
 
 namespace Redoubt.Tools.Bench.Orders;
 
 /// <summary>The order-entry workload. The SQL files beside this one have its tables, transactions and conditions.</summary>
 internal sealed class OrderEntry(string connectionString, int warehouses, CancellationToken cancellation) : IWorkload
 {
-    public const int MBOfWarehouse = 100;
+    private const int MBOfWarehouse = 100;
+
+    private static readonly NumberOption Warehouses =
+        new("--warehouses", $"Number of warehouses, of about {MBOfWarehouse} MB each.", 10, DiskOptions.MostMb / MBOfWarehouse);
 
     /// <summary>Each statement with its share in percent.</summary>
     private static readonly (string Statement, int Weight)[] Mix =
@@ -16,6 +20,12 @@ internal sealed class OrderEntry(string connectionString, int warehouses, Cancel
         ("SELECT deliver(:home)", 4),
         ("SELECT stock_level(:home)", 4),
     ];
+
+    public static Benchmark Declaration => SustainedBench.Declare(
+        "orders",
+        "Measure order entry against three stock servers. Checks both sides' consistency afterwards. Needs root.",
+        Warehouses,
+        (run, side) => new OrderEntry(side, run.Value(Warehouses), run.Cancellation));
 
     public string Description => "Order entry";
 

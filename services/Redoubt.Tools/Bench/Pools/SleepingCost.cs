@@ -5,7 +5,7 @@ using Redoubt.Tools.Bench.Usage;
 namespace Redoubt.Tools.Bench.Pools;
 
 /// <summary>What a pool's nodes take for sleeping databases, and what as many idle sets of stock servers would.</summary>
-internal sealed class SleepingCost(BenchOptions options, BenchReport report, CancellationToken cancellation)
+internal sealed class SleepingCost(BenchRun run) : Measurement(run)
 {
     private const int MostSets = 5;
 
@@ -14,16 +14,16 @@ internal sealed class SleepingCost(BenchOptions options, BenchReport report, Can
 
     public async Task MeasureAsync(IReadOnlyList<ClusterStatus.Member> nodes, int databases)
     {
-        options.Say($"sleeping for {(SettlePeriods + IdlePeriods) * options.Seconds} s");
-        var settled = Task.Delay(TimeSpan.FromSeconds(SettlePeriods * options.Seconds), cancellation);
+        Say($"sleeping for {(SettlePeriods + IdlePeriods) * Options.Seconds} s");
+        var settled = Task.Delay(TimeSpan.FromSeconds(SettlePeriods * Options.Seconds), Cancellation);
         List<StockCluster> sets = [];
         List<ProcessRoot> servers = [];
         try
         {
             while (sets.Count < Math.Min(databases, MostSets))
             {
-                sets.Add(await StockCluster.StartAsync(options with { Settings = new Dictionary<string, string>() }, cancellation));
-                await sets[^1].AddStandbysAsync(cancellation);
+                sets.Add(await StartStockAsync(Options with { Settings = new Dictionary<string, string>() }));
+                await sets[^1].AddStandbysAsync(Cancellation);
                 servers.AddRange(await sets[^1].ProcessesAsync());
             }
 
@@ -33,7 +33,7 @@ internal sealed class SleepingCost(BenchOptions options, BenchReport report, Can
                 CostAsync(servers, sets.Select(set => set.Folder)));
             foreach (var (i, (name, unit)) in new[] { ("memory", "MiB"), ("disk", "MiB"), ("CPU time", "ms/s") }.Index())
             {
-                report.Add(
+                Report.Add(
                     $"{databases} sleeping databases: {name} of all nodes", unit, sides[0][i], sides[1][i] * databases / sets.Count,
                     $"three idle stock servers each, from {sets.Count} sets");
             }
@@ -47,11 +47,11 @@ internal sealed class SleepingCost(BenchOptions options, BenchReport report, Can
     /// <returns>Proportional memory, disk and CPU time.</returns>
     private async Task<double[]> CostAsync(IReadOnlyList<ProcessRoot> roots, IEnumerable<string> folders)
     {
-        var (before, seconds) = (UsageSnapshot.Take(roots, new HashSet<int>()), IdlePeriods * options.Seconds);
-        await Task.Delay(TimeSpan.FromSeconds(seconds), cancellation);
+        var (before, seconds) = (UsageSnapshot.Take(roots, new HashSet<int>()), IdlePeriods * Options.Seconds);
+        await Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
         var after = UsageSnapshot.Take(roots, new HashSet<int>());
         double memory = after.MemoryMiB();
-        long disk = (await DiskUsage.OfAsync(folders, cancellation) ?? throw new CliException("du has printed no total.")) >> 10;
+        long disk = (await DiskUsage.OfAsync(folders, Cancellation) ?? throw new CliException("du has printed no total.")) >> 10;
         return [memory, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
     }
 }

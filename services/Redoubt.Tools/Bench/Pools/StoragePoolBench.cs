@@ -1,29 +1,44 @@
 using System.Diagnostics;
+using Redoubt.Local;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
 using Redoubt.Processes;
 using Redoubt.Tools.Bench.Gateway;
-using Redoubt.Tools.Bench.Sizes;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Pools;
 
 /// <summary>Databases of three copies in a pool of three nodes, beside dedicated storage and stock servers.</summary>
-internal sealed class StoragePoolBench(BenchOptions options, CancellationToken cancellation)
+internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
 {
-    public const int Copies = 3;
+    private const int Copies = 3;
     private const int Rounds = 3, Clients = 8, Scale = 8, Awake = 5, CopyBytes = 16 << 20;
     private const string Dedicated = "dedicated storage";
 
-    private readonly BenchReport _report = new("storage-pool");
+    private static readonly NumberOption Databases = new("--databases", "Number of databases that sleep.", 100, Most: 300);
+
     private readonly PoolPaths _pool = PoolPaths.Of($"bench-{Environment.ProcessId}", null);
     private readonly List<BenchCluster> _clusters = [];
 
-    /// <param name="databases">So many sleep.</param>
-    public async Task<BenchReport> RunAsync(int databases)
+    public static Benchmark Declaration => new("storage-pool", run => new StoragePoolBench(run).RunAsync())
     {
-        var life = new PoolLife(_pool, cancellation);
+        Summary = "Measure sleeping databases in a pool against stock servers, and wakes and commits against dedicated storage.",
+        Example = "--databases 20",
+        Options = [Databases, NumberOption.Seconds(15)],
+        HasOwnLayouts = true,
+        Copies = Copies,
+    };
+
+    public async Task RunAsync()
+    {
+        if (Options.WithoutTls)
+        {
+            throw new CliException("A storage pool needs TLS; leave --tls off out.", CliException.WrongUsage);
+        }
+
+        int databases = Value(Databases);
+        var life = new PoolLife(_pool, Cancellation);
         await life.PrepareAsync("bench", Copies, overcommit: null);
         using var stop = new CancellationTokenSource();
         var supervising = new PoolSupervisor(_pool).RunAsync(stop.Token);
@@ -31,11 +46,10 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
         {
             var nodes = (await life.AwaitNodesAsync()).Processes;
             await CreateSleepersAsync(databases);
-            await new SleepingCost(options, _report, cancellation).MeasureAsync(nodes, databases);
-            _report.Notes.Add($"Copies that were not parked at the end of the sleep: {await CountUnparkedAsync()}.");
+            await new SleepingCost(Run).MeasureAsync(nodes, databases);
+            Report.Notes.Add($"Copies that were not parked at the end of the sleep: {await CountUnparkedAsync()}.");
             await CompareAsync(nodes);
-            _report.Notes.Add("A sleeping local cluster also has a supervisor, a gateway and an agent, which are not counted.");
-            return _report;
+            Report.Notes.Add("A sleeping local cluster also has a supervisor, a gateway and an agent, which are not counted.");
         }
         finally
         {
@@ -48,40 +62,40 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
 
     private async Task<BenchCluster> StartAsync(string? pool)
     {
-        var own = options with { StoragePool = pool, History = new LocalHistorySpec(TimeSpan.MillisecondsPerDay) };
-        _clusters.Add(await BenchCluster.StartAsync(own, cancellation, hasGateway: true, suffix: $"-{_clusters.Count}"));
-        await BenchSql.ExecuteAsync(_clusters[^1].ConnectionString, "CREATE TABLE first AS SELECT 1 AS n", cancellation);
+        var own = Options with { StoragePool = pool, History = new LocalHistorySpec(TimeSpan.MillisecondsPerDay) };
+        _clusters.Add(await StartRedoubtAsync(own, hasGateway: true, suffix: $"-{_clusters.Count}"));
+        await ExecuteAsync(_clusters[^1], "CREATE TABLE first AS SELECT 1 AS n");
         return _clusters[^1];
     }
 
     private async Task CreateSleepersAsync(int databases)
     {
-        options.Say($"creating {databases} databases");
-        List<double?> seconds = [];
+        Say($"creating {databases} databases");
+        List<double> seconds = [];
         while (seconds.Count < databases)
         {
-            seconds.Add(await SizeBench.SecondsAsync(() => StartAsync(_pool.Folder)));
+            seconds.Add(await SecondsAsync(() => StartAsync(_pool.Folder)));
             var supervisor = _clusters[^1].Supervisor;
             _ = await supervisor.SleepAsync();
             _ = await Task.WhenAll(supervisor.DrillAsync("stop", "primary", 0), supervisor.DrillAsync("stop", "gateway", 0));
         }
 
-        _report.Add("a new database, to its first commit", "s", BenchReport.Median(seconds)!.Value);
+        Report.Add("a new database, to its first commit", "s", Median(seconds));
     }
 
-    private async Task<int> CountUnparkedAsync(Guid? volume = null) => (await PoolStatus.ReadAsync(_pool, cancellation)).Tenants
+    private async Task<int> CountUnparkedAsync(Guid? volume = null) => (await PoolStatus.ReadAsync(_pool, Cancellation)).Tenants
         .Count(copy => !copy.Parked && (volume is null || copy.Volume == $"{volume}"));
 
     private async Task CompareAsync(IReadOnlyList<ClusterStatus.Member> nodes)
     {
-        options.Say("wakes and commits");
+        Say("wakes and commits");
         var sides = new Sides(await StartAsync(_pool.Folder), await StartAsync(null));
         await CompareWakesAsync("a wake, to its first answer", sides);
         await CompareCommitsAsync(sides, new Sides(await StartAsync(_pool.Folder), await StartAsync(null)));
         await MeasureAwakeAsync(nodes);
 
         // The pool's supervisor would start a node again that is only killed.
-        await File.WriteAllTextAsync(Path.Combine(nodes[0].DataDir, "node.json"), "", cancellation);
+        await File.WriteAllTextAsync(Path.Combine(nodes[0].DataDir, "node.json"), "", Cancellation);
         ProcessTree.Kill(nodes[0].Pid!.Value);
         _ = await sides.Dedicated.Supervisor.DrillAsync("stop", "storage-0", 0);
         await CompareWakesAsync("a wake with a node down", sides);
@@ -93,47 +107,47 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
         await AddAsync(name, "s", sides, async cluster =>
         {
             _ = await cluster.Supervisor.SleepAsync();
-            await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+            await Task.Delay(TimeSpan.FromSeconds(Options.Seconds), Cancellation);
             unparked.AddRange(cluster == sides.Pooled ? [await CountUnparkedAsync(cluster.Volume)] : []);
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
-            return await SizeBench.SecondsAsync(() => BenchSql.QueryAsync<int>(gateway, "SELECT n FROM first", cancellation));
+            return await SecondsAsync(() => QueryAsync<int>(gateway, "SELECT n FROM first"));
         });
-        _report.Notes.Add($"Its own copies that were not parked before {name}: {string.Join(", ", unparked)}.");
+        Report.Notes.Add($"Its own copies that were not parked before {name}: {string.Join(", ", unparked)}.");
     }
 
     private async Task CompareCommitsAsync(Sides sides, Sides neighbours)
     {
-        await new PgBench(sides.Pooled.ConnectionString).InitializeAsync(Scale, cancellation);
-        await new PgBench(sides.Dedicated.ConnectionString).InitializeAsync(Scale, cancellation);
+        await new PgBench(sides.Pooled.ConnectionString).InitializeAsync(Scale, Cancellation);
+        await new PgBench(sides.Dedicated.ConnectionString).InitializeAsync(Scale, Cancellation);
         await AddAsync($"pgbench, {Clients} clients", "tps", sides, async cluster =>
         {
-            await sides.SettleAsync(cancellation);
+            await sides.SettleAsync(Cancellation);
             return await CommitAsync(cluster);
         });
 
         List<double> pooled = [], dedicated = [];
         await AddAsync("pgbench beside a neighbour's COPY", "tps", sides, async cluster =>
         {
-            await Task.WhenAll(sides.SettleAsync(cancellation), neighbours.SettleAsync(cancellation));
+            await Task.WhenAll(sides.SettleAsync(Cancellation), neighbours.SettleAsync(Cancellation));
             var (neighbour, rates) = cluster == sides.Pooled ? (neighbours.Pooled, pooled) : (neighbours.Dedicated, dedicated);
             var commits = CommitAsync(cluster);
             rates.Add(await CopyAsync(neighbour, until: commits));
             return await commits;
         });
-        _report.Add("that COPY", "MB/s", pooled.Zip(dedicated), Dedicated);
+        Report.Add("that COPY", "MB/s", pooled.Zip(dedicated), Dedicated);
     }
 
     private async Task<double> CommitAsync(BenchCluster cluster) =>
-        (await new PgBench(cluster.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation)).Tps;
+        (await new PgBench(cluster.ConnectionString).TransactionsAsync(Clients, Options.Seconds, Cancellation)).Tps;
 
     /// <returns>MB a second.</returns>
     private async Task<double> CopyAsync(BenchCluster cluster, Task until)
     {
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, $"DROP TABLE IF EXISTS load; {CopyRows.Table}", cancellation);
+        await ExecuteAsync(cluster, $"DROP TABLE IF EXISTS load; {CopyRows.Table}");
         var (bytes, clock) = (0L, Stopwatch.StartNew());
         do
         {
-            await CopyRows.SendAsync(cluster.ConnectionString, CopyBytes, cancellation);
+            await CopyRows.SendAsync(cluster.ConnectionString, CopyBytes, Cancellation);
             bytes += CopyBytes;
         }
         while (!until.IsCompleted);
@@ -146,24 +160,18 @@ internal sealed class StoragePoolBench(BenchOptions options, CancellationToken c
         while (awake.Count < Awake)
         {
             awake.Add(await StartAsync(_pool.Folder));
-            await new PgBench(awake[^1].ConnectionString).InitializeAsync(1, cancellation);
+            await new PgBench(awake[^1].ConnectionString).InitializeAsync(1, Cancellation);
         }
 
         _ = await Task.WhenAll(awake.Select(CommitAsync));
-        _report.Add($"pgbench on {Awake} more: memory of the largest node", "MiB", nodes.Max(n => ProcFile.MemoryMiB(n.Pid, "VmRSS")));
+        Report.Add($"pgbench on {Awake} more: memory of the largest node", "MiB", nodes.Max(n => ProcFile.MemoryMiB(n.Pid, "VmRSS")));
         _ = await Task.WhenAll(awake.Select(cluster => cluster.Supervisor.SleepAsync()));
     }
 
     private async Task AddAsync(string name, string unit, Sides sides, Func<BenchCluster, Task<double>> measure)
     {
-        List<(double, double)> rounds = [];
-        while (rounds.Count < Rounds)
-        {
-            var round = options with { Round = rounds.Count };
-            rounds.Add(await round.InTurnAsync(() => measure(sides.Pooled), () => measure(sides.Dedicated)));
-        }
-
-        _report.Add(name, unit, rounds, Dedicated);
+        var rounds = await Turns.AlternateAsync(Rounds, () => measure(sides.Pooled), () => measure(sides.Dedicated));
+        Report.Add(name, unit, rounds, Dedicated);
     }
 
     private sealed record Sides(BenchCluster Pooled, BenchCluster Dedicated)

@@ -8,43 +8,40 @@ namespace Redoubt.Tools.Bench.Sampling;
 
 /// <summary>What the load history costs: two clusters run at the same time, one with sampling and one without.</summary>
 /// <remarks>The sessions sleep or wait for a lock. Sessions that work would drown the difference in noise.</remarks>
-internal static class SamplingBench
+internal sealed class SamplingBench(BenchRun run) : Measurement(run)
 {
     private const int Waiters = 10, SettleSeconds = 15;
     private const string Peer = "sampling off";
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
+    public static Benchmark Declaration => new("sampling", run => new SamplingBench(run).RunAsync())
     {
-        var report = new BenchReport("sampling");
-        await MeasureCpuAsync(report, options, cancellation);
+        Summary = "Measure the CPU time of the load history at 100 active sessions against none, and the size of a week.",
+        Example = "--seconds 60",
+        Options = [NumberOption.Seconds(120)],
+    };
+
+    public async Task RunAsync()
+    {
+        await MeasureCpuAsync();
         foreach (var (name, isHostile) in ((string, bool)[])[("50 statements", false), ("worst case", true)])
         {
-            options.Say($"writing a week: {name}");
-            var folder = Directory.CreateTempSubdirectory("redoubt-sampling-");
-            try
-            {
-                var week = new SyntheticWeek(folder.FullName, TimeProvider.System);
-                week.Fill(isHostile);
-                var query = new LoadQuery { Volume = "", From = DateTimeOffset.UtcNow.AddDays(-7), By = LoadDimension.Query };
-                var clock = Stopwatch.StartNew();
-                await new ReportReader([week], TimeProvider.System).ReadAsync(query, cancellation);
-                report.Add($"a week, {name}: report from local files", "ms", clock.Elapsed.TotalMilliseconds);
-                report.Add($"a week, {name}: size on one copy", "MiB", week.Bytes / (double)(1 << 20));
-            }
-            finally
-            {
-                folder.Delete(recursive: true);
-            }
+            Say($"writing a week: {name}");
+            using var folder = new TempFolder("redoubt-sampling-");
+            var week = new SyntheticWeek(folder.Path, TimeProvider.System);
+            week.Fill(isHostile);
+            var query = new LoadQuery { Volume = "", From = DateTimeOffset.UtcNow.AddDays(-7), By = LoadDimension.Query };
+            var clock = Stopwatch.StartNew();
+            await new ReportReader([week], TimeProvider.System).ReadAsync(query, Cancellation);
+            Report.Add($"a week, {name}: report from local files", "ms", clock.Elapsed.TotalMilliseconds);
+            Report.Add($"a week, {name}: size on one copy", "MiB", week.Bytes / (double)(1 << 20));
         }
-
-        return report;
     }
 
-    private static async Task MeasureCpuAsync(BenchReport report, BenchOptions options, CancellationToken cancellation)
+    private async Task MeasureCpuAsync()
     {
-        await using var on = await BenchCluster.StartAsync(options, cancellation, suffix: "-on");
-        await using var off = await BenchCluster.StartAsync(options with { LoadHistory = LoadRetention.Off }, cancellation, suffix: "-off");
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await using var on = await StartRedoubtAsync(suffix: "-on");
+        await using var off = await StartRedoubtAsync(Options with { LoadHistory = LoadRetention.Off }, suffix: "-off");
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         List<Task> sessions = [];
         try
         {
@@ -53,12 +50,12 @@ internal static class SamplingBench
                 sessions.AddRange(await OccupyAsync(on, i, end.Token), await OccupyAsync(off, i, end.Token));
             }
 
-            options.Say($"{SyntheticWeek.Sessions} active sessions for {SettleSeconds + options.Seconds} s");
-            await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), cancellation);
+            Say($"{SyntheticWeek.Sessions} active sessions for {SettleSeconds + Options.Seconds} s");
+            await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), Cancellation);
             IReadOnlyList<ProcessRoot>[] sides = [await on.ProcessesAsync(), await off.ProcessesAsync()];
             var before = Array.ConvertAll(sides, side => UsageSnapshot.Take(side, new HashSet<int>()));
             var clock = Stopwatch.StartNew();
-            await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+            await Task.Delay(TimeSpan.FromSeconds(Options.Seconds), Cancellation);
             var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side, new HashSet<int>())))
                 .ToList();
             double seconds = clock.Elapsed.TotalSeconds;
@@ -66,11 +63,11 @@ internal static class SamplingBench
             foreach (var (name, role) in ((string, string)[])
                 [("agent", Roles.Agent), ("sampling backend", Roles.WalSenders), ("storage, all copies", Roles.Storage)])
             {
-                report.Add($"CPU: {name}", "% of a core", Percent(0, role), Percent(1, role), Peer);
+                Report.Add($"CPU: {name}", "% of a core", Percent(0, role), Percent(1, role), Peer);
             }
 
             string[] all = [Roles.Agent, Roles.WalSenders, Roles.Storage];
-            report.Add("CPU: cost of sampling", "% of a core", all.Sum(role => Percent(0, role) - Percent(1, role)));
+            Report.Add("CPU: cost of sampling", "% of a core", all.Sum(role => Percent(0, role) - Percent(1, role)));
 
             double Percent(int side, string role) => 100 * used[side].GetValueOrDefault(role).CpuSeconds / seconds;
         }

@@ -3,12 +3,12 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Redoubt.Archive;
 using Redoubt.Control.Status;
-using static Redoubt.Tools.Bench.History.HistoryBench;
+using Redoubt.Tools.Bench.Archiving;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
 /// <summary>Brings about the base backups of a benchmark's cluster.</summary>
-internal sealed partial class BaseBackups(BenchCluster cluster, VolumeArchive archive, CancellationToken cancellation)
+internal sealed partial class BaseBackups(BenchRun run, BenchCluster cluster, VolumeArchive archive) : Measurement(run)
 {
     private const int BaseMiB = 16, WalPerVolume = 256;
     private static readonly TimeSpan MoreWalAfter = TimeSpan.FromSeconds(10), Longest = TimeSpan.FromMinutes(30);
@@ -20,25 +20,24 @@ internal sealed partial class BaseBackups(BenchCluster cluster, VolumeArchive ar
     /// <param name="mib">The size of the database.</param>
     public async Task TakeAsync(int mib)
     {
-        ulong end = (ulong)await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation);
+        ulong end = (ulong)await LogEndAsync(cluster);
         var (planner, clock, fillAt) = (new RestorePlanner(archive), Stopwatch.StartNew(), TimeSpan.Zero);
-        while (!(await planner.CompleteBasesAsync(cancellation)).Exists(at => at >= end))
+        while (!(await planner.CompleteBasesAsync(Cancellation)).Exists(at => at >= end))
         {
             Require(clock.Elapsed < Longest, "No base backup was written within half an hour");
             if (clock.Elapsed >= fillAt)
             {
-                await BenchSql.ExecuteAsync(
-                    cluster.ConnectionString,
+                await ExecuteAsync(
+                    cluster,
                     "SELECT pg_logical_emit_message(true, '', repeat(' ', 1 << 20)) "
-                        + $"FROM generate_series(0, {Math.Max(BaseMiB, mib * 11 / 10 / WalPerVolume)})",
-                    cancellation);
+                        + $"FROM generate_series(0, {Math.Max(BaseMiB, mib * 11 / 10 / WalPerVolume)})");
                 fillAt = (2 * clock.Elapsed) + MoreWalAfter;
             }
 
-            await Task.Delay(200, cancellation);
+            await Task.Delay(200, Cancellation);
         }
 
-        await ArchiveBench.CaughtUpAsync(archive, cluster, cancellation);
+        await ArchiveBench.CaughtUpAsync(archive, cluster, Cancellation);
     }
 
     /// <summary>The pages that all base backups so far have read, by the logs of storage.</summary>

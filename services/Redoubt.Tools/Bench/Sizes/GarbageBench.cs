@@ -4,7 +4,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.Sizes;
 
 /// <summary>Without a history window: when a dropped table's space returns, and whether a store levels off under hot updates.</summary>
-internal sealed class GarbageBench(BenchOptions options, int denseMiB, CancellationToken cancellation)
+internal sealed class GarbageBench(BenchRun run, int denseMiB) : Measurement(run)
 {
     private const int Clients = 4, Periods = 6;
 
@@ -14,33 +14,33 @@ internal sealed class GarbageBench(BenchOptions options, int denseMiB, Cancellat
 
     public async Task<List<Figure>> RunAsync(int mib, int hotSeconds)
     {
-        SizedData.RequireSpace(options, mib, denseMiB);
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, CacheMiB);
-        var data = new SizedData(cluster.ConnectionString, cancellation);
+        SizedData.RequireSpace(Options, mib, denseMiB);
+        await using var cluster = await StartRedoubtAsync(cacheSizeMb: CacheMiB);
+        var data = new SizedData(Run, cluster.ConnectionString);
         await data.CreateSparseAsync(mib);
         long without = await SettledBytesAsync(cluster);
         await data.CreateDenseAsync(denseMiB);
         long with = await SettledBytesAsync(cluster);
 
-        options.Say($"dropping {denseMiB} MiB; the page stores have {with >> 20} MiB, and had {without >> 20} MiB before the table");
+        Say($"dropping {denseMiB} MiB; the page stores have {with >> 20} MiB, and had {without >> 20} MiB before the table");
         var clock = Stopwatch.StartNew();
         await data.RunAsync("DROP TABLE dense");
         while (with - cluster.Copies.PageBytes().Sum() < Returned * (with - without))
         {
             Require(clock.Elapsed < Longest, $"The space of the dropped table did not return within {Longest.TotalMinutes} minutes");
-            await Task.Delay(500, cancellation);
+            await Task.Delay(500, Cancellation);
         }
 
         var dropped = new Figure($"a dropped table of {denseMiB} MiB, until its space is back", "s", clock.Elapsed.TotalSeconds);
-        options.Say($"{dropped.Name}: {dropped.Value:0} s");
+        Say($"{dropped.Name}: {dropped.Value:0} s");
         return [dropped, .. hotSeconds > 0 ? await UpdateAsync(cluster, mib * SizedData.PagesPerMiB, hotSeconds) : []];
     }
 
     private async Task<long> SettledBytesAsync(BenchCluster cluster)
     {
-        await cluster.SettleAsync(cancellation);
-        await cluster.Copies.FlushedAsync(cancellation);
-        await cluster.Copies.QuietAsync(cancellation);
+        await cluster.SettleAsync(Cancellation);
+        await cluster.Copies.FlushedAsync(Cancellation);
+        await cluster.Copies.QuietAsync(Cancellation);
         return cluster.Copies.PageBytes().Sum();
     }
 
@@ -52,7 +52,7 @@ internal sealed class GarbageBench(BenchOptions options, int denseMiB, Cancellat
         {
             List<(double Tps, long Bytes)> samples = [];
             using var run = new PgBench(cluster.ConnectionString).Start(Clients, seconds / Periods, script);
-            await foreach (var progress in run.ProgressAsync(cancellation))
+            await foreach (var progress in run.ProgressAsync(Cancellation))
             {
                 samples.Add((progress.Tps, cluster.Copies.PageBytes().Max()));
             }
@@ -60,7 +60,7 @@ internal sealed class GarbageBench(BenchOptions options, int denseMiB, Cancellat
             string name = $"updates to a hot 1%, period {period} of {Periods}";
             rates.Add(new Figure($"{name}, commits", "tps", samples.Average(sample => sample.Tps)));
             sizes.Add(new Figure($"{name}, mean size of a page store", "MiB", samples.Average(sample => sample.Bytes) / (1 << 20)));
-            options.Say($"{name}: {rates[^1].Value:0} tps, {sizes[^1].Value:0} MiB");
+            Say($"{name}: {rates[^1].Value:0} tps, {sizes[^1].Value:0} MiB");
         }
 
         return [.. rates, .. sizes];

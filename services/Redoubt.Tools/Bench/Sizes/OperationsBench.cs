@@ -13,7 +13,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.Sizes;
 
 /// <summary>Starts, undo, backup, restore and idle cost of one database that has a history window and an archive in a folder.</summary>
-internal sealed class OperationsBench(BenchOptions options, CancellationToken cancellation)
+internal sealed class OperationsBench(BenchRun run) : Measurement(run)
 {
     private const string Query = "SELECT n FROM sparse WHERE id = 1", Change = "UPDATE sparse SET n = n + 1 WHERE id = 1";
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromSeconds(2);
@@ -21,38 +21,31 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
 
     public async Task<List<Figure>> RunAsync(int mib, int tables)
     {
-        SizedData.RequireSpace(options, mib, denseMiB: 0, tables);
-        string folder = Directory.CreateTempSubdirectory("redoubt-bench-archive-").FullName, url = $"file://{folder}";
+        SizedData.RequireSpace(Options, mib, denseMiB: 0, tables);
+        using var folder = new TempFolder("redoubt-bench-archive-");
         _figures = [];
-        try
-        {
-            int expected = await MeasureSourceAsync(url, mib, tables);
-            var clock = Stopwatch.StartNew();
-            await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation);
-            await RequireAsync(restored.ConnectionString, expected);
-            Add("a restore, to its first answer", "s", clock.Elapsed.TotalSeconds);
-            return _figures;
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        int expected = await MeasureSourceAsync(folder.Url, mib, tables);
+        var clock = Stopwatch.StartNew();
+        await using var restored = await BenchCluster.RestoreAsync(Options, folder.Url, Cancellation);
+        await RequireAsync(restored.ConnectionString, expected);
+        Add("a restore, to its first answer", "s", clock.Elapsed.TotalSeconds);
+        return _figures;
     }
 
     /// <returns>The last answer to <see cref="Query"/>.</returns>
     private async Task<int> MeasureSourceAsync(string url, int mib, int tables)
     {
-        var own = options with { History = Unlimited, Tuning = BaseBackups.Tuning };
-        await using var cluster = await BenchCluster.StartAsync(own, cancellation, CacheMiB + (tables / 20), url, hasGateway: true);
+        var own = Options with { History = Unlimited, Tuning = BaseBackups.Tuning };
+        await using var cluster = await StartRedoubtAsync(own, cacheSizeMb: CacheMiB + (tables / 20), archive: url, hasGateway: true);
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         using var store = ObjectStores.Open(url);
-        var backups = new BaseBackups(cluster, new VolumeArchive(store, new ObjectSeal(), cluster.Volume.ToString("D")), cancellation);
-        var data = new SizedData(cluster.ConnectionString, cancellation);
+        var backups = new BaseBackups(Run, cluster, new VolumeArchive(store, new ObjectSeal(), cluster.Volume.ToString("D")));
+        var data = new SizedData(Run, cluster.ConnectionString);
         await data.CreateSparseAsync(mib);
         await data.CreateTenantsAsync(tables);
         await backups.TakeAsync(mib);
-        await cluster.SettleAsync(cancellation);
-        await cluster.Copies.QuietAsync(cancellation);
+        await cluster.SettleAsync(Cancellation);
+        await cluster.Copies.QuietAsync(Cancellation);
 
         await MeasureReadersAsync(cluster);
         await MeasurePrimariesAsync(cluster);
@@ -63,10 +56,10 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         await CommitAgainAsync(cluster);
         long read = backups.PagesRead();
         await data.AppendAsync(mib * SizedData.PagesPerMiB / 100);
-        Add("a base backup after a crash of storage and 1% of appends", "s", await SizeBench.SecondsAsync(() => backups.TakeAsync(mib)));
-        await Task.Delay(Rest, cancellation);
+        Add("a base backup after a crash of storage and 1% of appends", "s", await SecondsAsync(() => backups.TakeAsync(mib)));
+        await Task.Delay(Rest, Cancellation);
         Add("pages that it read", "pages", backups.PagesRead() - read);
-        return await BenchSql.QueryAsync<int>(cluster.ConnectionString, Query, cancellation);
+        return await QueryAsync<int>(cluster, Query);
     }
 
     private async Task MeasureReadersAsync(BenchCluster cluster)
@@ -81,9 +74,9 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         string xid = "";
         await TimeAsync(
             "undo of one row",
-            () => CommandAsync(cluster, ["undo", xid, "--apply"], cancellation),
+            () => CommandAsync(cluster, ["undo", xid, "--apply"]),
             after: () => RequireAsync(cluster.ConnectionString, 0),
-            before: async () => xid = await CommitAsync(cluster.ConnectionString, Change, cancellation));
+            before: async () => xid = await CommitAsync(cluster.ConnectionString, Change, Cancellation));
     }
 
     private async Task MeasurePrimariesAsync(BenchCluster cluster)
@@ -94,7 +87,7 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         {
             await cluster.KillAsync("compute");
             await CommitAgainAsync(cluster);
-        }, after: () => cluster.StagesAsync(cancellation));
+        }, after: () => cluster.StagesAsync(Cancellation));
 
         await TimeAsync("failover, to a commit", async () =>
         {
@@ -105,26 +98,25 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
 
     private async Task MeasureIdleAsync(BenchCluster cluster)
     {
-        var (period, processes) = (TimeSpan.FromSeconds(options.Seconds), await cluster.ProcessesAsync());
+        var (period, processes) = (TimeSpan.FromSeconds(Options.Seconds), await cluster.ProcessesAsync());
         int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
         UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)], new HashSet<int>());
 
         // Storage collects the load's garbage a minute or two after it.
-        await Task.Delay(period, cancellation);
+        await Task.Delay(period, Cancellation);
         var before = Take();
-        await Task.Delay(period, cancellation);
+        await Task.Delay(period, Cancellation);
         var used = UsageSnapshot.Between(before, Take());
-        double Rate(params string[] roles) => roles.Sum(role => used.GetValueOrDefault(role).CpuSeconds) * 1000 / options.Seconds;
+        double Rate(params string[] roles) => roles.Sum(role => used.GetValueOrDefault(role).CpuSeconds) * 1000 / Options.Seconds;
         Add("idle CPU time of the agent", "ms/s", Rate(Roles.Agent));
         Add("idle CPU time of PostgreSQL", "ms/s", Rate(Roles.Backends, Roles.OtherPostgres));
         Add("idle CPU time of storage", "ms/s", Rate(Roles.Storage));
     }
 
-    private Task CommitAgainAsync(BenchCluster cluster) =>
-        BenchSql.UntilDoneAsync(cluster.ConnectionString, Change, Deadline, cancellation);
+    private Task CommitAgainAsync(BenchCluster cluster) => UntilDoneAsync(cluster, Change, Deadline);
 
     private async Task RequireAsync(string server, int expected) =>
-        Require(await BenchSql.QueryAsync<int>(server, Query, cancellation) == expected, "A row has the wrong value");
+        Require(await QueryAsync<int>(server, Query) == expected, "A row has the wrong value");
 
     private async Task TimeAsync(string name, Func<Task> work, Func<Task>? after = null, Func<Task>? before = null)
     {
@@ -132,8 +124,8 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
         while (seconds.Count < Runs)
         {
             await (before?.Invoke() ?? Task.CompletedTask);
-            await Task.Delay(Rest, cancellation);
-            seconds.Add(await SizeBench.SecondsAsync(work));
+            await Task.Delay(Rest, Cancellation);
+            seconds.Add(await SecondsAsync(work));
             await (after?.Invoke() ?? Task.CompletedTask);
         }
 
@@ -142,7 +134,7 @@ internal sealed class OperationsBench(BenchOptions options, CancellationToken ca
 
     private void Add(string name, string unit, double value)
     {
-        options.Say($"{name}: {value:0.##} {unit}");
+        Say($"{name}: {value:0.##} {unit}");
         _figures.Add(new Figure(name, unit, value));
     }
 }

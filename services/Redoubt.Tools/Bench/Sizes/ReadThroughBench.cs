@@ -8,7 +8,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.Sizes;
 
 /// <summary>An undo and the reads of a restored cluster, whose pages are only in an object store that is 30 ms away.</summary>
-internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, CancellationToken cancellation)
+internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement(run)
 {
     private const int Rows = 10_000, Bases = 10, ColdRows = 15;
     private const string Sum = "SELECT count(*) || ' ' || sum(hashtext(t::text)) FROM orders t";
@@ -16,10 +16,10 @@ internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, Cance
 
     public async Task<List<Figure>> RunAsync(int mib)
     {
-        SizedData.RequireSpace(options, mib, denseMiB);
+        SizedData.RequireSpace(Options, mib, denseMiB);
         await using var s3 = new DelayedS3(Delay);
         var undo = await UndoAsync(s3, mib);
-        options.Say($"{undo.Name}: {undo.Value:0.0} s");
+        Say($"{undo.Name}: {undo.Value:0.0} s");
 
         // At this rate the copying does not get past the catalogs, and nothing else fetches a page ahead of the queries.
         var held = new Dictionary<string, int> { ["REDOUBT_RESTORE_MB_PER_S"] = 1, ["REDOUBT_CACHE_WARMING"] = 0 };
@@ -27,9 +27,9 @@ internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, Cance
 
         async Task<Figure> InRestoreAsync(Func<NpgsqlConnection, Task<Figure>> measure)
         {
-            await using var restored = await BenchCluster.RestoreAsync(options with { Tuning = held }, s3.UrlFor("restored"), cancellation);
+            await using var restored = await BenchCluster.RestoreAsync(Options with { Tuning = held }, s3.UrlFor("restored"), Cancellation);
             await using var session = new NpgsqlConnection(restored.ConnectionString);
-            await session.OpenAsync(cancellation);
+            await session.OpenAsync(Cancellation);
             return await measure(session);
         }
     }
@@ -37,21 +37,21 @@ internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, Cance
     private async Task<Figure> UndoAsync(DelayedS3 s3, int mib)
     {
         var tuning = new Dictionary<string, int>(BaseBackups.Tuning) { ["REDOUBT_HORIZON_AGE_MS"] = 5000 };
-        await using var cluster = await BenchCluster.StartAsync(options with { Tuning = tuning }, cancellation, CacheMiB, s3.UrlFor("own"));
+        await using var cluster = await StartRedoubtAsync(Options with { Tuning = tuning }, CacheMiB, archive: s3.UrlFor("own"));
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         var archive = new VolumeArchive(s3.Objects, new ObjectSeal(), cluster.Volume.ToString("D"));
-        var (server, backups) = (cluster.ConnectionString, new BaseBackups(cluster, archive, cancellation));
-        var data = new SizedData(server, cancellation);
+        var (server, backups) = (cluster.ConnectionString, new BaseBackups(Run, cluster, archive));
+        var data = new SizedData(Run, server);
         await data.CreateSparseAsync(mib);
         await data.CreateDenseAsync(denseMiB);
         await data.RunAsync("CREATE TABLE orders (id int PRIMARY KEY, note text); "
             + $"INSERT INTO orders SELECT i, rpad(md5(i::text), 100, '.') FROM generate_series(1, {2 * Rows}) i");
         await backups.TakeAsync(mib + denseMiB);
 
-        string expected = await BenchSql.QueryAsync<string>(server, Sum, cancellation);
-        string xid = await CommitAsync(server, $"DELETE FROM orders WHERE id <= {Rows}", cancellation);
-        ulong deleted = (ulong)await BenchSql.LogEndAsync(server, cancellation);
-        options.Say($"taking {Bases} base backups");
+        string expected = await QueryAsync<string>(server, Sum);
+        string xid = await CommitAsync(server, $"DELETE FROM orders WHERE id <= {Rows}", Cancellation);
+        ulong deleted = (ulong)await LogEndAsync(cluster);
+        Say($"taking {Bases} base backups");
         for (int i = 0; i < Bases; i++)
         {
             string scattered = $"SELECT generate_series({i}, {denseMiB * SizedData.DenseRows}, 50000)";
@@ -60,9 +60,9 @@ internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, Cance
         }
 
         bool IsGone(SegmentState copy) => copy.LogStart > deleted;
-        await cluster.Copies.UntilAsync("remove the WAL of the DELETE", copies => copies.All(IsGone), cancellation);
-        var (seconds, _) = await CommandAsync(cluster, ["undo", xid, "--apply"], cancellation);
-        Require(await BenchSql.QueryAsync<string>(server, Sum, cancellation) == expected, "The undo has not restored the rows");
+        await cluster.Copies.UntilAsync("remove the WAL of the DELETE", copies => copies.All(IsGone), Cancellation);
+        var (seconds, _) = await CommandAsync(cluster, ["undo", xid, "--apply"]);
+        Require(await QueryAsync<string>(server, Sum) == expected, "The undo has not restored the rows");
         return new Figure($"undo of {Rows} rows, {Bases} base backups ago, without a history window", "s", seconds);
     }
 
@@ -83,9 +83,9 @@ internal sealed class ReadThroughBench(BenchOptions options, int denseMiB, Cance
         "a cold scan of a restored cluster", "MB/s",
         ((long)denseMiB << 20) / 1e6 / await CountAsync(session, "SELECT count(noise) FROM dense", (long)denseMiB * SizedData.DenseRows));
 
-    private Task<double> CountAsync(NpgsqlConnection session, string sql, long expected) => SizeBench.SecondsAsync(async () =>
+    private Task<double> CountAsync(NpgsqlConnection session, string sql, long expected) => SecondsAsync(async () =>
     {
         await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0 };
-        Require((long?)await command.ExecuteScalarAsync(cancellation) == expected, "The restored table has other rows");
+        Require((long?)await command.ExecuteScalarAsync(Cancellation) == expected, "The restored table has other rows");
     });
 }

@@ -5,7 +5,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 namespace Redoubt.Tools.Bench.Sizes;
 
 /// <summary>The tables of <c>bench size</c>.</summary>
-internal sealed class SizedData(string server, CancellationToken cancellation)
+internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
 {
     public const int PagesPerMiB = 128;
 
@@ -17,7 +17,7 @@ internal sealed class SizedData(string server, CancellationToken cancellation)
     public static void RequireSpace(BenchOptions options, int sparseMiB, int denseMiB, int tables = 0) =>
         RequireFree(((options.Copies + 1L) * ((sparseMiB / 8) + (2L * denseMiB) + (tables / 20))) + (2 * CacheMiB), "the sizes");
 
-    public Task RunAsync(string sql) => BenchSql.ExecuteAsync(server, sql, cancellation);
+    public Task RunAsync(string sql) => ExecuteAsync(server, sql);
 
     /// <summary>Creates <c>sparse</c>, whose row <c>id</c> is alone in its page.</summary>
     public async Task CreateSparseAsync(int mib)
@@ -38,18 +38,18 @@ internal sealed class SizedData(string server, CancellationToken cancellation)
     {
         await RunAsync("CREATE TABLE dense (id int PRIMARY KEY, noise bytea) WITH (autovacuum_enabled = off)");
         await using var connection = new NpgsqlConnection(server);
-        await connection.OpenAsync(cancellation);
-        await using var copy = await connection.BeginBinaryImportAsync("COPY dense FROM STDIN (FORMAT BINARY)", cancellation);
+        await connection.OpenAsync(Cancellation);
+        await using var copy = await connection.BeginBinaryImportAsync("COPY dense FROM STDIN (FORMAT BINARY)", Cancellation);
         var noise = new byte[DenseRowBytes];
         for (int id = 0; id < mib * DenseRows; id++)
         {
             Random.Shared.NextBytes(noise);
-            await copy.StartRowAsync(cancellation);
-            await copy.WriteAsync(id, NpgsqlDbType.Integer, cancellation);
-            await copy.WriteAsync(noise, NpgsqlDbType.Bytea, cancellation);
+            await copy.StartRowAsync(Cancellation);
+            await copy.WriteAsync(id, NpgsqlDbType.Integer, Cancellation);
+            await copy.WriteAsync(noise, NpgsqlDbType.Bytea, Cancellation);
         }
 
-        await copy.CompleteAsync(cancellation);
+        await copy.CompleteAsync(Cancellation);
     }
 
     /// <summary>Creates a schema for each tenant, with so many empty tables in all.</summary>

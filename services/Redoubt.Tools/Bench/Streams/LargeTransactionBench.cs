@@ -1,61 +1,55 @@
 using System.Diagnostics;
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Streams;
 
 /// <summary>The memory of a stream and of its reader while they publish one large transaction.</summary>
-internal static class LargeTransactionBench
+internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement(run)
 {
     /// <summary>A row has a note of 1 KiB, which PostgreSQL neither compresses nor moves out of line.</summary>
     private const int RowsPerMiB = 1024;
     private const int NoteParts = 32;
 
-    public static async Task RunAsync(BenchReport report, BenchOptions options, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        int mib = options.MiB[0];
         long rows = (long)mib * RowsPerMiB;
-        options.Say($"memory: one transaction of {mib} MiB");
+        Say($"memory: one transaction of {mib} MiB");
 
         // WAL and pages on each copy and on both computes, the reader's spill files, and the folder.
-        StreamBench.RequireSpace(mib * ((3L * options.Copies) + 8), "--mb");
-        await using var cluster = await BenchCluster.StartAsync(StreamBench.WithWalLevel(options), cancellation);
+        RequireFree(mib * ((3L * Options.Copies) + 8), "--mb or --copies");
+        await using var cluster = await StartRedoubtAsync();
         await using var stream = new BenchStream(cluster);
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, $"{StreamBench.Table}; {StreamBench.Insert("0", "0")}", cancellation);
-        await stream.CreateAsync(cancellation);
-        await stream.CatchUpAsync(cancellation);
-        var idle = await stream.StatusAsync(cancellation);
+        await ExecuteAsync(cluster, $"{StreamBench.Table}; {StreamBench.Insert("0", "0")}");
+        await stream.CreateAsync(Cancellation);
+        await stream.CatchUpAsync(Cancellation);
+        var idle = await stream.StatusAsync(Cancellation);
         long before = stream.CommittedBytes();
         double streamIdle = ProcFile.MemoryMiB(idle.Pid, "VmRSS"), readerIdle = TreeMiB(idle.ReaderPid), readerPeak = readerIdle;
 
         var publishing = PublishAsync();
-        while (await Task.WhenAny(publishing, Task.Delay(250, cancellation)) != publishing)
+        while (await Task.WhenAny(publishing, Task.Delay(250, Cancellation)) != publishing)
         {
-            cancellation.ThrowIfCancellationRequested();
+            Cancellation.ThrowIfCancellationRequested();
             readerPeak = Math.Max(readerPeak, TreeMiB(idle.ReaderPid));
         }
 
         double seconds = await publishing;
         double streamPeak = ProcFile.MemoryMiB(idle.Pid, "VmHWM");
-        var after = await stream.StatusAsync(cancellation);
-        if ((after.Pid, after.ReaderPid) != (idle.Pid, idle.ReaderPid))
-        {
-            throw new CliException("The stream or its reader restarted during the transaction; report this as a bug.");
-        }
-
+        var after = await stream.StatusAsync(Cancellation);
+        Require((after.Pid, after.ReaderPid) == (idle.Pid, idle.ReaderPid), "The stream or its reader restarted during the transaction");
         stream.RequireEvents(before, rows);
         const string Peer = "before the transaction";
         string name = $"transaction of {mib} MiB";
-        report.Add($"{name}: peak memory of the stream", "MiB", streamPeak, streamIdle, Peer);
-        report.Add($"{name}: peak memory of the reader", "MiB", Math.Max(readerPeak, TreeMiB(idle.ReaderPid)), readerIdle, Peer);
-        report.Add($"{name}: events", "events", rows);
-        report.Add($"{name}: commit to last event", "s", seconds);
+        Report.Add($"{name}: peak memory of the stream", "MiB", streamPeak, streamIdle, Peer);
+        Report.Add($"{name}: peak memory of the reader", "MiB", Math.Max(readerPeak, TreeMiB(idle.ReaderPid)), readerIdle, Peer);
+        Report.Add($"{name}: events", "events", rows);
+        Report.Add($"{name}: commit to last event", "s", seconds);
 
         async Task<double> PublishAsync()
         {
-            await BenchSql.ExecuteAsync(cluster.ConnectionString, StreamBench.Insert("1", $"{rows}", NoteParts), cancellation);
+            await ExecuteAsync(cluster, StreamBench.Insert("1", $"{rows}", NoteParts));
             long committed = Stopwatch.GetTimestamp();
-            await stream.CatchUpAsync(cancellation);
+            await stream.CatchUpAsync(Cancellation);
             return Stopwatch.GetElapsedTime(committed).TotalSeconds;
         }
     }

@@ -11,7 +11,7 @@ namespace Redoubt.Tools.Bench.Streams;
 /// pgbench on four clusters with the same data, in turns. Each primary's CPU time is counted over all turns, the others' included,
 /// so that what it does after its own turn counts too: autovacuum, decoding, advancing the slot.
 /// </summary>
-internal static class PrimaryCostBench
+internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(run)
 {
     private const int Clients = 8;
     private const int Scale = 8;
@@ -19,51 +19,50 @@ internal static class PrimaryCostBench
     private const string ReadSlot = "baseline";
     private const string IdleSlot = "unread";
 
-    public static async Task RunAsync(BenchReport report, BenchOptions options, int rounds, CancellationToken cancellation)
+    public async Task RunAsync()
     {
-        options.Say("cost: loading four clusters");
-        var logical = StreamBench.WithWalLevel(options);
-        await using var plain = await BenchCluster.StartAsync(StreamBench.WithWalLevel(options, "replica"), cancellation);
-        await using var unread = await BenchCluster.StartAsync(logical, cancellation, suffix: "-logical");
-        await using var streamed = await BenchCluster.StartAsync(logical, cancellation, suffix: "-streamed");
-        await using var decoding = await BenchCluster.StartAsync(logical, cancellation, suffix: "-decoding");
+        Say("cost: loading four clusters");
+        await using var plain = await StartRedoubtAsync(Options.With("wal_level", "replica"));
+        await using var unread = await StartRedoubtAsync(suffix: "-logical");
+        await using var streamed = await StartRedoubtAsync(suffix: "-streamed");
+        await using var decoding = await StartRedoubtAsync(suffix: "-decoding");
         Side[] sides =
         [
             new(Peer, plain), new("wal_level = logical", unread), new("with a stream", streamed),
             new($"with {RecvLogical.Program}", decoding),
         ];
-        await Task.WhenAll(sides.Select(side => LoadAsync(side.Cluster, cancellation)));
+        await Task.WhenAll(sides.Select(side => LoadAsync(side.Cluster)));
         await using var stream = new BenchStream(streamed);
-        await stream.CreateAsync(cancellation);
-        await stream.CatchUpAsync(cancellation);
-        await RecvLogical.PublishAsync(decoding, cancellation);
-        await RecvLogical.CreateSlotAsync(decoding, ReadSlot, cancellation);
+        await stream.CreateAsync(Cancellation);
+        await stream.CatchUpAsync(Cancellation);
+        await RecvLogical.PublishAsync(decoding, Cancellation);
+        await RecvLogical.CreateSlotAsync(decoding, ReadSlot, Cancellation);
         using var baseline = new RecvLogical(decoding, ReadSlot);
-        options.Say("cost: warm-up");
+        Say("cost: warm-up");
         foreach (var side in sides)
         {
-            await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, Math.Min(options.Seconds, 2), cancellation);
+            await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, Math.Min(Options.Seconds, 2), Cancellation);
         }
 
-        var end = await stream.CatchUpAsync(cancellation);
-        await RecvLogical.CreateSlotAsync(decoding, IdleSlot, cancellation);
-        long eventsBefore = (await stream.StatusAsync(cancellation)).Events;
-        await Task.WhenAll(sides.Select(side => side.BeginAsync(cancellation)));
+        var end = await stream.CatchUpAsync(Cancellation);
+        await RecvLogical.CreateSlotAsync(decoding, IdleSlot, Cancellation);
+        long eventsBefore = (await stream.StatusAsync(Cancellation)).Events;
+        await Task.WhenAll(sides.Select(side => side.BeginAsync(Cancellation)));
         for (int round = 0; round < rounds; round++)
         {
-            options.Say($"cost: round {round + 1} of {rounds}, {options.Seconds} s on each cluster");
-            foreach (var side in round % 2 == 0 ? sides : Enumerable.Reverse(sides))
+            Say($"cost: round {round + 1} of {rounds}, {Options.Seconds} s on each cluster");
+            foreach (var side in Turns.InOrder(sides, round))
             {
-                side.Turns.Add(await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation));
-                end = side.Cluster == streamed ? await stream.CatchUpAsync(cancellation) : end;
+                side.Turns.Add(await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, Options.Seconds, Cancellation));
+                end = side.Cluster == streamed ? await stream.CatchUpAsync(Cancellation) : end;
             }
         }
 
-        await AwaitSlotAsync(streamed, end, cancellation);
-        var costs = await Task.WhenAll(sides.Select(side => side.EndAsync(cancellation)));
+        await AwaitSlotAsync(streamed, end);
+        var costs = await Task.WhenAll(sides.Select(side => side.EndAsync(Cancellation)));
 
         // A transaction of pgbench updates three rows and inserts one. An update that adds 0 is published too.
-        long events = (await stream.StatusAsync(cancellation)).Events - eventsBefore;
+        long events = (await stream.StatusAsync(Cancellation)).Events - eventsBefore;
         if (events != 4 * sides[2].Transactions || baseline.WrittenBytes() == 0)
         {
             throw new CliException($"The stream published {events} events for {sides[2].Transactions} transactions, "
@@ -72,46 +71,46 @@ internal static class PrimaryCostBench
 
         foreach (var (side, cost) in sides.Zip(costs).Skip(1))
         {
-            report.Add($"{side.Name}: {Clients} clients", "tps", side.Tps, sides[0].Tps, Peer);
-            report.Add($"{side.Name}: the primary's CPU time per transaction", "µs", cost.CpuMicroseconds, costs[0].CpuMicroseconds, Peer);
-            report.Add($"{side.Name}: WAL per transaction", "bytes", cost.WalBytes, costs[0].WalBytes, Peer);
+            Report.Add($"{side.Name}: {Clients} clients", "tps", side.Tps, sides[0].Tps, Peer);
+            Report.Add($"{side.Name}: the primary's CPU time per transaction", "µs", cost.CpuMicroseconds, costs[0].CpuMicroseconds, Peer);
+            Report.Add($"{side.Name}: WAL per transaction", "bytes", cost.WalBytes, costs[0].WalBytes, Peer);
         }
 
-        double advance = await AdvanceAsync(decoding, cancellation) / sides[3].Transactions;
-        report.Add("advancing a slot: CPU time per transaction", "µs", advance, costs[0].CpuMicroseconds, $"a transaction with {Peer}");
-        report.Notes.Add("The stream and its reader share this machine's cores with the primary, so tps overstates their cost to it; "
+        double advance = await AdvanceAsync(decoding) / sides[3].Transactions;
+        Report.Add("advancing a slot: CPU time per transaction", "µs", advance, costs[0].CpuMicroseconds, $"a transaction with {Peer}");
+        Report.Notes.Add("The stream and its reader share this machine's cores with the primary, so tps overstates their cost to it; "
             + "compare the primary's CPU time.");
     }
 
-    private static async Task LoadAsync(BenchCluster cluster, CancellationToken cancellation)
+    private async Task LoadAsync(BenchCluster cluster)
     {
-        await new PgBench(cluster.ConnectionString).InitializeAsync(Scale, cancellation);
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, "ALTER TABLE pgbench_history REPLICA IDENTITY FULL", cancellation);
-        await cluster.SettleAsync(cancellation);
+        await new PgBench(cluster.ConnectionString).InitializeAsync(Scale, Cancellation);
+        await ExecuteAsync(cluster, "ALTER TABLE pgbench_history REPLICA IDENTITY FULL");
+        await cluster.SettleAsync(Cancellation);
     }
 
     /// <summary>Waits in one session, which costs the primary next to nothing, until the stream has advanced its slot.</summary>
-    private static async Task AwaitSlotAsync(BenchCluster cluster, Lsn end, CancellationToken cancellation)
+    private async Task AwaitSlotAsync(BenchCluster cluster, Lsn end)
     {
         await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-        await connection.OpenAsync(cancellation);
+        await connection.OpenAsync(Cancellation);
         await using var command = new NpgsqlCommand(
             $"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots", connection);
         await StreamBench.UntilAsync(
-            async () => await command.ExecuteScalarAsync(cancellation) is true, "the slot to advance", cancellation);
+            async () => await command.ExecuteScalarAsync(Cancellation) is true, "the slot to advance", Cancellation);
     }
 
     /// <summary>The CPU time, in µs, of one backend that moves the unread slot over all turns.</summary>
-    private static async Task<double> AdvanceAsync(BenchCluster cluster, CancellationToken cancellation)
+    private async Task<double> AdvanceAsync(BenchCluster cluster)
     {
         await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-        await connection.OpenAsync(cancellation);
+        await connection.OpenAsync(Cancellation);
         double Used() =>
             double.Parse(File.ReadAllText($"/proc/{connection.ProcessID}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
         double before = Used();
         await using var command = new NpgsqlCommand(
             $"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", connection);
-        await command.ExecuteNonQueryAsync(cancellation);
+        await command.ExecuteNonQueryAsync(Cancellation);
         return (Used() - before) / 1000;
     }
 

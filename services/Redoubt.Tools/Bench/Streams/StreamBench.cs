@@ -1,79 +1,65 @@
-using System.Diagnostics;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
-using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.Streams;
 
 /// <summary>A change stream into a folder: its throughput, latency and memory, and its cost to the primary.</summary>
-internal static class StreamBench
+internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_level", "logical"))
 {
-    public const string Throughput = "throughput";
-    public const string Latency = "latency";
-    public const string Memory = "memory";
-    public const string Cost = "cost";
-
-    /// <summary>The values of <c>--part</c>.</summary>
-    public static readonly string[] Parts = [Throughput, Latency, Memory, Cost];
-
     /// <summary>The table of all parts but <see cref="Cost"/>.</summary>
     public const string Table = "CREATE TABLE orders "
         + "(id bigint PRIMARY KEY, customer int NOT NULL, amount numeric(12, 2) NOT NULL, placed timestamptz NOT NULL, note text NOT NULL)";
 
+    private const string Throughput = "throughput", Latency = "latency", Memory = "memory", Cost = "cost";
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(30);
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, StreamBenchOptions own, CancellationToken cancellation)
+    private static readonly NumberOption Rows =
+        new("--rows", "Number of rows in the snapshot and in the backlog.", 1_000_000, 500_000_000, Least: 100, Parts: [Throughput]);
+
+    private static readonly NumberOption Rate =
+        new("--rate", "Commits per second at which the latency is measured.", 200, Most: 10_000, Parts: [Latency]);
+
+    private static readonly NumberOption Size = NumberOption.MiB("--mb", "Size of the large transaction in MiB.", 1024, Memory);
+
+    private static readonly NumberOption Rounds =
+        new("--rounds", "Number of pgbench turns on each cluster.", 3, Most: 1000, Parts: [Cost]);
+
+    private static readonly ChoiceOption Part = ChoiceOption.OnePart(
+        [Throughput, Latency, Memory, Cost],
+        "throughput: rows per second of a snapshot and of a backlog; latency: commit to event; "
+            + "memory: one large transaction; cost: the primary's throughput, CPU time and WAL.");
+
+    public static Benchmark Declaration => new("stream", run => new StreamBench(run).RunAsync())
     {
-        if (own.Part is null or Throughput or Cost)
+        Summary = "Measure a change stream's throughput against pg_recvlogical, its latency, memory and cost to the primary.",
+        Example = "--part throughput",
+        Options = [NumberOption.Seconds(5, Latency, Cost), Rows, Rate, Size, Rounds, Part],
+    };
+
+    public Task RunAsync()
+    {
+        if (Has(Throughput, Cost))
         {
-            _ = PostgresBinaries.RequireClient(RecvLogical.Program, options.Postgres);
+            _ = PostgresBinaries.RequireClient(RecvLogical.Program, Options.Postgres);
         }
 
-        var report = new BenchReport("stream");
-        (string Name, Func<Task> Run)[] parts =
-        [
-            (Throughput, () => BacklogBench.RunAsync(report, options, own.Rows, cancellation)),
-            (Latency, () => EventLatency.RunAsync(report, options, own.Rate, cancellation)),
-            (Memory, () => LargeTransactionBench.RunAsync(report, options, cancellation)),
-            (Cost, () => PrimaryCostBench.RunAsync(report, options, own.Rounds, cancellation)),
-        ];
-        foreach (var (_, run) in parts.Where(part => own.Part is null || part.Name == own.Part))
-        {
-            await run();
-        }
-
-        return report;
+        return RunPartsAsync(
+            (Throughput, () => new BacklogBench(Run).RunAsync(Value(Rows))),
+            (Latency, new EventLatency(Run, Value(Rate)).RunAsync),
+            (Memory, new LargeTransactionBench(Run, Value(Size)).RunAsync),
+            (Cost, new PrimaryCostBench(Run, Value(Rounds)).RunAsync));
     }
-
-    /// <summary>The options of a cluster with that <c>wal_level</c>.</summary>
-    public static BenchOptions WithWalLevel(BenchOptions options, string level = "logical") =>
-        options with { Settings = new Dictionary<string, string>(options.Settings) { ["wal_level"] = level } };
 
     /// <summary>Inserts the rows of <see cref="Table"/> between two SQL expressions, with notes of so many times 32 bytes.</summary>
     public static string Insert(string first, string last, int noteParts = 2) =>
         $"INSERT INTO orders SELECT g, g % 100000, g % 100000 / 100.0, now(), repeat(md5(g::text), {noteParts}) "
         + $"FROM generate_series({first}, {last}) g";
 
-    /// <exception cref="CliException">The disk has no space for so many MiB.</exception>
-    public static void RequireSpace(long mib, string option)
-    {
-        long free = NativeFile.Room(RepositoryLayout.Home).Free >> 20;
-        if (mib > free)
-        {
-            throw new CliException($"This needs {mib} MiB, and {RepositoryLayout.Home} has {free} MiB free; lower {option} or --copies.");
-        }
-    }
-
     /// <summary>Waits for a condition.</summary>
     /// <exception cref="CliException">It did not come.</exception>
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellation)
+    public static Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellation)
     {
-        for (var clock = Stopwatch.StartNew(); !await condition(); await Task.Delay(200, cancellation))
-        {
-            if (clock.Elapsed > Deadline)
-            {
-                throw new CliException($"The benchmark waited {Deadline.TotalMinutes:0} minutes for {what}; report this as a bug.");
-            }
-        }
+        string failure = $"The benchmark waited {Deadline.TotalMinutes:0} minutes for {what}; report this as a bug.";
+        return Polling.UntilAsync(condition, intervalMs: 200, Deadline, failure, cancellation);
     }
 }

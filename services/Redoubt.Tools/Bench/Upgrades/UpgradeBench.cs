@@ -14,36 +14,46 @@ using Redoubt.Wal;
 namespace Redoubt.Tools.Bench.Upgrades;
 
 /// <summary>The pause of a major upgrade of a database with 100 tables, at several sizes, against stock <c>pg_upgrade --link</c>.</summary>
-internal sealed class UpgradeBench(BenchOptions options, CancellationToken cancellation)
+internal sealed class UpgradeBench(BenchRun run) : Measurement(run)
 {
     private const int Tables = 100, PagesPerMiB = 128;
     private const string Peer = "stop, pg_upgrade --link, start", Insert = "INSERT INTO commits DEFAULT VALUES";
     private static readonly TimeSpan Think = TimeSpan.FromMilliseconds(10);
-    private readonly int _to = options.Postgres + 1;
 
-    public async Task<BenchReport> RunAsync()
+    private static readonly NumbersOption Sizes = NumbersOption.MiB("--mib", "Database sizes to measure, in MiB.", [100, 5120]);
+
+    public static Benchmark Declaration => new("upgrade", run => new UpgradeBench(run).RunAsync())
     {
-        string bin = await PostgresBinaries.EnsureAsync(_to, options.Say, cancellation);
+        Summary = "Measure the pause of an upgrade from --postgres to the next major version, against pg_upgrade --link.",
+        Example = "--mib 100,5120",
+        Options = [Sizes],
+        Repetitions = 1,
+    };
+
+    private int Target => Options.Postgres + 1;
+
+    public async Task RunAsync()
+    {
+        string bin = await PostgresBinaries.EnsureAsync(Target, Say, Cancellation);
         if (!File.Exists(Path.Combine(bin, "pg_upgrade")))
         {
-            throw new CliException($"PostgreSQL {_to} in {bin} has no pg_upgrade; name a build that has it with REDOUBT_PG_BIN_{_to}.");
+            throw new CliException(
+                $"PostgreSQL {Target} in {bin} has no pg_upgrade; name a build that has it with REDOUBT_PG_BIN_{Target}.");
         }
 
-        var report = new BenchReport("upgrade");
-        foreach (int mib in options.MiB)
+        foreach (int mib in Value(Sizes))
         {
-            var ((pause, result), stock) = await options.InTurnAsync(() => RedoubtAsync(mib, bin), () => StockAsync(mib, bin));
-            report.Add($"pause, {mib} MiB", "s", pause.TotalSeconds, stock.TotalSeconds, Peer, $"longest pause of a writer, {mib} MiB");
-            report.Add(
+            var ((pause, result), stock) = await Run.InTurnAsync(() => RedoubtAsync(mib, bin), () => StockAsync(mib, bin));
+            Report.Add($"pause, {mib} MiB", "s", pause.TotalSeconds, stock.TotalSeconds, Peer, $"longest pause of a writer, {mib} MiB");
+            Report.Add(
                 $"expected pause, {mib} MiB", "s", result.ExpectedPauseSeconds!.Value,
                 label: $"pause that the rehearsal predicts, {mib} MiB");
-            report.Notes.Add($"{mib} MiB, in ms: {Parts(result.StepsMs)}. Of the agent: {Parts(result.StagesMs)}.");
+            Report.Notes.Add($"{mib} MiB, in ms: {Parts(result.StepsMs)}. Of the agent: {Parts(result.StagesMs)}.");
         }
 
-        report.Notes.Add($"PostgreSQL {options.Postgres} to {_to}, {Tables} tables with a primary key each, one row a page. "
+        Report.Notes.Add($"PostgreSQL {Options.Postgres} to {Target}, {Tables} tables with a primary key each, one row a page. "
             + "Stock is one server without standbys, whose new cluster is initialized beforehand. "
             + "The writer keeps its session through Redoubt's gateway.");
-        return report;
     }
 
     private static string Parts(IReadOnlyDictionary<string, long>? ms) =>
@@ -52,25 +62,25 @@ internal sealed class UpgradeBench(BenchOptions options, CancellationToken cance
     /// <summary>With this fill factor each row takes a page of its own, so a GiB costs 131,072 inserts and 70 MiB of WAL.</summary>
     private async Task FillAsync(string server, int mib)
     {
-        await BenchSql.ExecuteAsync(server, "CREATE TABLE commits (id bigint GENERATED ALWAYS AS IDENTITY)", cancellation);
+        await ExecuteAsync(server, "CREATE TABLE commits (id bigint GENERATED ALWAYS AS IDENTITY)");
         for (int table = 0; table < Tables; table++)
         {
             string sql = $"CREATE TABLE t{table} (id int PRIMARY KEY, filler text) WITH (fillfactor = 10, autovacuum_enabled = off); "
                 + $"INSERT INTO t{table} SELECT i, repeat('x', 400) FROM generate_series(1, {(long)mib * PagesPerMiB / Tables}) i";
-            await BenchSql.ExecuteAsync(server, sql, cancellation);
+            await ExecuteAsync(server, sql);
         }
     }
 
     private async Task<TimeSpan> StockAsync(int mib, string bin)
     {
-        options.Say($"filling a stock server with {mib} MiB");
-        await using var old = await StockCluster.StartAsync(options, cancellation);
+        Say($"filling a stock server with {mib} MiB");
+        await using var old = await StartStockAsync();
         await FillAsync(old.ConnectionString, mib);
         string folder = Path.Combine(Path.GetDirectoryName(old.Primary.Folder)!, "new");
-        await using var next = new StockPostgres((PgVersion)_to, bin, folder) { TcpPort = FreePorts.Take(1)[0] };
-        await next.InitDbAsync(checksums: false, cancellation);
-        await old.SettleAsync(cancellation);
-        options.Say(Peer);
+        await using var next = new StockPostgres((PgVersion)Target, bin, folder) { TcpPort = FreePorts.Take(1)[0] };
+        await next.InitDbAsync(checksums: false, Cancellation);
+        await old.SettleAsync(Cancellation);
+        Say(Peer);
         string port = $"{FreePorts.Take(1)[0]}";
         string[] command =
         [
@@ -79,54 +89,51 @@ internal sealed class UpgradeBench(BenchOptions options, CancellationToken cance
         ];
 
         // A socket's path is short, and the benchmark's folder may not be.
-        var sockets = Directory.CreateTempSubdirectory("redoubt-bench-");
-        try
+        using var sockets = new TempFolder("redoubt-bench-");
+        File.SetUnixFileMode(sockets.Path, (UnixFileMode)0b111_111_111);
+        var clock = Stopwatch.StartNew();
+        await old.Primary.StopAsync(fast: true, Cancellation);
+        var result = await Tool.RunAsync(command[0], [.. command[1..], "-s", sockets.Path], next.Folder, cancellation: Cancellation);
+        if (result.ExitCode != 0)
         {
-            sockets.UnixFileMode = (UnixFileMode)0b111_111_111;
-            var clock = Stopwatch.StartNew();
-            await old.Primary.StopAsync(fast: true, cancellation);
-            var run = await Tool.RunAsync(command[0], [.. command[1..], "-s", sockets.FullName], next.Folder, cancellation: cancellation);
-            if (run.ExitCode != 0)
-            {
-                throw new CliException($"Stock pg_upgrade failed: {run.Output.Trim().Split("\n\n")[^1]} {run.Error}");
-            }
+            throw new CliException($"Stock pg_upgrade failed: {result.Output.Trim().Split("\n\n")[^1]} {result.Error}");
+        }
 
-            await next.StartAsync(new Dictionary<string, string>(options.Settings) { ["unix_socket_directories"] = "" }, cancellation);
-            await BenchSql.ExecuteAsync(LocalDatabase.ConnectionString(next.Port), Insert, cancellation);
-            return clock.Elapsed;
-        }
-        finally
-        {
-            sockets.Delete(recursive: true);
-        }
+        await next.StartAsync(new Dictionary<string, string>(Options.Settings) { ["unix_socket_directories"] = "" }, Cancellation);
+        await ExecuteAsync(LocalDatabase.ConnectionString(next.Port), Insert);
+        return clock.Elapsed;
     }
 
     private async Task<(TimeSpan Pause, UpgradeResult Result)> RedoubtAsync(int mib, string bin)
     {
-        options.Say($"filling a cluster with {mib} MiB");
-        await using var cluster = await BenchCluster.StartAsync(options, cancellation, hasGateway: true);
+        Say($"filling a cluster with {mib} MiB");
+        await using var cluster = await StartRedoubtAsync(hasGateway: true);
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         await FillAsync(cluster.ConnectionString, mib);
-        await cluster.SettleAsync(cancellation);
+        await cluster.SettleAsync(Cancellation);
         int port = new Uri((await cluster.StatusAsync()).Endpoints!.Gateway!).Port;
         await using var session = new NpgsqlConnection(LocalDatabase.ConnectionString(port));
-        await session.OpenAsync(cancellation);
+        await session.OpenAsync(Cancellation);
         await using var insert = new NpgsqlCommand(Insert, session);
-        var request = new UpgradeRequest(UpgradeVerb.Start) { Postgres = _to, Bin = bin };
-        var upgrade = UpgradeClient.RunAsync(cluster.Paths, request, options.Say, cancellation);
+        var request = new UpgradeRequest(UpgradeVerb.Start) { Postgres = Target, Bin = bin };
+        var upgrade = UpgradeClient.RunAsync(cluster.Paths, request, Say, Cancellation);
         var (longest, commits) = (TimeSpan.Zero, 0L);
         for (bool isLast = false; !isLast; commits++)
         {
-            await Task.Delay(Think, cancellation);
+            await Task.Delay(Think, Cancellation);
             (isLast, long began) = (upgrade.IsCompleted, Stopwatch.GetTimestamp());
-            _ = await insert.ExecuteNonQueryAsync(cancellation);
+            _ = await insert.ExecuteNonQueryAsync(Cancellation);
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
         }
 
         var result = await upgrade;
-        return result.Failure is { } failure ? throw new CliException(failure)
-            : await BenchSql.QueryAsync<long>(cluster.ConnectionString, "SELECT count(*) FROM commits", cancellation) == commits
-                ? (longest, result)
-            : throw new CliException("The upgraded cluster lacks a row that was acknowledged; please report it.");
+        if (result.Failure is { } failure)
+        {
+            throw new CliException(failure);
+        }
+
+        long stored = await QueryAsync<long>(cluster, "SELECT count(*) FROM commits");
+        Require(stored == commits, "The upgraded cluster lacks a row that was acknowledged");
+        return (longest, result);
     }
 }

@@ -8,4 +8,4 @@ nodes: [{name: w1, zone: a}, {name: w2, zone: b}, {name: w3, zone: b}]
 storage:
   - {index: 0, to: 2, state: complete, held: [0]}
   - {index: 3, to: 5, state: complete, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

@@ -8,4 +8,4 @@ storage:
   - {index: 0, state: repairing, held: [0], message: copies shard 1 from storage-3}
   - {index: 1, to: 2, state: complete, held: [0]}
   - {index: 3, to: 5, state: complete, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

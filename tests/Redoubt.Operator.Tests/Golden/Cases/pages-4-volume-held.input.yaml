@@ -9,4 +9,4 @@ storage:
   - {index: 1, state: repairing, held: [], message: copies shard 0 from storage-2}
   - {index: 2, state: complete, held: [0]}
   - {index: 3, to: 5, state: complete, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

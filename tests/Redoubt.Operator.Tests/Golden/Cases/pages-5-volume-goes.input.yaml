@@ -8,4 +8,4 @@ storage:
   - {index: 0, pod: starting, state: failed, quarantined: true, held: [0], message: quarantined}
   - {index: 1, to: 2, state: complete, held: [0]}
   - {index: 3, to: 5, state: complete, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

@@ -7,4 +7,4 @@ holders: [[0, 1, 2], [3, 4, 5]]
 storage:
   - {index: 0, to: 2, state: repairing, held: [], message: "no copy has shard 0, and no archive is known"}
   - {index: 3, to: 5, state: complete, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

@@ -8,4 +8,4 @@ storage:
   - {index: 0, to: 2, state: complete, held: [0]}
   - {index: 3, state: complete, held: [1]}
   - {index: 4, to: 5, pod: pending, volumeNode: w9, unschedulable: "0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity."}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

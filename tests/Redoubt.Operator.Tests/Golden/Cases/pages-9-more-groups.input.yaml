@@ -7,4 +7,4 @@ holders: [[0, 1, 2], [3, 4, 5]]
 storage:
   - {index: 0, to: 2, state: complete, shape: copies-6.groups-1.pg-17, held: [0]}
   - {index: 3, to: 5, state: complete, shape: copies-6.groups-1.pg-17, held: [1]}
-compute: [{state: ready, knowsPageCopies: true}]
+compute: [{state: ready}]

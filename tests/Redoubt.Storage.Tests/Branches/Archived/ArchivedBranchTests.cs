@@ -229,25 +229,19 @@ public sealed class ArchivedBranchTests
     }
 
     [Fact]
-    public async Task A_copy_of_the_last_release_prevents_such_a_branch_and_cannot_open_one()
+    public async Task A_pin_that_0_3_0_stored_without_its_entry_is_no_branch_until_it_learns_the_entry()
     {
         await using var volume = await ArchivedVolume.StartAsync(3);
         var cluster = volume.Cluster;
         var request = cluster.Request("dev");
         request.Lsn = await cluster.WriteAsync(2);
         await volume.ForgetAsync();
-        var older = new Tampering(message => (message as SyncPinsReply)?.ArchivedBranches = false);
-        var refused = await Assert.ThrowsAsync<SnapshotException>(
-            () => cluster.Through(0, copy => copy == 2 ? older : null).Maker.CreateAsync(request, Token));
-        Assert.Equal(Refusal.OlderRelease, refused.Refusal);
-
         await cluster.CreateAsync(request);
         await cluster.ListAsync();
         var entry = cluster.Branches(0).Catalog.View.Named("dev")!;
         var theirs = new PinIndex([SnapshotPin.Of(new Pin(entry.ToMessage()) { ArchivedBranch = null })]);
         Assert.Null(new CatalogView(cluster.Root, theirs).Find(entry.Id));
 
-        // That copy's next release learns the entry.
         var merge = new PinMerge(theirs, cluster.End, 0);
         merge.Learn(entry);
         Assert.True(new CatalogView(cluster.Root, new PinIndex(merge.Finish()!)).Find(entry.Id)!.IsFromArchive);

@@ -174,18 +174,6 @@ public sealed class CreateBranchTests
     }
 
     [Fact]
-    public async Task No_branch_is_made_while_a_copy_of_an_older_release_answers()
-    {
-        await using var cluster = await StartAsync(3);
-        var mixed = cluster.Through(0, copy => copy == 2 ? Tampering.OlderRelease : null);
-        var error = await Assert.ThrowsAsync<SnapshotException>(() => mixed.Maker.CreateAsync(cluster.Request("dev"), default));
-        Assert.Equal(Refusal.OlderRelease, error.Refusal);
-        Assert.StartsWith("storage-2 ", error.Message, StringComparison.Ordinal);
-        Assert.Empty((await mixed.Directory.ListAsync(new(), default)).Branches);
-        Assert.Equal(0u, (await cluster.Volume.StateAsync(0)).Pins);
-    }
-
-    [Fact]
     public async Task A_request_costs_as_little_traffic_with_a_thousand_branches()
     {
         await using var cluster = await StartAsync(3);

@@ -83,13 +83,13 @@ public sealed class PinRulesTests
     public void A_copy_confirms_a_proposal_or_abandons_it_or_votes_for_a_later_one_but_never_two_of_those()
     {
         var (proposed, confirmed) = (Entry("a", "dev", 1, BranchStage.Proposed), Entry("a", "dev", 1, BranchStage.Confirmed));
-        var abandon = proposed with { Branch = proposed.Branch! with { IsAbandoned = true } };
+        var givenUp = Ballot(proposed, 1, BranchVerdict.GiveUp);
+        var abandon = givenUp with { Branch = givenUp.Branch! with { IsAbandoned = true } };
         var later = Entry("b", "dev", 2, BranchStage.Proposed);
         Assert.Equal(Refusal.Contradiction, Against(Voted([proposed], confirmed), abandon));
         Assert.Equal(Refusal.Contradiction, Against(Voted([proposed], abandon), confirmed));
         Assert.Equal(Refusal.Taken, Against(Voted([proposed], confirmed), later));
         Assert.Equal(Refusal.Taken, Against(Voted([proposed], later), confirmed));
-        Assert.False(Merged([], Voted([proposed], abandon).All[0])[0].Branch!.IsAbandoned);
     }
 
     [Fact]

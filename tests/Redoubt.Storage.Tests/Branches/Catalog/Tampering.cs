@@ -8,23 +8,6 @@ namespace Redoubt.Storage.Tests.Branches.Catalog;
 /// <summary>Sees, and may change, every unary request to a copy and every reply. What it throws fails the call.</summary>
 internal sealed class Tampering(Action<IMessage> see) : Interceptor
 {
-    /// <summary>Makes a copy look like a program that does not know the fields of branches.</summary>
-    public static Tampering OlderRelease { get; } = new(message =>
-    {
-        IEnumerable<Pin> pins = [];
-        switch (message)
-        {
-            case SyncPinsRequest request:
-                (pins, request.Digest, request.SnapshotsOnly) = (request.Pins, ByteString.Empty, false);
-                break;
-            case SyncPinsReply reply:
-                (pins, reply.Digest, reply.NowUnixMs) = (reply.Pins, ByteString.Empty, 0);
-                break;
-        }
-
-        pins.ToList().ForEach(pin => pin.Branch = null);
-    });
-
     /// <summary>Loses some requests on their way.</summary>
     public static Tampering Losing(Func<IMessage, bool> which) => new(message =>
     {

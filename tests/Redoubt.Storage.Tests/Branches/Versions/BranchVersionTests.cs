@@ -50,17 +50,12 @@ public sealed class BranchVersionTests
     }
 
     [Fact]
-    public async Task A_copy_that_drops_the_field_neither_opens_the_branch_nor_reaps_its_parent()
+    public async Task A_pin_that_was_stored_without_the_field_is_no_branch_until_it_learns_the_entry()
     {
         await using var cluster = await CatalogVolume.StartAsync(3);
         var parent = await cluster.CreateAsync("parent");
         var request = cluster.Request("new", parent);
         request.PgVersion = 18;
-        var older = new Tampering(message => (message as SyncPinsReply)?.BranchVersions = false);
-        var refused = await Assert.ThrowsAsync<SnapshotException>(
-            () => cluster.Through(0, copy => copy == 2 ? older : null).Maker.CreateAsync(request, Token));
-        Assert.Equal(Refusal.OlderRelease, refused.Refusal);
-
         await cluster.CreateAsync(request);
         await cluster.ListAsync();
         var view = cluster.Branches(0).Catalog.View;
@@ -70,16 +65,9 @@ public sealed class BranchVersionTests
         var theirs = new PinIndex([above, SnapshotPin.Of(dropped)]);
         Assert.Null(new CatalogView(cluster.Root, theirs).Find(entry.Id));
 
-        // That copy's next release learns the entry.
         var merge = new PinMerge(theirs, 0, 0);
         merge.Learn(entry);
         Assert.Equal(PgVersion.Pg18, new CatalogView(cluster.Root, new PinIndex(merge.Finish()!)).Find(entry.Id)!.PgVersion);
-
-        var hidden = above with { Branch = above.Branch! with { IsHidden = true } };
-        var hide = new SyncPinsRequest { Segment = cluster.Volume.Id(), Pins = { hidden.ToMessage() } };
-        Assert.Null((await cluster.Volume.Snapshots(0).SyncPinsAsync(hide, cancellationToken: Token)).Vote);
-        hide.BranchVersions = true;
-        Assert.NotNull((await cluster.Volume.Snapshots(0).SyncPinsAsync(hide, cancellationToken: Token)).Vote);
     }
 
     [Fact]

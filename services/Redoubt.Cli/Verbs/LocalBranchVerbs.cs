@@ -1,0 +1,168 @@
+using System.CommandLine;
+using System.Globalization;
+using Redoubt.Cli.Commands;
+using Redoubt.Cli.Commands.Branches;
+using Redoubt.CommandLine;
+using Redoubt.CommandLine.Verbs;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using static Redoubt.CommandLine.SharedOptions;
+
+namespace Redoubt.Cli.Verbs;
+
+/// <summary>Sends the requests for branches to the supervisor. A result's document is the branch as it lists it.</summary>
+internal sealed class LocalBranchVerbs : BranchVerbs<LocalCall>
+{
+    private readonly Option<string?> _newDir = ClusterOptions.NewDir();
+    private readonly Option<int?> _port = ClusterOptions.NewPort("the source's").Within(1, 65_535);
+    private readonly Option<bool> _start =
+        Flag("--start", "Start the branch now, and wait until its script has run. The exit status is 1 if that fails.");
+
+    private readonly Option<bool> _detach = new("--detach")
+    {
+        Description = "Leave the new cluster running in the background, which is the default. With false, Ctrl-C stops it.",
+        DefaultValueFactory = _ => true,
+    };
+
+    public LocalBranchVerbs()
+    {
+        Find("branch").With(Update());
+        Find("branch create").With(_start).Explain("It sleeps until a client connects.");
+        Find("branch reset").With(At, _start);
+        Find("branch detach").With(_newDir, _port, _detach);
+    }
+
+    protected override async Task<Report> CreateAsync(LocalCall call, NewBranch branch)
+    {
+        var made = await ChangeAsync(call, new BranchRequest(BranchVerb.Create, branch.Name)
+        {
+            From = branch.Parent,
+            At = BranchOptions.ReadPoint(branch.At),
+            ExpiresAfterMs = Milliseconds(branch.Expires),
+            MaxBytes = BranchOptions.ReadSize(branch.MaxSize),
+            SleepAfterMs = Milliseconds(branch.SleepAfter),
+            Backup = branch.Backup ? true : null,
+            ScriptDatabase = branch.ScriptDatabase,
+            Script = branch.Script,
+        });
+        string script = branch.Script is not null && made.State == "sleeping" ? " Its script runs when the first client connects." : "";
+        string sentence = $"Created branch {made.Name} from {made.Parent} at {made.Lsn}{Expiry(made)}.{Backup(made)}{script}";
+        return new Report(made, sentence, made.Uri);
+    }
+
+    protected override async Task<Report> ResetAsync(LocalCall call, string name)
+    {
+        var branch = await ChangeAsync(call, new BranchRequest(BranchVerb.Reset, name) { At = BranchOptions.ReadPoint(call.Value(At)) });
+        return new Report(branch, $"Reset branch {branch.Name} to {branch.Parent} at {branch.Lsn}{Expiry(branch)}.", branch.Uri);
+    }
+
+    protected override async Task<Report> SetBackupAsync(LocalCall call, string name, bool isOn)
+    {
+        var branch = await ChangeAsync(call, new BranchRequest(BranchVerb.Update, name) { Backup = isOn });
+        return new Report(branch, $"The backup of branch {branch.Name} is {(isOn ? $"on.{Backup(branch)}" : "off.")}");
+    }
+
+    protected override async Task<Report> DeleteAsync(LocalCall call, string name) =>
+        new(await ChangeAsync(call, new BranchRequest(BranchVerb.Delete, name)), $"Deleted branch {name}.");
+
+    protected override Task<int> DetachAsync(LocalCall call, string name, string cluster)
+    {
+        var target = new DetachTarget(cluster, ClusterPaths.Of(cluster, call.Value(_newDir)).Folder, call.Value(_port));
+        return BranchDetach.RunAsync(call.Paths(destructive: true), name, target, call.Value(_detach), call.Cancellation);
+    }
+
+    protected override async Task<Report> ListAsync(LocalCall call)
+    {
+        var paths = call.Paths();
+        var branches = await AskAsync(paths, new BranchRequest(BranchVerb.List), call.Cancellation);
+        var spec = paths.RequireSpec();
+        if (branches.Count == 0)
+        {
+            return new Report(branches, $"{spec.Name} has no branch; make one with {call.Advise("branch create NAME", spec.Name)}");
+        }
+
+        // A row's last cell is dropped unless it has a heading.
+        string[] headings = ["branch", "parent", "LSN", "state", "size", "limit", "expires (UTC)", "backup"];
+        headings = branches.Any(branch => branch.Backup is not null) ? headings : headings[..^1];
+        return new Report(branches, Table.Format(headings, branches.Select(Row)), "./redoubt uri --branch NAME prints a URI.");
+
+        string[] Row(ListedBranch branch) =>
+        [
+            branch.Postgres > spec.Postgres ? $"{branch.Name} (PostgreSQL {branch.Postgres})" : branch.Name,
+            branch.Parent,
+            branch.Lsn,
+            State(branch.State, branch.Message),
+            Size(branch.Bytes),
+            Size(branch.MaxBytes),
+            branch.Expires is { } time ? Readable(time) : "never",
+            branch.Backup is { } backup ? State(backup.State, backup.Message) : "off",
+        ];
+    }
+
+    private static async Task<IReadOnlyList<ListedBranch>> AskAsync(
+        ClusterPaths paths, BranchRequest request, CancellationToken cancellation)
+    {
+        var answer = await BranchCalls.AskAsync(paths, request, cancellation);
+        if (answer.Notice is { } notice)
+        {
+            Console.Error.WriteLine(notice);
+        }
+
+        return answer.Branches;
+    }
+
+    private static long? Milliseconds(TimeSpan? length) => (long?)length?.TotalMilliseconds;
+
+    private static string State(string? state, string? message) => message is null ? $"{state}" : $"{state}: {message}";
+
+    private static string Expiry(ListedBranch branch) => branch.Expires is { } time ? $"; it expires at {Readable(time)} UTC" : "";
+
+    private static string Backup(ListedBranch branch) => branch.Backup?.Url is { } url ? $" It is backed up to {url}." : "";
+
+    private static string Readable(string time) => time[..19].Replace('T', ' ');
+
+    private static string Size(long bytes) => bytes >= 1 << 30
+        ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 30):0.#} GiB")
+        : string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
+
+    private Verb Update()
+    {
+        var expires = Expires();
+        var maxSize = MaxSize();
+        var sleepAfter = SleepAfter();
+        var backup = new Option<string?>("--backup") { Description = "Turn a branch's backup on or off. What is archived stays." };
+        Option[] options = [expires, maxSize, sleepAfter, backup.AcceptOnlyFromAmong("on", "off")];
+        const string Summary = "Change a branch's expiry, size limit, idle time or backup. A new expiry counts from now.";
+        return OnOne("update", Summary, "dev --expires 30d --max-size 20GiB", UpdateAsync, options);
+
+        async Task<Report> UpdateAsync(LocalCall call, string name)
+        {
+            if (!options.Any(call.Has))
+            {
+                throw CliException.Usage("Nothing is to be changed", "give --expires, --max-size, --sleep-after or --backup.");
+            }
+
+            var branch = await ChangeAsync(call, new BranchRequest(BranchVerb.Update, name)
+            {
+                ExpiresAfterMs = Milliseconds(ReadDuration(call, expires)),
+                MaxBytes = BranchOptions.ReadSize(call.Value(maxSize)),
+                SleepAfterMs = Milliseconds(ReadDuration(call, sleepAfter)),
+                Backup = call.Value(backup) is { } value ? value == "on" : null,
+            });
+            string limit = Size(branch.MaxBytes);
+            return new Report(branch, $"Updated branch {branch.Name}; its size limit is {limit}{Expiry(branch)}.{Backup(branch)}");
+        }
+    }
+
+    private async Task<ListedBranch> ChangeAsync(LocalCall call, BranchRequest request)
+    {
+        var paths = call.Paths(destructive: request.Verb is BranchVerb.Reset or BranchVerb.Delete);
+        var branches = await AskAsync(paths, request, call.Cancellation);
+        if (call.Value(_start))
+        {
+            branches = (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Start, request.Name), call.Cancellation)).Branches;
+        }
+
+        return branches[0];
+    }
+}

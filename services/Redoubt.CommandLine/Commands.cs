@@ -1,0 +1,41 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+
+namespace Redoubt.CommandLine;
+
+/// <summary>What help, completion and usage errors read from the tree.</summary>
+internal static class Commands
+{
+    public static CommandProgram Program(this Command command) => command as CommandProgram ?? command.Parent()!.Program();
+
+    public static Command? Parent(this Command command) => command.Parents.OfType<Command>().FirstOrDefault();
+
+    /// <summary>The words that lead to the command; none for the program.</summary>
+    public static string[] Words(this Command command) => command.Parent() is { } parent ? [.. parent.Words(), command.Name] : [];
+
+    /// <summary>Such as <c>branch create</c>.</summary>
+    public static string Path(this Command command) => string.Join(' ', command.Words());
+
+    public static Command? Below(this Command parent, string word) => parent.Subcommands.FirstOrDefault(below => below.Name == word);
+
+    /// <summary>The names of the subcommands that help shows.</summary>
+    public static IEnumerable<string> Offered(this Command parent) => parent.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
+
+    /// <summary>The command and all below it that help shows.</summary>
+    public static IEnumerable<Command> Walk(this Command command) =>
+        command.Subcommands.Where(below => !below.Hidden).SelectMany(Walk).Prepend(command);
+
+    public static IEnumerable<string> Names(this Option option) => option.Aliases.Prepend(option.Name);
+
+    /// <summary>The long names of the options that help shows.</summary>
+    public static IEnumerable<string> OptionNames(this Command command) =>
+        command.Options.Where(option => !option.Hidden).SelectMany(Names).Where(name => name is ['-', '-', ..]);
+
+    /// <summary>The values that it takes, if they are few.</summary>
+    public static string[] Choices(this Symbol symbol) =>
+        symbol is Option<bool> ? [] : [.. symbol.GetCompletions(CompletionContext.Empty).Select(choice => choice.Label)];
+
+    /// <summary>The verbs that can be run, and that act on one cluster.</summary>
+    public static List<Verb> ClusterVerbs(this Command root) =>
+        [.. root.Walk().OfType<Verb>().Where(verb => verb is { NamesCluster: true, Subcommands.Count: 0 })];
+}

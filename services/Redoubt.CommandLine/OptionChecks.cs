@@ -1,0 +1,49 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Redoubt.CommandLine;
+
+/// <summary>Checks that several commands make of their options.</summary>
+internal static class OptionChecks
+{
+    /// <summary>Refuses a number outside the range, ends included.</summary>
+    public static Option<T> Within<T>(this Option<T> option, long least, long most)
+    {
+        option.Validators.Add(result =>
+        {
+            // The text, not the value: asking for the value of what is no number throws.
+            if (result.Tokens is [var token] && long.TryParse(token.Value, CultureInfo.InvariantCulture, out long value)
+                && (value < least || value > most))
+            {
+                result.AddError($"{option.Name} takes {least} to {most}.");
+            }
+        });
+        return option;
+    }
+
+    /// <summary>Reads a value. A <see cref="FormatException"/> is wrong usage, and its message follows the prefix.</summary>
+    public static T Parsing<T>(Func<T> read, string prefix = "")
+    {
+        try
+        {
+            return read();
+        }
+        catch (FormatException e)
+        {
+            throw CliException.Usage(prefix + e.Message);
+        }
+    }
+
+    /// <summary>Whether the user wrote the option, as opposed to its default being in force.</summary>
+    public static bool IsGiven(this ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
+
+    /// <summary>Warns of each of these options that the user wrote. Releases took them, so they are not refused.</summary>
+    /// <remarks><paramref name="when"/> completes "--option has no effect".</remarks>
+    public static void WarnNoEffect(this ParseResult parsed, string when, params Option[] options)
+    {
+        foreach (var option in options.Where(parsed.IsGiven))
+        {
+            Console.Error.WriteLine($"{option.Name} has no effect {when}.");
+        }
+    }
+}

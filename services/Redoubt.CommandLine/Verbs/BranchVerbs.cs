@@ -1,0 +1,123 @@
+using System.CommandLine;
+using Redoubt.Control.Values;
+using static Redoubt.CommandLine.SharedOptions;
+
+namespace Redoubt.CommandLine.Verbs;
+
+/// <summary><c>branch</c>. A back end gets a name that is valid.</summary>
+internal abstract class BranchVerbs<TCall> : VerbSet
+    where TCall : Call
+{
+    private readonly Argument<string> _name = new("NAME") { Description = "Branch name, of lower-case letters, digits and '-'." };
+    private readonly Option<string?> _parent = Text("--from", "BRANCH", "Parent branch (default: the cluster).");
+    private readonly Option<bool> _backup = Flag("--backup", "Archive the branch beside the cluster, which needs an archive.");
+    private readonly Option<string?> _expires = Expires(" (default: never)");
+    private readonly Option<string?> _maxSize = MaxSize(" (default: 10GiB)");
+    private readonly Option<string?> _sleepAfter = SleepAfter(" (default: 5m)");
+
+    protected BranchVerbs()
+    {
+        var off = Flag("--off", "Turn the backup off.");
+        var cluster = NewCluster().AsRequired();
+        Add(Listing.Undo, "Manage writable copies that share their parent's pages", new Verb(
+            "branch",
+            "Manage branches: writable copies that share their parent's pages.",
+            "create dev",
+            OnOne(
+                "create", "Create a branch. It copies no data.", "dev --at '30 seconds ago' --expires 7d",
+                (call, name) => CreateAsync(call, Read(call, name)),
+                _parent, At, _expires, _maxSize, _sleepAfter, Script, ScriptDatabase, _backup),
+            new Verb("list", "List the branches.", "-o json", Output()).Runs<TCall>(async call => call.Print(await ListAsync(call))),
+            OnOne(
+                "reset", "Discard a branch's changes, and start it again from its parent. Its URI stays, and its script runs again.", "dev",
+                ResetAsync),
+            OnOne(
+                "backup", "Turn a branch's backup on or off. What is archived stays.", "dev --off",
+                (call, name) => SetBackupAsync(call, name, isOn: !call.Value(off)), off),
+            OnOne("delete", "Delete a branch and end its sessions. Its own branches stay.", "dev", DeleteAsync),
+            new Verb(
+                "detach", "Turn a branch into a cluster of its own. The branch is deleted when that cluster has all of its pages.",
+                "dev --as staging", _name, cluster)
+                .Runs<TCall>(call => DetachAsync(call, RequireBranchName(call.Value(_name)!), call.Value(cluster)!))));
+    }
+
+    protected Option<string?> At { get; } =
+        Text("--at", Point, "The parent's state to start from, such as '30 seconds ago' (default: now).");
+
+    protected Option<string?> Script { get; } =
+        Text("--script", "FILE", "SQL that runs once before any client gets in, such as for masking. - is standard input.");
+
+    protected Option<string?> ScriptDatabase { get; } =
+        Text("--script-database", "NAME", "Database in which the script runs (default: the application's, else postgres).");
+
+    protected static Option<string?> Expires(string usual = "") =>
+        Text("--expires", "DURATION", $"Delete the branch after this time, such as 7d or 12h, or never{usual}.");
+
+    protected static Option<string?> MaxSize(string usual = "") =>
+        Text("--max-size", "SIZE", $"Limit of what the branch adds to one storage copy, such as 500MiB{usual}.");
+
+    protected static Option<string?> SleepAfter(string usual = "") =>
+        Text("--sleep-after", "DURATION", $"Stop the branch's PostgreSQL after this idle time, or never{usual}.");
+
+    /// <returns>Zero for never, and null when the option is not given.</returns>
+    protected static TimeSpan? ReadDuration(Call call, Option<string?> option)
+    {
+        if (call.Value(option) is not { } text)
+        {
+            return null;
+        }
+
+        if (text.ToLowerInvariant() is "never" or "none" or "off")
+        {
+            return TimeSpan.Zero;
+        }
+
+        var length = OptionChecks.Parsing(() => Duration.Parse(text).Length, $"{option.Name} ");
+        if (length < TimeSpan.FromSeconds(1))
+        {
+            throw CliException.Usage($"{option.Name} {UserText.Quote(text)} is too short", "write 1s or more, or never.");
+        }
+
+        return length;
+    }
+
+    /// <returns>The SQL; null without <c>--script</c>.</returns>
+    protected string? ReadScript(Call call)
+    {
+        if (call.Has(ScriptDatabase) && !call.Has(Script))
+        {
+            throw CliException.Usage("--script-database needs a script", "name its file with --script.");
+        }
+
+        return call.Value(Script) is { } file ? ScriptFile.Read(file) : null;
+    }
+
+    /// <summary>A verb that changes one branch.</summary>
+    protected Verb OnOne(string verb, string summary, string example, Func<TCall, string, Task<Report>> change, params Option[] options) =>
+        new Verb(verb, summary, example, [_name, .. options, Output()])
+            .Runs<TCall>(async call => call.Print(await change(call, RequireBranchName(call.Value(_name)!))));
+
+    protected abstract Task<Report> CreateAsync(TCall call, NewBranch branch);
+
+    protected abstract Task<Report> ListAsync(TCall call);
+
+    protected abstract Task<Report> ResetAsync(TCall call, string name);
+
+    protected abstract Task<Report> SetBackupAsync(TCall call, string name, bool isOn);
+
+    protected abstract Task<Report> DeleteAsync(TCall call, string name);
+
+    /// <returns>The exit status.</returns>
+    protected abstract Task<int> DetachAsync(TCall call, string name, string cluster);
+
+    private NewBranch Read(Call call, string name) => new(
+        name,
+        call.Value(_parent) is { } parent ? RequireBranchName(parent) : null,
+        call.Value(At),
+        ReadDuration(call, _expires),
+        call.Value(_maxSize),
+        ReadDuration(call, _sleepAfter),
+        ReadScript(call),
+        call.Value(ScriptDatabase),
+        call.Value(_backup));
+}

@@ -1,0 +1,51 @@
+using Redoubt.Processes;
+
+namespace Redoubt;
+
+/// <summary>
+/// A failure that ends a command, on either platform. People get <see cref="Exception.Message"/>, one sentence that says what to do.
+/// Code reads <see cref="Code"/>, <see cref="Cause"/> and <see cref="Advice"/>, never the message.
+/// </summary>
+public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed)
+    : Exception(advice is null ? cause : $"{cause}; {advice}")
+{
+    /// <summary>Exit status of a command that failed.</summary>
+    public const int Failed = 1;
+
+    /// <summary>Exit status of a command that was called wrongly.</summary>
+    public const int WrongUsage = 2;
+
+    /// <summary>A failure whose sentence has no separate advice.</summary>
+    public CliException(string message, int exitCode = Failed)
+        : this(message, null, exitCode == WrongUsage ? FailureCode.WrongUsage : FailureCode.Failed) => ExitCode = exitCode;
+
+    public FailureCode Code => code;
+
+    /// <summary>What went wrong.</summary>
+    public string Cause => cause;
+
+    /// <summary>What to do about it; null: the cause says all.</summary>
+    public string? Advice => advice;
+
+    public int ExitCode { get; init; } = code == FailureCode.WrongUsage ? WrongUsage : Failed;
+
+    /// <summary>A JSON object with what the command found before it failed. <c>-o json</c> prints its members beside the error.</summary>
+    public string? Report { get; set; }
+
+    public static CliException Usage(string cause, string? advice = null) => new(cause, advice, FailureCode.WrongUsage);
+
+    public static CliException NotFound(string cause, string? advice = null) => new(cause, advice, FailureCode.NotFound);
+
+    public static CliException AlreadyExists(string cause, string? advice = null) => new(cause, advice, FailureCode.AlreadyExists);
+
+    /// <summary>What to tell the user of an exception; null when it is a bug.</summary>
+    public static CliException? Foreseen(Exception exception) => exception switch
+    {
+        CliException failure => failure,
+        ConfigurationException => Usage(exception.Message),
+        IOException => new CliException(exception.Message),
+        UnauthorizedAccessException => new CliException($"{exception.Message} Run as the user who made the cluster."),
+        TypeInitializationException or AggregateException when exception.InnerException is { } cause => Foreseen(cause),
+        _ => null,
+    };
+}

@@ -1,0 +1,141 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using k8s;
+using Redoubt.CommandLine;
+using Redoubt.Control.Imports;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.Api;
+
+/// <summary>One run of a verb. The API server is contacted on first use, so a verb can check its arguments without one.</summary>
+internal sealed class KubernetesCall : Call
+{
+    /// <summary>Timers take at most 49 days.</summary>
+    private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(30);
+
+    private readonly List<IAsyncDisposable> _owned = [];
+    private Kubernetes? _client;
+    private ClusterApi? _api;
+
+    /// <exception cref="CliException">A common option has a wrong value.</exception>
+    public KubernetesCall(ParseResult parsed, Signals signals)
+        : base(parsed, signals.Token)
+    {
+        if (ClusterName is { } name && UriArgument.Redact(name) != name)
+        {
+            throw CliException.Usage($"{UriArgument.Redact($"'{name}'")} is not a cluster's name", "a URI needs --from or --to.");
+        }
+
+        string limit = Last("--timeout") ?? parsed.GetValue<string>("--timeout")!;
+        var timeout = OptionChecks.Parsing(() => Duration.Parse(limit).Length, "--timeout: ");
+        if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
+        {
+            throw CliException.Usage("--timeout must be more than zero and at most 30 days", "write for example 10m.");
+        }
+
+        Signals = signals;
+        Deadline = new Deadline(timeout, signals.Token);
+        Kubectl = new KubectlProgram(Last("--namespace"), Last("--context"), Last("--kubeconfig"), Last("--cache-dir"));
+        Advice.Selected = Kubectl;
+    }
+
+    /// <summary>Null when the line names no cluster.</summary>
+    public string? ClusterName => Last("--name");
+
+    public Signals Signals { get; }
+
+    public Deadline Deadline { get; }
+
+    public KubectlProgram Kubectl { get; }
+
+    public async Task<ClusterApi> ApiAsync()
+    {
+        if (_api is null)
+        {
+            (_client, string ns) = await Kubeconfig.ConnectAsync(Kubectl, Deadline);
+            _api = new ClusterApi(_client, ObjectName.Checked(ns, "namespace"), Deadline);
+        }
+
+        return _api;
+    }
+
+    /// <summary>The cluster that the line names, or else the given one, or else the only one of the namespace.</summary>
+    public async Task<DatabaseCluster> ClusterAsync(string? implied = null)
+    {
+        var api = await ApiAsync();
+        return await api.ClusterAsync(ClusterName ?? implied ?? await api.NamesAsync(DatabaseCluster.Plural) switch
+        {
+            [] => throw CliException.NotFound($"There is no cluster in namespace {api.Namespace}", "write -n with another."),
+            [var only] => only,
+            var names => throw CliException.Usage($"Which cluster? {string.Join(' ', names)}"),
+        });
+    }
+
+    /// <summary>The branch with its cluster, which the line need not name. Without a branch, as <see cref="ClusterAsync"/>.</summary>
+    public async Task<(DatabaseCluster Cluster, DatabaseBranch? Branch)> ClusterOfAsync(string? branch)
+    {
+        var found = branch is null ? null : await BranchAsync(branch);
+        return (await ClusterAsync(found?.Spec.Cluster), found);
+    }
+
+    /// <exception cref="CliException">There is none, or the line names another cluster.</exception>
+    public async Task<DatabaseBranch> BranchAsync(string name)
+    {
+        var branch = await (await ApiAsync()).BranchAsync(name);
+        RequireCluster(name, branch.Spec.Cluster);
+        return branch;
+    }
+
+    /// <summary>Keeps the objects of the cluster that the line names, which must exist; all if it names none.</summary>
+    public async Task<List<T>> OfClusterAsync<T>(IEnumerable<T> objects, Func<T, string> clusterOf)
+    {
+        string? cluster = ClusterName is null ? null : (await ClusterAsync()).Metadata.Name;
+        return [.. objects.Where(item => cluster is null || clusterOf(item) == cluster)];
+    }
+
+    /// <exception cref="CliException">The line names another cluster than the object's.</exception>
+    public void RequireCluster(string name, string cluster)
+    {
+        if (ClusterName is { } given && given != cluster)
+        {
+            throw new CliException($"{name} belongs to {cluster}, not to {given}", "correct the cluster's name, or leave it out.");
+        }
+    }
+
+    /// <summary>Has the resource disposed when the verb ends, while the API can still be used.</summary>
+    public T Own<T>(T resource)
+        where T : IAsyncDisposable
+    {
+        _owned.Add(resource);
+        return resource;
+    }
+
+    public override string Advise(string verb, string cluster) => Advice.Of($"{verb} {cluster}");
+
+    public override async ValueTask DisposeAsync()
+    {
+        foreach (var resource in _owned)
+        {
+            await resource.DisposeAsync();
+        }
+
+        _client?.Dispose();
+        Deadline.Dispose();
+        await base.DisposeAsync();
+    }
+
+    /// <summary>A resource, a part of one, or an array of resources. Without the managed fields, which kubectl hides too.</summary>
+    protected override string ToJson(object document)
+    {
+        var json = JsonNode.Parse(KubernetesJson.Serialize(document))!;
+        JsonNode?[] resources = json is JsonArray array ? [.. array] : [json];
+        foreach (var resource in resources)
+        {
+            resource?["metadata"]?.AsObject().Remove("managedFields");
+        }
+
+        return json.ToJsonString(Failure.JsonLayout);
+    }
+}

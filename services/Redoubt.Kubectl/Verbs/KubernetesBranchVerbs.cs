@@ -1,0 +1,156 @@
+using System.Text.RegularExpressions;
+using k8s.Models;
+using Redoubt.CommandLine;
+using Redoubt.CommandLine.Verbs;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Operations;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary>Turns the options of a branch into a DatabaseBranch. A result's document is that resource.</summary>
+internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall>
+{
+    /// <summary>As the CRD has them.</summary>
+    private const int LongestName = 40, LongestScript = 131_072;
+
+    public KubernetesBranchVerbs()
+    {
+        Find("branch").Explain("create and reset return when clients can connect with the Secret NAME-app.", timeout: "30m");
+        Find("branch reset").With(Script, ScriptDatabase)
+            .Explain("The time of --expires starts again. A reset that fails or has not begun by --timeout is withdrawn.");
+        Find("branch detach").Explain("Run it again after an interruption.");
+        Find("branch backup").Explain("kubectl redoubt restore --branch restores the backup.");
+    }
+
+    /// <summary>A table of branches; the columns are those of <c>kubectl get dbb</c>.</summary>
+    public static string Format(IEnumerable<DatabaseBranch> branches) => Table.Format(
+        ["BRANCH", "CLUSTER", "PARENT", "STATUS", "LSN", "SIZE", "EXPIRES", "BACKUP"],
+        branches.Select(b => new[]
+        {
+            b.Name(), b.Spec.Cluster, b.Spec.Parent, b.Status?.Phase, b.Status?.Lsn, b.Status?.Size,
+            b.Status?.ExpiresAt is { } end ? PointInTime.Format(end.ToUniversalTime()) : null, b.Status?.Backup?.State,
+        }));
+
+    protected override async Task<Report> ListAsync(KubernetesCall call)
+    {
+        var branches = await call.OfClusterAsync(await (await call.ApiAsync()).BranchesAsync(), b => b.Spec.Cluster);
+        return new Report(branches, Format(branches));
+    }
+
+    protected override async Task<Report> CreateAsync(KubernetesCall call, NewBranch branch)
+    {
+        var spec = SpecOf(branch);
+        var (cluster, _) = await call.ClusterOfAsync(branch.Parent);
+        await (await OperationsAsync(call)).CreateAsync(branch.Name, cluster, spec with { Cluster = cluster.Name() });
+        return new Report(await call.BranchAsync(branch.Name));
+    }
+
+    protected override async Task<Report> ResetAsync(KubernetesCall call, string name)
+    {
+        var script = ScriptOf(ReadScript(call), call.Value(ScriptDatabase));
+        await (await OperationsAsync(call)).ResetAsync(await call.BranchAsync(name), script);
+        return new Report(await call.BranchAsync(name));
+    }
+
+    protected override async Task<Report> SetBackupAsync(KubernetesCall call, string name, bool isOn)
+    {
+        await (await OperationsAsync(call)).SetBackupAsync(await call.BranchAsync(name), isOn);
+        return new Report(await call.BranchAsync(name));
+    }
+
+    protected override async Task<Report> DeleteAsync(KubernetesCall call, string name)
+    {
+        var branch = await call.BranchAsync(name);
+        await (await OperationsAsync(call)).DeleteAsync(branch);
+        return new Report(branch);
+    }
+
+    protected override async Task<int> DetachAsync(KubernetesCall call, string name, string cluster)
+    {
+        _ = ObjectName.Checked(cluster, "cluster");
+        await (await OperationsAsync(call)).DetachAsync(await call.BranchAsync(name), cluster);
+        return 0;
+    }
+
+    private static async Task<BranchOperations> OperationsAsync(KubernetesCall call) => new(await call.ApiAsync(), call.Deadline);
+
+    /// <summary>The spec without its cluster.</summary>
+    private static DatabaseBranchSpec SpecOf(NewBranch branch)
+    {
+        if (branch.Name.Length > LongestName)
+        {
+            throw CliException.Usage($"{UserText.Quote(branch.Name)} is too long for a branch", $"use at most {LongestName} characters.");
+        }
+
+        var usual = new DatabaseBranchSpec();
+        var at = Point(branch.At, DateTimeOffset.UtcNow);
+        string? expires = branch.Expires > TimeSpan.Zero ? Field("--expires", branch.Expires.Value) : null;
+        string? sleepAfter = branch.SleepAfter switch
+        {
+            null => usual.Compute.SleepAfter,
+            { Ticks: 0 } => GatewaySpec.Never,
+            { } idle => Field("--sleep-after", idle),
+        };
+        return usual with
+        {
+            Parent = branch.Parent,
+            Snapshot = at.Snapshot,
+            Lsn = at.Lsn,
+            Time = at.TimeField,
+            ExpiresAfter = expires,
+            DeleteOnExpiry = expires is not null,
+            MaxSize = branch.MaxSize is { } size ? Quantity(size) : usual.MaxSize,
+            Script = ScriptOf(branch.Script, branch.ScriptDatabase),
+            Backup = branch.Backup ? true : null,
+            Compute = usual.Compute with { SleepAfter = sleepAfter },
+        };
+    }
+
+    private static BranchScriptSpec? ScriptOf(string? sql, string? database) => sql switch
+    {
+        null => null,
+        { Length: > LongestScript } => throw new CliException(
+            "The file of --script is too long", "put it into a ConfigMap, and name that in spec.script.configMapKeyRef."),
+        _ => new BranchScriptSpec { Sql = sql, Database = database },
+    };
+
+    /// <summary>What is neither an LSN nor a time is a snapshot's name.</summary>
+    private static RestoreTarget Point(string? text, DateTimeOffset now)
+    {
+        if (text is null || RestoreTarget.IsLsn(text))
+        {
+            return new RestoreTarget(null, null, text);
+        }
+
+        try
+        {
+            var time = PointInTime.Parse(text, now);
+            return time <= now
+                ? new RestoreTarget(null, time, null)
+                : throw new CliException($"--at: {PointInTime.Format(time)} is in the future", "a time without a zone is UTC.");
+        }
+        catch (FormatException e)
+        {
+            return ObjectName.IsValid(text) ? new RestoreTarget(text, null, null) : throw CliException.Usage($"--at: {e.Message}");
+        }
+    }
+
+    /// <summary>A duration as the CRD takes it.</summary>
+    private static string Field(string option, TimeSpan length) => Duration.Format(length) switch
+    {
+        var field when WholeUnits().IsMatch(field) => field,
+        var field => throw CliException.Usage($"{option} {field} is not possible", "use 1 to 99999 seconds, minutes, hours or days."),
+    };
+
+    private static string Quantity(string text) => Size().Match(text) is { Success: true } match
+        ? match.Groups["number"].Value + match.Groups["unit"].Value
+        : throw CliException.Usage($"--max-size: {UserText.Quote(text)} is not a size", "write for example 500Mi or 20Gi.");
+
+    [GeneratedRegex(@"^[1-9][0-9]{0,4}(s|min|h|d)\z")]
+    private static partial Regex WholeUnits();
+
+    [GeneratedRegex(@"^(?<number>[0-9]{1,16}(\.[0-9]{1,3})?) ?(?<unit>[MGTP]i?)B?\z")]
+    private static partial Regex Size();
+}

@@ -1,0 +1,65 @@
+/* PostgreSQL neither drops nor renames a database that has backends. A gateway's session counts too while it has none. */
+#include <unistd.h>
+
+#include "identity.h"
+
+/* Five seconds for clients that are leaving, as in CountOtherDBBackends. */
+#define TRIES 20
+#define PAUSE_US 250000
+
+static enum { OTHER, DROP, FORCE, RENAME } command;
+static int *doomed;
+static utility_hook next_utility;
+static access_hook next_access;
+
+static void require_unused(uint32_t database)
+{
+    _Bool is_complete;
+    for (int tries = 0; *sessions_in(database, &is_complete); tries++)
+    {
+        if (tries == TRIES)
+            raise_error(ABI_ERROR, "55006", "database \"%s\" is being accessed by other users", pg.get_database_name(database));
+        usleep(PAUSE_US);
+        pg.ProcessInterrupts();
+    }
+    if (!is_complete)
+        raise_error(ABI_ERROR, "55006", "database \"%s\" may be in use, because a gateway has not listed its sessions",
+                    pg.get_database_name(database));
+}
+
+/* The caller is the database's owner, and has a lock that keeps new sessions out. */
+static void on_access(int access, uint32_t catalog, uint32_t object, int part, void *argument)
+{
+    if (next_access) next_access(access, catalog, object, part, argument);
+    if (catalog != ABI_DatabaseRelationId || object == *pg.MyDatabaseId) return;
+    if ((access == ABI_OAT_DROP && command == DROP) || (access == ABI_OAT_POST_ALTER && command == RENAME)) require_unused(object);
+    if (access != ABI_OAT_DROP || command != FORCE) return;
+    doomed = sessions_in(object, NULL);
+    for (const int *id = doomed; *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
+}
+
+/* A node begins with its type. */
+static int is_rename(const int *node)
+{
+    return *node == *(int *) ((struct abi_raw_statement *) pg.pg_parse_query("ALTER DATABASE a RENAME TO b")->elements[0])->stmt;
+}
+
+static void run_utility(void *statement, const char *text, _Bool read_only, int context, void *values, void *environment,
+                        void *destination, void *completion)
+{
+    const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
+    void *node = MEMBER(void *, statement, UTILITY_STMT);
+    doomed = NULL;
+    if (IS(tag, "DROP DATABASE")) command = ((struct abi_drop_database *) node)->options ? FORCE : DROP;
+    else if (IS(tag, "ALTER DATABASE") && is_rename(node)) command = RENAME;
+    else command = OTHER;
+    next_utility(statement, text, read_only, context, values, environment, destination, completion);
+    for (; doomed && *doomed; doomed++) confirm_termination(*doomed);
+}
+
+void start_databases(void)
+{
+    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
+    *pg.ProcessUtility_hook = run_utility;
+    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
+}

@@ -1,0 +1,41 @@
+/* What notes.c knows of each plan source, and shares with library.c. */
+#ifndef PGSHIM_SESSIONS_NOTES_H
+#define PGSHIM_SESSIONS_NOTES_H
+#include "pool.h"
+
+#pragma GCC visibility push(hidden)
+
+/* Lives in its source's memory context, whose end tells of DEALLOCATE, Close and DISCARD alike. */
+struct note
+{
+    struct abi_callback callback;
+    struct note *older, *newer, **place; /* where the library points to it, or NULL */
+    struct abi_plan_source *source;
+    struct analysis *analysis;
+    enum { FRESH, NAMED, UNNAMED, UNBOUND } use;
+    int size;          /* 0 for one that is too large to report */
+    _Bool was_valid;   /* before drop_plans */
+    char *columns;     /* not NULL while they are missing from the source */
+    uint64_t bound_at;
+    char name[ABI_NAMEDATALEN];
+};
+
+extern struct notes
+{
+    void *table; /* PostgreSQL's, of named statements */
+    struct note *newest, *unnamed;
+    long count, named_count, reported_bytes;
+    _Bool may_lack_columns;
+} notes;
+
+struct note *note_of(struct abi_plan_source *);
+/* An unbound one, with a saved source. It needs a transaction, which may have failed. */
+struct note *make_note(struct span definition);
+/* It needs a transaction that has not failed. */
+void complete_columns(void);
+void enter_note(struct note *, const char *name, int size);
+void unbind_note(struct note *);
+void report_removal(const char *name);
+
+#pragma GCC visibility pop
+#endif

@@ -1,0 +1,63 @@
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Cli.Tests;
+
+/// <summary>Against the answers of supervisors that do not name their release.</summary>
+public sealed class OlderSupervisorTests : IDisposable
+{
+    private readonly ClusterPaths _paths = new(Directory.CreateTempSubdirectory("redoubt-older-").FullName);
+    private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly List<string> _commands = [];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _listener.Dispose();
+        Directory.Delete(_paths.Folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task One_before_the_oldest_release_gets_no_request_but_can_be_stopped()
+    {
+        _ = ServeAsync("""{"name":"shop","phase":"Ready"}""");
+
+        var refused = await Assert.ThrowsAsync<CliException>(() => ControlClient.AskAsync(_paths, new("sleep"), Token));
+        await ControlClient.AskAsync(_paths, new("down"), Token);
+
+        Assert.StartsWith("shop runs a release before 0.4.0; run ./redoubt down", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(["release", "status", "down"], _commands);
+    }
+
+    [Fact]
+    public async Task One_of_the_oldest_release_gets_the_request()
+    {
+        _ = ServeAsync("""{"name":"shop","phase":"Ready","survives":"Zone"}""");
+
+        Assert.Equal("sleep", (await ControlClient.AskAsync(_paths, new("sleep"), Token)).Done);
+    }
+
+    private async Task ServeAsync(string status)
+    {
+        _listener.Bind(new UnixDomainSocketEndPoint(_paths.ControlSocket));
+        _listener.Listen();
+        while (true)
+        {
+            await using var stream = new NetworkStream(await _listener.AcceptAsync(Token), ownsSocket: true);
+            using var reader = new StreamReader(stream, leaveOpen: true);
+            await using var writer = new StreamWriter(stream, leaveOpen: true);
+            string command = (string)JsonNode.Parse((await reader.ReadLineAsync(Token))!)!["command"]!;
+            _commands.Add(command);
+            await writer.WriteLineAsync(command switch
+            {
+                "release" => """{"error":"There is no '' here","exitCode":2}""",
+                "status" => $$"""{"status":{{status}}}""",
+                _ => $$"""{"done":"{{command}}"}""",
+            });
+        }
+    }
+}
