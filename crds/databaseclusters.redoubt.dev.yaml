@@ -2498,7 +2498,6 @@ spec:
                         size: {description: Size of each pool at each gateway., type: integer, format: int32}
                         waiting: {description: Sessions that wait for a backend., type: integer, format: int32}
                         pinned: {description: Sessions that keep a backend to themselves., type: integer, format: int32}
-                        message: {description: Why pooling is not in force at every gateway. Absent when it is., type: string}
                         pools:
                           description: The 20 pools with the most waiting sessions, then with the most sessions, summed over the gateways.
                           type: array

@@ -42,10 +42,10 @@ internal static class FinderPlan
         var (wanted, field, reason, begin, end, blocks) = search;
         var pod = draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore && p.Name() == wanted.Name());
         if (pod?.IsTerminal() != true && draft.OldStatus.ObservedGeneration == draft.Cluster.Metadata.Generation
-            && draft.OldStatus.Conditions?.Select(c => Before(c.Message, begin, end)).FirstOrDefault(m => m is not null) is { } before)
+            && draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.ArchiveSearchFailed && c.Reason == reason) is { } before)
         {
             // Until the next answer the last one holds.
-            draft.Problems.Add(new Problem(reason, before, blocks));
+            draft.Problems.Add(draft.FailedSearch = new Problem(reason, before.Message, blocks));
         }
 
         if (pod is null)
@@ -71,7 +71,7 @@ internal static class FinderPlan
         else if (pod.IsTerminal())
         {
             string why = Endings.LastSentence(pod.Ended()?.Message) ?? pod.Status?.Message ?? $"pod {pod.Metadata.Name} terminated without a result";
-            draft.Problems.Add(new Problem(reason, $"{begin}: {why.TrimEnd('.')}. {end}", blocks));
+            draft.Problems.Add(draft.FailedSearch = new Problem(reason, $"{begin}: {why.TrimEnd('.')}. {end}", blocks));
             if (!draft.Waits((pod.Ended()?.FinishedAt ?? draft.Snapshot.Now) + AgainAfter - draft.Snapshot.Now))
             {
                 draft.DeletePod(pod, "the search of the archive is retried");
@@ -88,10 +88,6 @@ internal static class FinderPlan
     /// <summary>What the pod of a cluster that serves must read. A standby's LSN moves on, and no pod is replaced for that.</summary>
     private static string Proof(PlanDraft draft, V1Pod? pod) => !draft.IsFollowing || PeerPlan.WantsRejoin(draft) ? "on"
         : pod?.Container(Names.Restore).Env?.FirstOrDefault(e => e.Name == Variables.RestoreProve)?.Value ?? draft.OldStatus.Vdl ?? "0/0";
-
-    /// <summary>The sentence of before out of a condition, which may hold others too.</summary>
-    private static string? Before(string? message, string begin, string end) =>
-        message?.IndexOf(begin, StringComparison.Ordinal) is { } from and >= 0 && message.IndexOf(end, from, StringComparison.Ordinal) is var to and > 0 ? message[from..(to + end.Length)] : null;
 
     /// <summary>A pod that reads an archive, the field that it follows, and the reason and the two ends of its failure's message.</summary>
     public sealed record Search(V1Pod Wanted, string Field, string Reason, string Begin, string End, bool Blocks);

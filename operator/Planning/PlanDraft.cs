@@ -183,6 +183,15 @@ public sealed class PlanDraft
 
     /// <summary>What the operator is doing now, in words, most important first.</summary>
     public List<string> Activities { get; } = [];
+
+    /// <summary>The one of <see cref="Activities"/> that tells how far an upgrade of storage or of PostgreSQL is.</summary>
+    public string? UpgradeActivity { get; set; }
+
+    /// <summary>How many storage pods are up to date; null: all are.</summary>
+    public int? UpgradedCopies { get; set; }
+
+    /// <summary>The last failure of a search in an archive that is still being retried.</summary>
+    public Problem? FailedSearch { get; set; }
     public TimeSpan? CheckAgainAfter { get; private set; }
 
     /// <summary>Filled in by <see cref="ParametersPlan"/>: hashes of the ConfigMap and of the parameters file in it.</summary>

@@ -115,6 +115,11 @@ internal static class StatusPlan
         conditions.SetDisabledFeatures();
         conditions.SetChangedBySql(report);
         conditions.SetRollbacks();
+        if (draft.FailedSearch is { } search)
+        {
+            conditions.Set(ConditionTypes.ArchiveSearchFailed, true, search.Reason, search.Message);
+        }
+
         if (ShortfallPlan.Of(draft, conditions.All) is { } shortfall)
         {
             conditions.Set(shortfall.Type, true, shortfall.Reason, shortfall.Message);
@@ -311,39 +316,42 @@ internal static class StatusPlan
             return draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Deleting, draft.Problems[0].Reason) : ClusterPhases.Deleting;
         }
 
-        var upgrade = draft.Activities.FirstOrDefault(a => a.StartsWith("Upgrading storage", StringComparison.Ordinal));
-        if (ready)
+        // While storage is upgraded, one copy is always incomplete, and only a problem of another kind is worth showing.
+        string? problem = draft.Problems.FirstOrDefault(p => p.Reason is not ("Placement" or "CopySlow"))?.Reason
+            ?? (draft.UpgradedCopies is not null ? null : incomplete ? "SegmentsIncomplete" : draft.Problems.FirstOrDefault()?.Reason);
+        bool lacksQuorum = !ready && LacksQuorum(draft);
+        string? obstacle = !ready && Hindrance(draft) is { } hindrance && (hindrance.Blocks || !lacksQuorum) ? hindrance.Reason : null;
+        var (phase, word) = new ClusterHealth
         {
-            return draft.Problems.FirstOrDefault(p => p.Reason is not ("Placement" or "CopySlow")) is { } problem ? Phases.Of(ClusterPhases.Degraded, problem.Reason)
-                : upgrade is not null ? ClusterPhases.Upgrading + upgrade["Upgrading storage".Length..].Replace(" pods done", "", StringComparison.Ordinal).Replace(" pod done", "", StringComparison.Ordinal)
-                : incomplete ? Phases.Of(ClusterPhases.Degraded, "SegmentsIncomplete")
-                : draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Degraded, draft.Problems[0].Reason)
-                : draft.IsFollowing ? ClusterPhases.Following
-                : ImportHealth.IsImporting(draft) ? ClusterPhases.Importing
-                : SleepPhase(draft) ?? ClusterPhases.Ready;
-        }
-
-        if (Hindrance(draft) is { } hindrance && (hindrance.Blocks || !LacksQuorum(draft)))
-        {
-            return Phases.Of(draft.WasOpened ? ClusterPhases.Unavailable : ClusterPhases.Waiting, hindrance.Reason);
-        }
-
-        if (LacksQuorum(draft))
-        {
-            return $"{ClusterPhases.Unavailable}: quorum";
-        }
-
-        if (ImportHealth.AwaitsCutover(draft))
-        {
-            return draft.Problems is [var first, ..] ? Phases.Of(ClusterPhases.Importing, first.Reason) : ClusterPhases.Importing;
-        }
-
-        return draft.OldStatus.Upgrade?.Phase == UpgradePhases.Pausing || (draft.Restore?.RootVolumeId is not null && (!draft.WasOpened || draft.IsFirstStart)) ? ClusterPhases.Upgrading
-            : draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
-            : draft.WasOpened && !draft.IsFirstStart ? ClusterPhases.Recovering
-            : draft.Primary is not null ? ClusterPhases.Starting
-            : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
+            Serves = ready,
+            IsNew = !draft.WasOpened,
+            Outage = obstacle is not null ? Phases.WordFor(obstacle) : lacksQuorum ? "quorum" : null,
+            Impairment = problem is null ? null : Phases.WordFor(problem),
+            Mode = Mode(draft),
+            Transition = Transition(draft),
+        }.Judge();
+        return word is null ? phase : $"{phase}: {word}";
     }
+
+    private static string? Mode(PlanDraft draft) => draft switch
+    {
+        { UpgradedCopies: { } done } => $"{ClusterPhases.Upgrading} ({done} of {draft.Shape.Copies})",
+        { IsFollowing: true } => ClusterPhases.Following,
+        _ when ImportHealth.IsImporting(draft) => ClusterPhases.Importing,
+        _ => SleepPhase(draft),
+    };
+
+    private static string Transition(PlanDraft draft) => draft switch
+    {
+        _ when ImportHealth.AwaitsCutover(draft) =>
+            draft.Problems is [var first, ..] ? Phases.Of(ClusterPhases.Importing, first.Reason) : ClusterPhases.Importing,
+        { OldStatus.Upgrade.Phase: UpgradePhases.Pausing } => ClusterPhases.Upgrading,
+        { Restore.RootVolumeId: not null } when !draft.WasOpened || draft.IsFirstStart => ClusterPhases.Upgrading,
+        { OldStatus.Restoring: not null } or { Restore.Id: not null, WasOpened: false } => ClusterPhases.Restoring,
+        { WasOpened: true, IsFirstStart: false } => ClusterPhases.Recovering,
+        { Primary: not null } => ClusterPhases.Starting,
+        _ => $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})",
+    };
 
     private static bool LacksQuorum(PlanDraft draft) =>
         draft.WasOpened && (draft.GroupsWithoutWriteQuorum().Any() || draft.PrimaryIsIsolated());
@@ -362,7 +370,7 @@ internal static class StatusPlan
 
         if (ready)
         {
-            var upgrade = draft.Activities.FirstOrDefault(a => a.StartsWith("Upgrading", StringComparison.Ordinal));
+            var upgrade = draft.UpgradeActivity;
             return draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
                 : upgrade is not null ? "Ready; " + upgrade[..1].ToLowerInvariant() + upgrade[1..]
                 : complete < all ? $"Ready, {complete} of {Plural.Of(all, "segment")} complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"

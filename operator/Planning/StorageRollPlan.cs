@@ -24,6 +24,8 @@ internal static class StorageRollPlan
 
         var done = draft.Shape.Copies - outdated.Count;
         draft.Activities.Add($"Upgrading storage ({done} of {Processes.Plural.Of(draft.Shape.Copies, "pod")} done)");
+        draft.UpgradedCopies = done;
+        draft.UpgradeActivity ??= draft.Activities[^1];
         foreach (var copy in outdated.Where(c => draft.IsDown(c.Pod!)))
         {
             draft.DeletePod(copy.Pod!, $"{copy.Name} does not serve and is replaced to match the spec");

@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using Redoubt.Control.Values;
 
 namespace Redoubt.CommandLine;
 
 /// <summary>Completes the refusal of a branch or a replica at a point that is too old.</summary>
-internal static partial class EarliestPointAdvice
+internal static class EarliestPointAdvice
 {
     /// <summary>Adds the user's own command, with the earliest point that the refusal names. Any other failure stays as it is.</summary>
     /// <param name="refusal">What the command failed with.</param>
@@ -14,18 +13,14 @@ internal static partial class EarliestPointAdvice
     {
         List<string> words = [.. arguments];
         int at = words.FindIndex(word => word.Split('=')[0] is "--at" or "--as-of");
-        var found = Earliest().Match(refusal.Message);
-        if (at < 0 || !words.Exists(word => word is "branch" or "replica") || !found.Success)
+        if (at < 0 || !words.Exists(word => word is "branch" or "replica") || refusal.EarliestLsn is not { } earliest)
         {
             return refusal;
         }
 
         string option = words[at].Split('=')[0];
-        string[] again = [.. words.Take(at), option, found.Groups[1].Value, .. words.Skip(at + (words[at] == option ? 2 : 1))];
+        string[] again = [.. words.Take(at), option, earliest, .. words.Skip(at + (words[at] == option ? 2 : 1))];
         string line = $"{program} {string.Join(' ', again.Select(UserText.ShellWord))}";
         return new CliException($"{refusal.Message.TrimEnd('.')}. To use the earliest point: {line}", refusal.ExitCode);
     }
-
-    [GeneratedRegex("the earliest point for a (?:branch|replica) is ([0-9A-F]+/[0-9A-F]+)")]
-    private static partial Regex Earliest();
 }

@@ -7,7 +7,7 @@ namespace Redoubt;
 /// Code reads <see cref="Code"/>, <see cref="Cause"/> and <see cref="Advice"/>, never the message.
 /// </summary>
 public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed)
-    : Exception(advice is null ? cause : $"{cause}; {advice}")
+    : Exception(advice is null ? cause : $"{cause.TrimEnd('.')}; {advice}")
 {
     /// <summary>Exit status of a command that failed.</summary>
     public const int Failed = 1;
@@ -31,6 +31,9 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
 
     /// <summary>A JSON object with what the command found before it failed. <c>-o json</c> prints its members beside the error.</summary>
     public string? Report { get; set; }
+
+    /// <summary>Of a point in time that is too old: the earliest LSN that would do.</summary>
+    public string? EarliestLsn { get; init; }
 
     public static CliException Usage(string cause, string? advice = null) => new(cause, advice, FailureCode.WrongUsage);
 

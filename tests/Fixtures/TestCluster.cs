@@ -85,7 +85,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>For a test that stops two of three copies: the third alone confirms no lease, and its end would close all sessions.</summary>
     public static ClusterSpec WithLongLease(ClusterSpec spec) => spec with { LeaseMs = 600_000 };
 
-    public Task<string> DrillAsync(string kind, string target, long amount = 0) => _supervisor.DrillAsync(kind, target, amount);
+    public Task<string> DrillAsync(string kind, string target, long amount = 0) => _supervisor.Drills.RunAsync(kind, target, amount);
 
     public Task<ClusterStatus> StatusAsync() => _supervisor.StatusAsync();
 
@@ -120,7 +120,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <param name="process">Whose PostgreSQL; null: the primary's.</param>
     public string ConnectionString(string database = "postgres", string? process = null) => new NpgsqlConnectionStringBuilder
     {
-        Host = "127.0.0.1", Port = int.Parse(_supervisor.PortOf(process), System.Globalization.CultureInfo.InvariantCulture), Username = "postgres",
+        Host = "127.0.0.1", Port = ReplicaSet.PortOf(_supervisor.Drills.Find(process ?? "primary")[0]), Username = "postgres",
         Database = database, Pooling = false, Timeout = 600, CommandTimeout = 0, KeepAlive = 0,
         SslMode = SslMode.Disable, GssEncryptionMode = GssEncryptionMode.Disable,
     }.ConnectionString;

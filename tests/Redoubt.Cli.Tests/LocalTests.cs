@@ -85,7 +85,7 @@ public sealed class LocalTests : IDisposable
         var read = ClusterSpec.Load(file)!;
         Assert.Equal(spec.Parameters, read.Parameters);
         Assert.Equal(spec.Replicas, read.Replicas);
-        Assert.Equal(spec with { Parameters = read.Parameters, Replicas = read.Replicas }, read);
+        Assert.Equal(spec with { Resource = read.Resource, Replicas = read.Replicas }, read);
     }
 
     [Theory]

@@ -22,23 +22,17 @@ public sealed class OlderSupervisorTests : IDisposable
     }
 
     [Fact]
-    public async Task One_before_the_oldest_release_gets_no_request_but_can_be_stopped()
+    public async Task It_gets_no_request_but_can_be_looked_at_and_stopped()
     {
+        new ClusterSpec { Name = "shop", Volume = Guid.NewGuid() }.Save(_paths.Spec);
         _ = ServeAsync("""{"name":"shop","phase":"Ready"}""");
 
-        var refused = await Assert.ThrowsAsync<CliException>(() => ControlClient.AskAsync(_paths, new("sleep"), Token));
-        await ControlClient.AskAsync(_paths, new("down"), Token);
+        var refused = await Assert.ThrowsAsync<CliException>(() => ControlClient.AskAsync(_paths, new ControlRequest.Sleep(), Token));
+        Assert.Equal("Ready", (await ControlClient.StatusAsync(_paths, Token)).Phase);
+        await ControlClient.AskAsync(_paths, new ControlRequest.Down(), Token);
 
-        Assert.StartsWith("shop runs a release before 0.4.0; run ./redoubt down", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("shop runs release 0.4.0 or older; run ./redoubt down", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["release", "status", "down"], _commands);
-    }
-
-    [Fact]
-    public async Task One_of_the_oldest_release_gets_the_request()
-    {
-        _ = ServeAsync("""{"name":"shop","phase":"Ready","survives":"Zone"}""");
-
-        Assert.Equal("sleep", (await ControlClient.AskAsync(_paths, new("sleep"), Token)).Done);
     }
 
     private async Task ServeAsync(string status)

@@ -1,4 +1,6 @@
 using Redoubt.Cli.Commands;
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 
@@ -15,12 +17,11 @@ public sealed class StartProgressTests
     [Fact]
     public void What_storage_says_is_not_repeated_with_each_copy_that_comes_up() => Assert.Equal(
         ["storage-0: restoring"],
-        Lines(
-            isSeeding: false, (2, "storage-0: restoring; waiting for storage: 0"), (3, "storage-0: restoring; waiting for storage: 3")));
+        Lines(isSeeding: true, (2, "waiting for storage: 0"), (9, "waiting for storage: 3")));
 
     [Fact]
     public void A_long_wait_for_storage_says_once_what_is_missing() => Assert.Equal(
-        ["waiting for storage", "  after 20 s: group 0: 3 of 6"],
+        ["waiting for storage", "  after 20 s: waiting for storage: group 0: 3 of 6"],
         Lines(
             isSeeding: false, (2, "waiting for storage: group 0: 0 of 6"), (22, "waiting for storage: group 0: 3 of 6"),
             (50, "waiting for storage: group 0: 2 of 6")));
@@ -32,6 +33,25 @@ public sealed class StartProgressTests
     private static List<string> Lines(bool isSeeding, params (int Second, string Message)[] statuses)
     {
         var progress = new StartProgress();
-        return [.. statuses.Select(at => progress.Next(at.Message, isSeeding, TimeSpan.FromSeconds(at.Second))).OfType<string>()];
+        return [.. statuses.Select(at => progress.Next(Status(at.Message), TimeSpan.FromSeconds(at.Second))).OfType<string>()];
+
+        ClusterStatus Status(string message) => new()
+        {
+            Name = "a",
+            Phase = ClusterPhases.Starting,
+            Message = message,
+            Processes =
+            [
+                Member("compute", ProcessRoles.Primary) with { Message = message, AwaitsQuorum = message.Contains("waiting") },
+                Member("storage-0", ProcessRoles.Storage) with
+                {
+                    Message = isSeeding ? "restoring" : null,
+                    Seeding = isSeeding ? new SeedingReport() : null,
+                },
+            ],
+        };
     }
+
+    private static ClusterStatus.Member Member(string name, string role) =>
+        new() { Name = name, Role = role, State = ProcessStates.Starting, DataDir = "" };
 }

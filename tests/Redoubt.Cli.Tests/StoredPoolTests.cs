@@ -18,7 +18,7 @@ public sealed class StoredPoolTests
     {
         var (folder, claim) = Assert.Single(TenantClaims.All(Cluster));
 
-        Assert.Equal((4, 1L << 30), (_spec.Format, _spec.StorageSizeBytes));
+        Assert.Equal((true, 1L << 30), (_spec.IsPooled, _spec.StorageSizeBytes));
         Assert.Equal((_spec.Volume, _spec.Placements![Cluster.NameOf(folder)]), (claim.Volume, claim.Placement));
         var node = new PoolPaths(Path.Combine(Releases, "pool-format-1")).Load().Node(claim.Placement.Node);
         Assert.Equal(ClusterDefinition.ZoneOf(_spec.FirstZone), node.Zone);

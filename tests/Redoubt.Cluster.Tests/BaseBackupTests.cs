@@ -85,7 +85,7 @@ public sealed class BaseBackupTests
         await BaseBackup.RequireAsync();
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         await using var stock = await StockServer.MakeAsync();
-        string replica = (await cluster.Supervisor.AddReplicaAsync()).Split(' ')[0];
+        string replica = (await cluster.Supervisor.Replicas.AddAsync()).Split(' ')[0];
         await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT pg_is_in_recovery()", process: replica), "the replica");
         string full = stock.Postgres.DataFolder, bin = await PostgresBinaries.EnsureAsync(17);
         foreach (string? process in new[] { null, replica })

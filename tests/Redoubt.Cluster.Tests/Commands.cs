@@ -38,15 +38,27 @@ internal static class Commands
 
     /// <summary>Asks the supervisor for what <c>drill</c> would, without the cost of a process.</summary>
     public static Task DrillAsync(string dir, string kind, string target) =>
-        ControlClient.AskAsync(new ClusterPaths(dir), new ControlRequest(kind, target), CancellationToken.None);
+        ControlClient.AskAsync(new ClusterPaths(dir), Request(kind, target), CancellationToken.None);
+
+    /// <summary>The supervisor's request for a command or a drill, as people type it.</summary>
+    internal static ControlRequest Request(string command, string? target, long amount = 0) => command switch
+    {
+        "failover" or "switchover" => new ControlRequest.Failover(target, IsPlanned: command == "switchover"),
+        "replica add" => new ControlRequest.AddReplica(target),
+        "replica remove" => new ControlRequest.RemoveReplica(target!),
+        "replace" => new ControlRequest.Replace(target!),
+        "sleep" => new ControlRequest.Sleep(),
+        "wake" => new ControlRequest.Wake(),
+        _ => new ControlRequest.Drill(command, target!, amount),
+    };
 
     /// <summary>Stops those of the clusters in these folders that run, without the cost of a process.</summary>
     public static Task StopAsync(params string[] dirs) => Task.WhenAll(dirs.Select(async dir =>
     {
         var paths = new ClusterPaths(dir);
-        if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), default) is { Status.SupervisorPid: { } pid })
+        if (await ControlClient.TryAskAsync(paths, new ControlRequest.Status(), default) is { Status.SupervisorPid: { } pid })
         {
-            await ControlClient.TryAskAsync(paths, new ControlRequest("down"), default);
+            await ControlClient.TryAskAsync(paths, new ControlRequest.Down(), default);
             await Wait.UntilAsync($"the supervisor of {dir} to end", () => !ProcessTree.IsAlive(pid));
         }
     }));

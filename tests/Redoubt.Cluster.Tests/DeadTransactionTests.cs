@@ -56,7 +56,7 @@ public sealed class DeadTransactionTests
                 $"SELECT end_lsn::text FROM pg_get_wal_records_info('{from}', 'FF/0') WHERE resource_manager = 'RelMap'");
 
             var request = new BranchRequest(BranchVerb.Create, $"cut{i}") { At = new BranchPoint(Lsn.Parse(at).Value) };
-            var branch = (await cluster.Supervisor.Branches.HandleAsync(request)).Branches[0];
+            var branch = (await cluster.Supervisor.Host.Branches.HandleAsync(request)).Branches[0];
             await using var session = new NpgsqlConnection(LocalDatabase.Parse(branch.Uri).ToString());
             await session.OpenAsync();
             await using var query = new NpgsqlCommand("SELECT i FROM kept", session);
@@ -121,7 +121,7 @@ public sealed class DeadTransactionTests
         await RunAsync("postgres", "CREATE DATABASE again TEMPLATE model OID 91000 TABLESPACE other");
         await cluster.LoggedAsync("replica-0", "removed without WAL");
         await cluster.WaitForAsync("the replica", s => s.Processes[1] is { State: "ready", LagBytes: 0 });
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
         Assert.Equal(10, await cluster.QueryAsync<long>("SELECT count(*) FROM t", "again"));
 
         await RunAsync("model", "DROP DATABASE again", "ALTER TABLE t SET TABLESPACE other");

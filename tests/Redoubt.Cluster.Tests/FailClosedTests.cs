@@ -26,18 +26,18 @@ public sealed class FailClosedTests
     [InlineData("", "auto_explain.log_min_duraton", "7s")]
     public async Task Every_guard_stays_through_a_new_disk_a_failover_and_a_sleep(string rule, string name, string value)
     {
-        var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
+        int port = FreePorts.Take(1)[0];
         await using var cluster = await ClusterTemplate.StartAsync(
-            copies: 1, replicas: 1, parameters: Guards, change: spec => spec with { Gateway = gateway });
+            copies: 1, replicas: 1, parameters: Guards, change: spec => spec.WithGateway(port));
         await cluster.ExecuteAsync("CREATE ROLE leaver LOGIN");
 
         // The rule comes by a reload, so that the settings of the first start would be too weak.
         await EditAsync(cluster, Rules, Guards);
         await EditAsync(cluster, Rules + rule, new Dictionary<string, string>(Guards) { [name] = value });
-        await AssertGuardedAsync(cluster, gateway.Port);
+        await AssertGuardedAsync(cluster, port);
 
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
-        await AssertGuardedAsync(cluster, gateway.Port);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
+        await AssertGuardedAsync(cluster, port);
 
         await cluster.StopAsync();
         foreach (string data in Directory.GetDirectories(cluster.Paths.Folder, "pgdata", SearchOption.AllDirectories))
@@ -46,14 +46,14 @@ public sealed class FailClosedTests
         }
 
         await cluster.DownAndUpAsync();
-        await AssertGuardedAsync(cluster, gateway.Port);
+        await AssertGuardedAsync(cluster, port);
 
         await cluster.SleepAsync();
-        await AssertRejectedAsync(new NpgsqlConnectionStringBuilder(cluster.ConnectionString()) { Port = gateway.Port }.ConnectionString);
-        await using var waking = new NpgsqlConnection($"Host=127.0.0.1;Port={gateway.Port};Username=postgres;Pooling=false;Timeout=600");
+        await AssertRejectedAsync(new NpgsqlConnectionStringBuilder(cluster.ConnectionString()) { Port = port }.ConnectionString);
+        await using var waking = new NpgsqlConnection($"Host=127.0.0.1;Port={port};Username=postgres;Pooling=false;Timeout=600");
         await waking.OpenAsync();
         Assert.Equal("ddl", await waking.ScalarAsync("SHOW log_statement"));
-        await AssertGuardedAsync(cluster, gateway.Port);
+        await AssertGuardedAsync(cluster, port);
     }
 
     private static async Task EditAsync(TestCluster cluster, string hba, IReadOnlyDictionary<string, string> parameters)

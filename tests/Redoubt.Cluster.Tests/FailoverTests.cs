@@ -42,7 +42,7 @@ public sealed class FailoverTests
                 bool isPlanned = round % 2 == 0;
                 var kills = Victims(round, random, copies, replicas).Select(name => KillAsync(cluster, name, random.Next(MostDelayMs))).ToArray();
                 await Task.Delay(random.Next(MostDelayMs));
-                TestContext.Current.SendDiagnosticMessage($"{round}: {await cluster.Supervisor.FailoverAsync(to, isPlanned)}{(isPlanned ? ", planned" : "")}, {kills.Length} kills");
+                TestContext.Current.SendDiagnosticMessage($"{round}: {await cluster.Supervisor.Failover.RunAsync(to, isPlanned)}{(isPlanned ? ", planned" : "")}, {kills.Length} kills");
                 await Task.WhenAll(kills);
                 var status = await cluster.StatusAsync();
                 Assert.Equal(["primary", "replica", "replica"], status.Processes.Where(p => p.Role != "storage").Select(p => p.Role));
@@ -88,8 +88,8 @@ public sealed class FailoverTests
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         await subscriber.ExecuteAsync($"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={port} user=postgres dbname=postgres' PUBLICATION p");
         cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0"); // only the pages that the replica has kept count
-        await cluster.Supervisor.AddReplicaAsync();
-        await cluster.Supervisor.AddReplicaAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
         await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT to_regclass('news') IS NOT NULL", process: "replica-0"), "the tables");
         await cluster.ExecuteAsync("INSERT INTO news VALUES (1)");
         Assert.Equal("1", await cluster.QueryAsync<string>(Inserts));
@@ -101,7 +101,7 @@ public sealed class FailoverTests
         {
             // A replica that is held up for two seconds gives up its pages, and says so. Nothing else excuses it.
             await cluster.LoggedAsync("replica-0", $"(?s)((its end|not stop) in time.*){{{late}}}");
-            await cluster.Supervisor.FailoverAsync("compute", isPlanned: true);
+            await cluster.Supervisor.Failover.RunAsync("compute", isPlanned: true);
             local = await SwitchOverAsync(cluster);
         }
 
@@ -114,7 +114,7 @@ public sealed class FailoverTests
 
         await cluster.WaitForAsync("the primary before to be a replica", s => s.Phase == "Ready");
         other = await PostgresOfAsync(cluster, "compute");
-        await cluster.Supervisor.FailoverAsync("replica-1", isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync("replica-1", isPlanned: false);
         await cluster.ExecuteAsync("INSERT INTO news VALUES (4)");
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM news", process: "compute") == 4, "the first primary to follow the third");
         Assert.Equal(other, await PostgresOfAsync(cluster, "compute"));
@@ -131,11 +131,11 @@ public sealed class FailoverTests
         await cluster.DrillAsync("stop", "replica-0");
         foreach (var (to, isPlanned) in ((string?, bool)[])[("replica-0", true), ("replica-0", false), (null, true)])
         {
-            await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.FailoverAsync(to, isPlanned));
+            await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.Failover.RunAsync(to, isPlanned));
             Assert.Equal(postgres, await PostgresOfAsync(cluster, "compute"));
         }
 
-        Assert.StartsWith("compute is the primary again", await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false), StringComparison.Ordinal);
+        Assert.StartsWith("compute is the primary again", await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false), StringComparison.Ordinal);
         await cluster.ExecuteAsync("CREATE TABLE t ()");
     }
 
@@ -143,7 +143,7 @@ public sealed class FailoverTests
     public async Task A_switchover_needs_a_write_quorum_and_drills_reach_whichever_process_is_the_primary()
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 3, replicas: 1);
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
         Assert.Equal("partitioned replica-0", await cluster.DrillAsync("partition", "compute"));
         Assert.Equal("healed replica-0", await cluster.DrillAsync("heal", "primary"));
@@ -153,7 +153,7 @@ public sealed class FailoverTests
         await cluster.DrillAsync("stop", "zone-a");
         await cluster.DrillAsync("stop", "zone-b");
         await cluster.WaitForAsync("the primary to miss its quorum", s => s.Phase == "Unavailable");
-        var refusal = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.FailoverAsync(to: null, isPlanned: true));
+        var refusal = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true));
 
         Assert.Contains("so the primary stays", refusal.Message, StringComparison.Ordinal);
         await cluster.DrillAsync("start", "zone-a");
@@ -183,7 +183,7 @@ public sealed class FailoverTests
         }
 
         long began = Stopwatch.GetTimestamp();
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         await stop.CancelAsync();
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 20);
         Assert.Equal(150_000, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
@@ -193,7 +193,7 @@ public sealed class FailoverTests
     private static async Task<double> SwitchOverAsync(TestCluster cluster)
     {
         Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 1), process: "replica-0"));
-        await cluster.Supervisor.FailoverAsync("replica-0", isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync("replica-0", isPlanned: true);
 
         // The new primary's collation check reads catalogs that the replica never used. Only the query's pages count.
         using var http = new HttpClient();

@@ -62,7 +62,7 @@ public sealed class FreeSpaceTests
         const string Room = "SELECT string_agg(avail::text, ',' ORDER BY blkno) FROM pg_freespace('t')";
         string[] before = (await cluster.QueryAsync<string>(Room)).Split(',');
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_class WHERE relname = 'durable'", process: "replica-0") == 1, "the replica to have it all");
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         string[] after = (await cluster.QueryAsync<string>(Room)).Split(',');
         Assert.Equal(before, after.Select((room, block) => room == Empty ? before[block] : room));
         Assert.Contains(after, room => room != Empty);
@@ -107,7 +107,7 @@ public sealed class FreeSpaceTests
 
         if (promotes)
         {
-            await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+            await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
         }
         else
         {

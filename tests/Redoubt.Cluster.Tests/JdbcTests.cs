@@ -29,7 +29,7 @@ public sealed class JdbcTests
         try
         {
             await TestCluster.UntilAsync(() => Task.FromResult(said.Contains("replica")), "the application to write, and to read on the replica");
-            await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+            await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
             int before = Committed().Max();
             await Wait.UntilAsync("the application to go on", () => Committed().Max() > before + 100, patience: Pause);
         }

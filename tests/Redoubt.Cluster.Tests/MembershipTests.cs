@@ -19,7 +19,7 @@ public class MembershipTests
             for (int time = 0; time < 2; time++)
             {
                 int before = bank.Committed;
-                await Wait.ForAsync("the replacement", cluster.Supervisor.ReplaceAsync("storage-1"));
+                await Wait.ForAsync("the replacement", cluster.Supervisor.Moves.ReplaceAsync("storage-1"));
                 Assert.True(bank.Committed > before, "nobody could commit meanwhile");
             }
 
@@ -47,7 +47,7 @@ public class MembershipTests
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT g FROM generate_series(1, 10000) g");
-        var replacement = cluster.Supervisor.ReplaceAsync("storage-1");
+        var replacement = cluster.Supervisor.Moves.ReplaceAsync("storage-1");
         string folder = cluster.Supervisor.Definitions[1].DataDir;
         await TestCluster.UntilAsync(() => Task.FromResult(File.Exists(Path.Combine(folder + ".1", "group-0", "segment"))), "the new process");
         await cluster.DownAndUpAsync();

@@ -32,7 +32,7 @@ public sealed class PastTests
             Assert.Equal(5000 * 5001L / 2, await cluster.QueryAsync<long>("SELECT sum(i) FROM t", process: replica));
         }
 
-        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.AddReplicaAsync("FF/0"));
+        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.Replicas.AddAsync("FF/0"));
         Assert.Contains("the WAL ends at", refused.Message, StringComparison.Ordinal);
         Assert.Contains("did not exist yet", (await Assert.ThrowsAsync<CliException>(() => ShowAsync(cluster, "0/10"))).Message, StringComparison.Ordinal);
         Assert.Equal([lsn, time], (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica").Select(p => p.AsOf));
@@ -49,7 +49,7 @@ public sealed class PastTests
         string deleted = await cluster.QueryAsync<string>("SELECT pg_current_xact_id()::text");
 
         // When what a younger replica needs has reached the primary, the older one's would have, too.
-        await cluster.Supervisor.AddReplicaAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
         await TestCluster.UntilAsync(
             () => cluster.QueryAsync<bool>($"SELECT EXISTS (SELECT FROM pg_stat_replication WHERE backend_xmin::text::bigint >= {deleted})"), "feedback of the replica that follows");
         await TestCluster.UntilAsync(
@@ -77,7 +77,7 @@ public sealed class PastTests
         // So much log, without a commit, moves the horizon at once; its next step is half a minute away.
         await cluster.ExecuteAsync("SELECT pg_logical_emit_message(false, 'x', repeat('x', 17 << 20), true)");
         await TestCluster.UntilAsync(async () => await PersistedAsync(cluster, 0, "horizon") > updated, "the horizon to pass the update");
-        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.AddReplicaAsync(forgotten));
+        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.Replicas.AddAsync(forgotten));
         Assert.Contains("does not reach back", refused.Message, StringComparison.Ordinal);
 
         string beforeMistake = DateTimeOffset.UtcNow.ToString("O");
@@ -150,7 +150,7 @@ public sealed class PastTests
     }
 
     /// <returns>The replica's name.</returns>
-    private static async Task<string> ShowAsync(TestCluster cluster, string moment) => (await cluster.Supervisor.AddReplicaAsync(moment)).Split(' ')[0];
+    private static async Task<string> ShowAsync(TestCluster cluster, string moment) => (await cluster.Supervisor.Replicas.AddAsync(moment)).Split(' ')[0];
 
     /// <summary>A position in the segment file of the first copy.</summary>
     private static async Task<long> PersistedAsync(TestCluster cluster, int group, string position)

@@ -34,8 +34,8 @@ public sealed class Postgres19Tests
 
         Func<Task>[] changes =
         [
-            () => cluster.Supervisor.FailoverAsync(to: null, isPlanned: false),
-            () => cluster.Supervisor.FailoverAsync(to: null, isPlanned: true),
+            () => cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false),
+            () => cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true),
             async () =>
             {
                 var before = await cluster.StatusAsync();
@@ -80,7 +80,7 @@ public sealed class Postgres19Tests
         const string Count = "SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT count(*) FROM t WHERE id > 0";
         Assert.Equal(18_000, await cluster.QueryAsync<long>(Count));
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>(Count, process: "replica-0") == 18_000, "the replica");
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         Assert.Equal(0, await cluster.QueryAsync<long>(WrongBits));
         Assert.Equal(18_000, await cluster.QueryAsync<long>(Count));
     }
@@ -119,7 +119,7 @@ public sealed class Postgres19Tests
         await using var cluster = started;
         await using var client = await TenantClient.OfNpgsqlAsync(port);
         await client.OrderAsync();
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
         await client.OrderAsync();
         await cluster.SleepAsync();
         await client.OrderAsync();

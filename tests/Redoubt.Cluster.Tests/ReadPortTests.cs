@@ -95,7 +95,7 @@ public sealed class ReadPortTests
         _ = await WriteAndReadAsync(writes, reads);
         foreach (var replica in (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica"))
         {
-            await cluster.Supervisor.RemoveReplicaAsync(replica.Name);
+            await cluster.Supervisor.Replicas.RemoveAsync(replica.Name);
         }
 
         string refusal = "";
@@ -157,7 +157,7 @@ public sealed class ReadPortTests
     /// <remarks>The patience is for the time from the failover's end until it finds the new one.</remarks>
     private static async Task FailOverAsync(TestCluster cluster, NpgsqlMultiHostDataSource both, TimeSpan? patience = null)
     {
-        var failover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        var failover = cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         while (!failover.IsCompleted)
         {
             _ = await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite);

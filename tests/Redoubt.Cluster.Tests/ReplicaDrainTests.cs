@@ -18,7 +18,7 @@ public sealed class ReplicaDrainTests
         var statement = RunAsync(reader, "begin; select pg_advisory_xact_lock(1)");
         await Wait.UntilAsync("one active session", async () => (await cluster.MetricsAsync("replica-0"))["redoubt_active_sessions"] == 1);
 
-        var removal = cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        var removal = cluster.Supervisor.Replicas.RemoveAsync("replica-0");
         await Wait.UntilAsync("the port for reads to have nobody", async () =>
         {
             await using var connection = new NpgsqlConnection(reads);

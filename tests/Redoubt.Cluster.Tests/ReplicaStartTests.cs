@@ -26,7 +26,7 @@ public sealed class ReplicaStartTests
         string end = await cluster.QueryAsync<string>("SELECT pg_switch_wal()::text");
         int checkpointer = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
         ProcessTree.Pause(checkpointer);
-        await cluster.Supervisor.AddReplicaAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
 
         // On a machine so busy that the primary does not answer in time, it takes the old checkpoint.
         await TestCluster.UntilAsync(async () =>
@@ -65,7 +65,7 @@ public sealed class ReplicaStartTests
         await using var open = await cluster.ConnectAsync();
         await AskAsync(open, $"BEGIN; {ManySubtransactions("t")}; CHECKPOINT");
 
-        var adding = cluster.Supervisor.AddReplicaAsync();
+        var adding = cluster.Supervisor.Replicas.AddAsync();
         await cluster.WaitForAsync("the reason", s => s.Processes.Any(p => p.Message?.Contains("more than 64 subtransactions", StringComparison.Ordinal) == true));
         await AskAsync(open, "COMMIT");
         await adding;

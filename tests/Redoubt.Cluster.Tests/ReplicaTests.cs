@@ -122,7 +122,7 @@ public sealed class ReplicaTests
             Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => command.ExecuteNonQueryAsync())).SqlState);
         }
 
-        await cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        await cluster.Supervisor.Replicas.RemoveAsync("replica-0");
         Assert.Equal(["replica-1"], (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica").Select(p => p.Name));
         await cluster.DownAndUpAsync();
         await TestCluster.UntilAsync(async () => await CountAsync("replica-1") == 1001, "the replica that is left to come back");
@@ -131,7 +131,7 @@ public sealed class ReplicaTests
         {
             // A new replica waits for what was committed before, but no longer than two seconds.
             long began = Environment.TickCount64;
-            await cluster.Supervisor.AddReplicaAsync();
+            await cluster.Supervisor.Replicas.AddAsync();
             if (Environment.TickCount64 - began >= 2_000)
             {
                 await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT to_regclass('t') IS NOT NULL", process: replica), "the table");
@@ -170,7 +170,7 @@ public sealed class ReplicaTests
 
         for (int copy = 0; copy < 3; copy++)
         {
-            await Wait.ForAsync("the replacement", cluster.Supervisor.ReplaceAsync($"storage-{copy}"));
+            await Wait.ForAsync("the replacement", cluster.Supervisor.Moves.ReplaceAsync($"storage-{copy}"));
         }
 
         await CatchUpAsync("log from processes that it was never told of");

@@ -104,7 +104,7 @@ public sealed partial class SlotTests
             }
         }
 
-        await cluster.Supervisor.FailoverAsync(Replica, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(Replica, isPlanned: true);
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('lasting', 'test_decoding')");
         await cluster.DrillAsync("wipe", "primary");
         Assert.Equal("lasting", await cluster.QueryAsync<string>(Slots));

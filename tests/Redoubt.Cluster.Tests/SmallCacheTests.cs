@@ -47,7 +47,7 @@ public sealed class SmallCacheTests
         // A sort of 160 MB on a disk of 128.
         Assert.Equal(160_000_000, await cluster.QueryAsync<long>("SELECT sum(length(t)) FROM (SELECT repeat(md5(i::text), 20) t FROM generate_series(1, 250000) i ORDER BY 1) s", process: "replica-0"));
         Assert.Equal(server, (await cluster.StatusAsync()).Processes.Single(p => p.Role == "replica").PostgresPid);
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         await cluster.ExecuteAsync("UPDATE pgbench_accounts SET abalance = 0 WHERE aid % 50 < 3");
         Assert.Equal(rows / 50 * 3, await cluster.QueryAsync<long>("SELECT sum(abalance) FROM pgbench_accounts"));
         await cluster.VerifyAsync();
@@ -121,7 +121,7 @@ public sealed class SmallCacheTests
         await cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'p'");
         await cluster.WriteLogAsync(300);
         long written = await cluster.QueryAsync<long>($"SELECT (pg_current_wal_flush_lsn() - '{begin}')::int8");
-        using (var standby = await ReplicationSocket.ConnectAsync(int.Parse(cluster.Supervisor.PortOf(null), CultureInfo.InvariantCulture), "late"))
+        using (var standby = await ReplicationSocket.ConnectAsync(cluster.Supervisor.Host.Port, "late"))
         {
             await standby.SendAsync($"START_REPLICATION PHYSICAL {begin}");
             try

@@ -67,7 +67,7 @@ public sealed class StandbyConflictTests
         await hold.ExecuteNonQueryAsync();
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication") == 1, "the primary to keep rows again");
         await cluster.ExecuteAsync("INSERT INTO much SELECT * FROM much");
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
         await TestCluster.UntilAsync(
             () => Task.FromResult(cluster.LogOf("compute").Contains("Stopped; the WAL is durable", StringComparison.Ordinal)), "the old primary to stop");
         Assert.DoesNotContain("did not stop within", cluster.LogOf("compute"), StringComparison.Ordinal);
@@ -85,7 +85,7 @@ public sealed class StandbyConflictTests
         const string Kept = "SELECT count(*) FROM pg_stat_replication WHERE backend_xmin IS NOT NULL";
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>(Kept) == 1, "the primary to know what the replica needs");
         await cluster.ExecuteAsync("DELETE FROM t");
-        foreach (var replace in new Func<Task>[] { () => cluster.DrillAsync("kill", "compute"), () => cluster.Supervisor.FailoverAsync("replica-1", isPlanned: true) })
+        foreach (var replace in new Func<Task>[] { () => cluster.DrillAsync("kill", "compute"), () => cluster.Supervisor.Failover.RunAsync("replica-1", isPlanned: true) })
         {
             // Vacuums from the old primary's last moment to the new one's first.
             const string Started = "SELECT pg_postmaster_start_time()";

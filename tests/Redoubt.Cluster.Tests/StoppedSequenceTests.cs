@@ -22,7 +22,7 @@ public sealed class StoppedSequenceTests
         await cluster.VerifyAsync();
         Assert.Equal(100, await cluster.QueryAsync<long>("SELECT count(*) FROM u"));
 
-        await cluster.Supervisor.FailoverAsync(null, true);
+        await cluster.Supervisor.Failover.RunAsync(null, true);
         await cluster.ExecuteAsync("INSERT INTO u VALUES (1)");
         await cluster.VerifyAsync();
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM u"));

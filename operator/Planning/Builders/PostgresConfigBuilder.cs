@@ -68,14 +68,10 @@ public static class PostgresConfigBuilder
 
     /// <summary>What the computes read under <see cref="GatewayKey"/>.</summary>
     public static GatewaySettings GatewaySettingsOf(DatabaseCluster cluster) =>
-        new([$"{Names.LinkHost(cluster)}:{Ports.GatewayLink}"], (long?)cluster.Spec.SleepDelay()?.TotalMilliseconds)
+        GatewaySettings.Of(cluster.Spec, [$"{Names.LinkHost(cluster)}:{Ports.GatewayLink}"]) with
         {
             ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
             Volume = cluster.Status?.GatewayVolume?.VolumeId,
-            PoolSize = cluster.Spec.Gateway?.Pool?.Size,
-            PoolQueueLength = cluster.Spec.Gateway?.Pool?.QueueLength,
-            PoolQueueTimeoutMs = cluster.Spec.Gateway?.Pool?.QueueTimeoutMs(),
-            Reads = cluster.Spec.Gateway?.ReadsInForce() ?? GatewayReads.Primary,
         };
 
     /// <summary>What the spec gives a compute's disk, MiB.</summary>

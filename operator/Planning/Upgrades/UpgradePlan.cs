@@ -228,6 +228,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
                 break;
             case Step.StopComputes:
                 VolumeChange.StopComputes(draft, $"Upgrading to PostgreSQL {Status.To}");
+                draft.UpgradeActivity = draft.Activities.FirstOrDefault();
                 break;
             case Step.KeepPresent:
                 KeepPresent();
@@ -255,11 +256,13 @@ internal sealed class UpgradePlan(PlanDraft draft)
         return null;
     }
 
-    private void Doing(string what) => draft.Activities.Insert(0, Status.Phase switch
+    private void Doing(string what)
     {
-        UpgradePhases.Abandoning => $"Ending the upgrade to PostgreSQL {Status.To}: {what}",
-        _ => $"Upgrading to PostgreSQL {Wanted}: {what}",
-    });
+        bool isEnding = Status.Phase == UpgradePhases.Abandoning;
+        draft.Activities.Insert(
+            0, isEnding ? $"Ending the upgrade to PostgreSQL {Status.To}: {what}" : $"Upgrading to PostgreSQL {Wanted}: {what}");
+        draft.UpgradeActivity = isEnding ? draft.UpgradeActivity : draft.Activities[0];
+    }
 
     private void Record(string phase, string doing)
     {
@@ -285,6 +288,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
         if (UpgradeChecks.Awaited(draft) is { } awaited)
         {
             draft.Activities.Add($"Upgrading to PostgreSQL {Wanted}: waiting until {awaited}");
+            draft.UpgradeActivity ??= draft.Activities[^1];
             return false;
         }
 

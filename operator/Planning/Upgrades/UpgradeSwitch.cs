@@ -72,6 +72,7 @@ internal static class UpgradeSwitch
                 && !IsArchived(old, Lsn.Parse(restore.RootLsn!)))
             {
                 draft.Activities.Add($"{doing}: waiting until the last WAL of {upgrade.From} is archived");
+                draft.UpgradeActivity ??= draft.Activities[^1];
                 draft.CheckAgain(TimeSpan.FromSeconds(2));
                 return;
             }
@@ -79,6 +80,7 @@ internal static class UpgradeSwitch
             if (draft.Ask(new StorageCall.Delete(restore.VolumeId), old.Cluster) is not { Error: null })
             {
                 draft.Activities.Add($"{doing}: deleting the temporary branch");
+                draft.UpgradeActivity ??= draft.Activities[^1];
                 return;
             }
         }

@@ -38,7 +38,7 @@ internal static class ClusterStart
 
     /// <summary>Waits until a cluster that another command has started is ready.</summary>
     public static async Task<int> JoinAsync(ClusterPaths paths, CancellationToken cancellation) => Print(await WaitUntilReadyAsync(
-        async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
+        async () => (await ControlClient.TryAskAsync(paths, new ControlRequest.Starting(), cancellation))?.Status,
         () => LockFile.IsHeld(paths.Lock) ? null : "The cluster has stopped; repeat the command.", $"see {paths.Logs}.", cancellation));
 
     /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
@@ -90,7 +90,7 @@ internal static class ClusterStart
         }
 
         var status = await WaitUntilReadyAsync(
-            async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
+            async () => (await ControlClient.TryAskAsync(paths, new ControlRequest.Starting(), cancellation))?.Status,
             () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } said ? said : null,
             $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
@@ -102,7 +102,7 @@ internal static class ClusterStart
     {
         await using var supervisor = await Supervisor.StartAsync(spec, paths, Console.WriteLine, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Host.Stopping);
         bool wasReady = false;
         try
         {
@@ -151,8 +151,7 @@ internal static class ClusterStart
             }
 
             said = status?.Message ?? said;
-            if (status?.Message is { } message
-                && lines.Next(message, status.Processes.Any(p => p.Seeding is not null), started.Elapsed) is { } line)
+            if (status is not null && lines.Next(status, started.Elapsed) is { } line)
             {
                 Console.WriteLine($"  {line}");
             }
@@ -189,9 +188,9 @@ internal static class ClusterStart
     /// <summary>Says so if a gateway that was just started has another port than the one it was given.</summary>
     public static void NoticeGatewayPort(ClusterSpec spec, ClusterStatus status)
     {
-        if (status.Endpoints?.Gateway is { } uri && new Uri(uri).Port is var port && port != spec.Gateway?.Port)
+        if (status.Endpoints?.Gateway is { } uri && new Uri(uri).Port is var port && port != spec.GatewayPort)
         {
-            Console.WriteLine($"Port {spec.Gateway?.Port} is in use; the gateway listens on {port}.");
+            Console.WriteLine($"Port {spec.GatewayPort} is in use; the gateway listens on {port}.");
         }
     }
 

@@ -29,13 +29,13 @@ internal static class DrillCommand
         var fault = new Argument<string>("FAULT") { Description = "slow, down, busy (503), lost (interrupted uploads), torn or old (truncated or stale reads), or none." };
         fault.AcceptOnlyFromAmong("slow", "down", "busy", "lost", "torn", "old", "none");
         return new Verb("archive", "Inject a fault into the object store, for all storage processes.", "down", fault)
-            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest("archive", call.Value(fault), 0)));
+            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest.Drill("archive", call.Value(fault)!)));
     }
 
     private static void Add(Command drill, string kind, string does, string example, Option<long>? amount = null)
     {
         var target = new Argument<string>("TARGET") { Description = "primary, compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or zone-a." };
         drill.Add(new Verb(kind, does, example, amount is null ? [target] : [target, amount]).Runs<LocalCall>(call =>
-            call.RequestAsync(new ControlRequest(kind, call.Value(target), amount is null ? 0 : call.Value(amount)), destructive: true)));
+            call.RequestAsync(new ControlRequest.Drill(kind, call.Value(target)!, amount is null ? 0 : call.Value(amount)), destructive: true)));
     }
 }

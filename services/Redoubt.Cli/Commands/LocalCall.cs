@@ -62,7 +62,7 @@ internal sealed class LocalCall : Call
 
     /// <summary>Has the supervisor do something, and prints its sentence about that.</summary>
     public async Task RequestAsync(ControlRequest request, bool destructive = false) =>
-        Console.WriteLine((await ControlClient.AskAsync(Paths(destructive), request, Cancellation)).Done);
+        await ControlClient.RunAsync(Paths(destructive), request, Cancellation);
 
     public override string Advise(string verb, string cluster) =>
         $"./redoubt {verb} {ClusterPaths.Of(Value(Name)!, Value(Dir)).Options(cluster)}";

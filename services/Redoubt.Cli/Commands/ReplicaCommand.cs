@@ -19,8 +19,8 @@ internal static class ReplicaCommand
         return new Verb("add", "Start a replica and wait until it answers queries. No data is copied.", "", asOf).Runs<LocalCall>(async call =>
         {
             var paths = call.Paths();
-            var request = new ControlRequest("replica add", call.Value(asOf) is { } moment ? await ReadMomentAsync(moment, paths, call.Cancellation) : null);
-            Console.WriteLine((await ControlClient.AskAsync(paths, request, call.Cancellation)).Done);
+            var request = new ControlRequest.AddReplica(call.Value(asOf) is { } moment ? await ReadMomentAsync(moment, paths, call.Cancellation) : null);
+            await ControlClient.RunAsync(paths, request, call.Cancellation);
         });
     }
 
@@ -59,7 +59,7 @@ internal static class ReplicaCommand
     {
         var which = new Argument<string>("NAME") { Description = "Replica name, such as replica-0." };
         return new Verb("remove", "Let a replica's transactions finish for up to 30 s, then stop it and delete its files.", "replica-0", which)
-            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest("replica remove", call.Value(which))));
+            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest.RemoveReplica(call.Value(which)!)));
     }
 
     private static Command List() => new Verb("list", "List the replicas with their lag.", "", SharedOptions.Output()).Runs<LocalCall>(async call =>

@@ -1,6 +1,9 @@
+using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+
 namespace Redoubt.Cli.Commands;
 
-/// <summary>Turns the status messages of a starting cluster into one line for each step.</summary>
+/// <summary>Turns the statuses of a starting cluster into one line for each step.</summary>
 internal sealed class StartProgress
 {
     /// <summary>The details of this step change with every storage process that comes up, and matter only if it lasts.</summary>
@@ -9,36 +12,36 @@ internal sealed class StartProgress
     private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(1), SeedingEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Unusual = TimeSpan.FromSeconds(20);
 
-    private readonly Dictionary<string, TimeSpan> _said = [];
+    private readonly Dictionary<string, TimeSpan> _printedAt = [];
     private TimeSpan _quietUntil = QuietStart;
     private bool _hasExplained;
 
     /// <summary>The line to print now, or null.</summary>
-    /// <param name="message">The cluster's present message.</param>
-    /// <param name="isSeeding">Whether a restore is under way, whose message has figures that change all the time.</param>
     /// <param name="now">The time since the start.</param>
-    public string? Next(string message, bool isSeeding, TimeSpan now)
+    public string? Next(ClusterStatus status, TimeSpan now)
     {
-        if (now < _quietUntil)
+        if (now < _quietUntil || status.Message is null)
         {
             return null;
         }
 
-        // What storage itself says comes first, and is the step then.
-        message = message.Split($"; {WaitingForStorage}")[0];
-        var (step, detail) = message.Split(": ", 2) is [WaitingForStorage, var missing] ? (WaitingForStorage, missing) : (message, null);
-        if (_said.TryAdd(step, now))
+        // While the primary waits for storage, what storage itself reports is the step.
+        var waiting = status.Processes.FirstOrDefault(process => process.AwaitsQuorum == true);
+        string step = waiting is null ? status.Message
+            : LocalHealth.Reasons(status.Processes.Where(p => p is { Role: ProcessRoles.Storage, Message: not null })) ?? WaitingForStorage;
+        if (_printedAt.TryAdd(step, now))
         {
-            _quietUntil = isSeeding ? now + SeedingEvery : now;
+            // The figures of a restore change all the time.
+            _quietUntil = status.Processes.Any(process => process.Seeding is not null) ? now + SeedingEvery : now;
             return step;
         }
 
-        if (detail is null || _hasExplained || now - _said[step] < Unusual)
+        if (step != WaitingForStorage || _hasExplained || now - _printedAt[step] < Unusual)
         {
             return null;
         }
 
         _hasExplained = true;
-        return $"  after {Unusual.TotalSeconds:0} s: {detail}";
+        return $"  after {Unusual.TotalSeconds:0} s: {waiting?.Message}";
     }
 }

@@ -62,7 +62,7 @@ internal static class StatusPage
 
     private static async Task<ClusterStatus> ReadFolderAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status })
+        if (await ControlClient.TryStatusAsync(paths, cancellation) is { } status)
         {
             return status;
         }

@@ -15,7 +15,7 @@ internal static class StorageCommand
             "Replace a storage process with one on a new address and an empty disk. The old one serves until the new one has caught up, so reads and writes continue.",
             "storage-2",
             target);
-        replace.Runs<LocalCall>(call => call.RequestAsync(new ControlRequest("replace", call.Value(target)), destructive: true));
+        replace.Runs<LocalCall>(call => call.RequestAsync(new ControlRequest.Replace(call.Value(target)!), destructive: true));
         return new Verb("storage", "Manage the storage processes.", "replace storage-2", replace);
     }
 }

@@ -25,7 +25,7 @@ internal static class SuperviseCommand
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
         await using var supervisor = await Supervisor.StartAsync(spec, paths, _ => { }, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Host.Stopping);
         await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return 0;
     }

@@ -128,7 +128,7 @@ internal static class UpCommand
             StreamCompatibility.Require(request.Manifest, spec, paths);
         }
 
-        if (existing?.Gateway is not null && spec.Gateway is null)
+        if (existing?.GatewayPort is not null && spec.GatewayPort is null)
         {
             await BranchCalls.RequireNoneAsync(paths, spec.Name, "do without its gateway", cancellation);
         }
@@ -157,7 +157,7 @@ internal static class UpCommand
         {
             spec = await ManifestBootstrap.PrepareAsync(spec, request, paths, cancellation);
         }
-        else if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } running })
+        else if (await ControlClient.TryStatusAsync(paths, cancellation) is { } running)
         {
             if (running.Upgrade?.To is { } major)
             {
@@ -165,7 +165,7 @@ internal static class UpCommand
             }
 
             var status = await RunningCluster.ApplyAsync(existing, spec, request.Manifest, secrets, paths, cancellation);
-            if (existing.Gateway is null)
+            if (existing.GatewayPort is null)
             {
                 ClusterStart.NoticeGatewayPort(spec, status);
             }

@@ -38,7 +38,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
             }
 
             var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is not a file.");
-            if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
+            if (await ControlClient.TryStatusAsync(paths, timeout.Token) is { } status)
             {
                 int? port = status.DefaultUri is { } uri ? new Uri(uri).Port : null;
                 return row with { State = status.Phase, Port = port, Message = status.Message, Branches = status.Branches?.Count };
@@ -46,7 +46,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
 
             await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
             int? branches = new BranchFolder(paths).Names().Count is > 0 and var count ? count : null;
-            return row with { Port = (spec.Follows is null ? spec.Gateway?.Port : null) ?? spec.Port, Branches = branches };
+            return row with { Port = (spec.Follows is null ? spec.GatewayPort : null) ?? spec.Port, Branches = branches };
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

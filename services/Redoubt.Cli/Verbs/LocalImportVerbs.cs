@@ -91,7 +91,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
         var paths = call.Paths();
         string name = NameOf(paths);
         var status = await ImportClient.ReadAsync(paths, call.Cancellation) ?? throw ImportClient.None(name, paths);
-        var request = new ControlRequest("import", Import: new(ImportVerb.Show));
+        var request = new ControlRequest.OnImport(new(ImportVerb.Show));
         bool isStalled = !status.IsSettled && await ControlClient.TryAskAsync(paths, request, call.Cancellation) is null;
         return isStalled ? status with { Problem = $"{name} is stopped; start it with {call.Advise("up", name)}" } : status;
     }

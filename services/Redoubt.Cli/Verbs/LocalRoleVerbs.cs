@@ -17,11 +17,11 @@ internal sealed class LocalRoleVerbs : RoleVerbs<LocalCall>
         Find("rejoin").With(_detach);
         Add(Listing.Availability, "Kill the primary, and promote a replica", new Verb(
             "failover", "Kill the primary and promote a replica on the same port.", "--to replica-0", Successor)
-            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest("failover", call.Value(Successor)))));
+            .Runs<LocalCall>(call => call.RequestAsync(new ControlRequest.Failover(call.Value(Successor), IsPlanned: false))));
     }
 
     protected override Task SwitchOverAsync(LocalCall call, string? replica) =>
-        call.RequestAsync(new ControlRequest("switchover", replica));
+        call.RequestAsync(new ControlRequest.Failover(replica, IsPlanned: true));
 
     protected override async Task PromoteAsync(LocalCall call, bool force)
     {
@@ -32,7 +32,7 @@ internal sealed class LocalRoleVerbs : RoleVerbs<LocalCall>
 
     protected override async Task<string> DemoteAsync(LocalCall call, bool force)
     {
-        var request = new ControlRequest("demote") { Force = force };
+        var request = new ControlRequest.Demote(force);
         return (await ControlClient.AskAsync(call.Paths(destructive: true), request, call.Cancellation)).Done!;
     }
 

@@ -22,7 +22,7 @@ internal sealed class LocalSleepVerbs : SleepVerbs<LocalCall>
                 $"{status.Name} has no gateway that could wake it", $"add one with {call.Advise("up", status.Name)} --gateway");
         }
 
-        return (await ControlClient.AskAsync(paths, new ControlRequest("sleep"), call.Cancellation)).Done!;
+        return (await ControlClient.AskAsync(paths, new ControlRequest.Sleep(), call.Cancellation)).Done!;
     }
 
     protected override async Task<string> WakeAsync(LocalCall call)
@@ -32,7 +32,7 @@ internal sealed class LocalSleepVerbs : SleepVerbs<LocalCall>
         // The supervisor leaves alone a primary that is starting or has failed, so its answer proves nothing.
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, call.Cancellation))
         {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), call.Cancellation);
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.Wake(), call.Cancellation);
             var status = await ControlClient.StatusAsync(paths, call.Cancellation);
             if (status.Phase is ClusterPhases.Ready or ClusterPhases.Degraded
                 && status.Processes.All(process => process.Role != ProcessRoles.Primary || process.State == ProcessStates.Ready))

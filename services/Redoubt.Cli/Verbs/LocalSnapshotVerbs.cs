@@ -72,7 +72,7 @@ internal sealed class LocalSnapshotVerbs : SnapshotVerbs<LocalCall>
         var paths = call.Paths(destructive: true);
         if (Kept(paths).FirstOrDefault(s => s.Name == name) is { } kept)
         {
-            var request = new ControlRequest("kept delete", name) { Force = call.Value(_force) };
+            var request = new ControlRequest.DeleteKept(name, call.Value(_force));
             var answer = await ControlClient.AskAsync(paths, request, call.Cancellation);
             return new Report(new { Deleted = new[] { kept with { Copies = 0 } } }, $"{name} is deleted. {answer.Done}");
         }

@@ -83,6 +83,8 @@ public static class StatusEndpoints
             KnowsPageCopies = true,
             KeptAwakeBy = status.Sleep.KeptAwakeBy,
             Message = Reason(status, parameters),
+            AwaitsQuorum = status.AwaitsQuorum || (state == ProcessStates.Ready && Waiting(status) is not null) ? true : null,
+            EarliestLsn = status.EarliestLsn,
             Epoch = (long)status.Epoch,
             Vdl = vdl is null ? null : new Lsn(vdl.Value).ToString(),
             ReplayLsn = status.Replica?.ReplayLsn.ToString(),

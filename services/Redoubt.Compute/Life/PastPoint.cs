@@ -124,7 +124,8 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         ulong earliest = await volume.EarliestAsync(cancellationToken).ConfigureAwait(false);
         var point = earliest > VdlRecovery.FirstRecord ? new Lsn(earliest) : firstCommit;
         return new NoSuchMomentException(
-            $"{why}; the earliest point for a replica is {point}, or a snapshot, and spec.history (--history) keeps more from now on");
+            $"{why}; the earliest point for a replica is {point}, or a snapshot, and spec.history (--history) keeps more from now on",
+            point);
     }
 
     /// <returns>Null when the copy cannot tell: the volume is a branch or has no history window.</returns>

@@ -35,7 +35,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
     {
         var me = options.Turn.Writer(options.Name);
         var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
-        var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger);
+        var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing, awaitsQuorum: true), logger);
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = Epoch = volume.Epoch;

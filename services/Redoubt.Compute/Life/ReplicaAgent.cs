@@ -174,6 +174,7 @@ public sealed class ReplicaAgent(
         catch (NoSuchMomentException e)
         {
             // Starting again would not mend it; who asked for it can read why.
+            status.EarliestLsn = e.Earliest?.ToString();
             status.Set(ProcessStates.Failed, e.Message);
             logger.Failed(e.Message);
             await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -22,6 +22,11 @@ public class ServerStatus
 
     public string Message => _frozen ?? _message;
 
+    public bool AwaitsQuorum { get; private set; }
+
+    /// <inheritdoc cref="ComputeReport.EarliestLsn"/>
+    public string? EarliestLsn { get; set; }
+
     /// <summary>Parameters that wait for a restart.</summary>
     public IReadOnlyList<string> PendingRestart { get; set; } = [];
 
@@ -69,8 +74,10 @@ public class ServerStatus
     public void NoteDisabled(string sentence) =>
         ImmutableInterlocked.Update(ref _disabled, all => all.Count == MostDisabled || all.Contains(sentence) ? all : all.Add(sentence));
 
-    public void Set(string state, string message = "")
+    /// <param name="awaitsQuorum">The message names the copies without which the volume cannot be opened.</param>
+    public void Set(string state, string message = "", bool awaitsQuorum = false)
     {
+        AwaitsQuorum = awaitsQuorum;
         _message = message;
         _state = state;
         _frozen = null;

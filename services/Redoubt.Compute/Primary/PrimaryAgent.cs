@@ -220,7 +220,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
             // A primary that has had the volume is not starting while it waits for a quorum: it has lost one.
             string waiting = status.LastVdl is null ? ProcessStates.Recovering : ProcessStates.Isolated;
-            var events = new OpenerEvents(missing => status.Set(waiting, missing), _quiet);
+            var events = new OpenerEvents(missing => status.Set(waiting, missing, awaitsQuorum: true), _quiet);
             var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Control.Gateway;
 
@@ -30,6 +31,16 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
     /// <summary>Which reads may go to replicas.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public GatewayReads Reads { get; init; }
+
+    /// <summary>What a cluster's spec asks of the gateways with these link addresses.</summary>
+    public static GatewaySettings Of(DatabaseClusterSpec spec, IReadOnlyList<string> gateways) =>
+        new(gateways, (long?)spec.SleepDelay()?.TotalMilliseconds)
+        {
+            PoolSize = spec.Gateway?.Pool?.Size,
+            PoolQueueLength = spec.Gateway?.Pool?.QueueLength,
+            PoolQueueTimeoutMs = spec.Gateway?.Pool?.QueueTimeoutMs(),
+            Reads = spec.Gateway?.ReadsInForce() ?? GatewayReads.Primary,
+        };
 
     /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>

@@ -68,4 +68,7 @@ public static class ConditionTypes
 
     /// <summary>Those that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
+
+    /// <summary>Present while the operator retries a search in an archive that has failed.</summary>
+    public const string ArchiveSearchFailed = "ArchiveSearchFailed";
 }

@@ -19,6 +19,12 @@ public sealed record ComputeReport
     /// <summary>What it waits for or what is wrong; empty when all is well.</summary>
     public string? Message { get; init; }
 
+    /// <summary>True while its start or its commits wait for a quorum of copies; otherwise null.</summary>
+    public bool? AwaitsQuorum { get; init; }
+
+    /// <summary>Of a point-in-time replica whose point is too old: the earliest LSN that it could show.</summary>
+    public string? EarliestLsn { get; init; }
+
     /// <summary>The writer's epoch.</summary>
     public long Epoch { get; init; }
 

@@ -130,16 +130,18 @@ internal static class ResourceViews
     {
         var primary = members.First(member => member.Role == ProcessRoles.Primary);
         int copies = members.Count(member => member.State is SegmentStates.Complete or SegmentStates.Behind or SegmentStates.Repairing);
-        return status.Phase?.Split(':')[0] switch
+        bool isReportedServing = status.Phase?.Split(':')[0]
+            is ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping or ClusterPhases.Following or ClusterPhases.Importing;
+        string? outage = status.Phase switch
         {
-            null => (ClusterPhases.Waiting, NotReported),
-            not (ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping or ClusterPhases.Following
-                or ClusterPhases.Importing) => (status.Phase, status.Message),
-            _ when copies < quorum => (ClusterPhases.Unavailable, "Too few storage pods run"),
+            null => NotReported,
+            _ when !isReportedServing => null,
+            _ when copies < quorum => "Too few storage pods run",
             _ when primary.State is not (ProcessStates.Ready or ProcessStates.Sleeping) =>
-                (ClusterPhases.Unavailable, $"The primary {primary.Name} does not serve ({primary.State})"),
-            _ => (status.Phase, status.Message),
+                $"The primary {primary.Name} does not serve ({primary.State})",
+            _ => null,
         };
+        return outage is null ? (status.Phase!, status.Message) : new ClusterHealth { Outage = outage, IsNew = status.Phase is null }.Judge();
     }
 
     private static StreamView Of(ChangeStream stream, DatabaseCluster cluster) => new()

@@ -10,7 +10,7 @@ internal static class LiveArchive
     public static async Task<List<(string Name, ClusterStatus.ArchiveState Archive)>> AskAsync(
         ClusterPaths paths, CancellationToken cancellation) =>
     [
-        .. from process in (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status?.Processes ?? []
+        .. from process in (await ControlClient.TryStatusAsync(paths, cancellation))?.Processes ?? []
            from archive in (process.Segments ?? []).Select(segment => segment.Archive).OfType<ClusterStatus.ArchiveState>()
            select (process.Name, archive),
     ];

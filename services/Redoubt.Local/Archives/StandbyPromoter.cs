@@ -58,8 +58,8 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
                 }
 
                 new ClusterLogins(paths).PreparePromotion(LocalAuth.AsStarted(ClusterSpec.Load(paths.Spec)!, paths));
-                var request = new ControlRequest("promote", isForced ? "force" : null);
-                Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
+                var request = new ControlRequest.Promote(isForced);
+                await ControlClient.RunAsync(paths, request, cancellation);
                 _isDone = true;
                 break;
         }

@@ -20,7 +20,7 @@ internal sealed record BranchHost(
     StorageClient Client,
     Func<IReadOnlyList<ManagedProcess>> Processes,
     Func<ManagedProcess?> Gateway,
-    Func<LocalGatewaySpec, Task> StartGateway,
+    Func<ClusterSpec, Task> StartGateway,
     CancellationToken Stopping)
 {
     public string Root { get; } = Spec.Volume.ToString("D");

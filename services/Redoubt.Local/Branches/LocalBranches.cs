@@ -111,7 +111,7 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     private Task<BranchAnswer> CreateAsync(BranchRequest request)
     {
-        LocalGatewaySpec.RequireApplies(_host.Stored);
+        _host.Stored.RequireFitsGateway();
         return ChangeAsync(() => _changes.CreateAsync(request));
     }
 
@@ -201,14 +201,15 @@ internal sealed class LocalBranches : IAsyncDisposable
             }
 
             _ = RepositoryLayout.Service("Redoubt.Gateway");
-            var wanted = _host.Stored.Gateway ?? new LocalGatewaySpec(FreePorts.Take(1)[0]);
+            ClusterSpec wanted;
             lock (ClusterSpec.Updating)
             {
-                (_host.Stored with { Gateway = wanted }).Save(_host.Paths.Spec);
+                wanted = _host.Stored.WithGateway();
+                wanted.Save(_host.Paths.Spec);
             }
 
             await _host.StartGateway(wanted);
-            return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.Port}. "
+            return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.GatewayPort}. "
                 + "The primary's address and sessions are unchanged.";
         }
         finally

@@ -1,8 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using k8s.Models;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Load;
 using Redoubt.Control.Origins;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Processes;
@@ -14,11 +18,8 @@ namespace Redoubt.Local.Clusters;
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
-    /// <summary>Only a cluster that has had a peer has it. One in a storage pool has 4, one with a <see cref="VolumeFolder"/> has 3, and one with fewer page copies than copies has 2.</summary>
-    private const int CurrentFormat = 5;
-
-    /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
-    public int Format => IsPaired ? CurrentFormat : IsPooled ? 4 : VolumeFolder is not null ? 3 : Layout == PageLayout.Full ? 1 : 2;
+    /// <summary>The format in which it is saved.</summary>
+    public int Format { get; } = ClusterFile.Format;
 
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
@@ -58,11 +59,8 @@ public sealed record ClusterSpec
     /// </summary>
     internal Func<Children.ManagedProcess.Definition, Children.ManagedProcess.Definition>? Router { get; init; }
 
-    /// <summary>PostgreSQL parameters.</summary>
-    public IReadOnlyDictionary<string, string> Parameters { get; init; } = new Dictionary<string, string>();
-
-    /// <summary>Lines of pg_hba.conf that come before those of <see cref="LocalAuth"/>; null: none.</summary>
-    public string? Hba { get; init; }
+    /// <summary>What manifests and options have asked for. The other members are the cluster's state, or exist only locally.</summary>
+    public StoredSpec Resource { get; init; } = StoredSpec.Empty;
 
     /// <summary>What <c>--auth</c> has chosen; null: each start takes the default.</summary>
     public string? Auth { get; init; }
@@ -74,20 +72,8 @@ public sealed record ClusterSpec
     /// <summary>The archive or snapshot in the <c>spec.bootstrap</c> that it was made from (JSON); null: there was none.</summary>
     public string? Bootstrap { get; init; }
 
-    /// <summary>Roles, databases and extensions that there shall be, as the agent reads them (JSON); null: none are declared.</summary>
-    public string? Declared { get; init; }
-
     /// <summary>Encoding and locale, as the agent's variables name them; fixed.</summary>
     public IReadOnlyDictionary<string, string>? InitDb { get; init; }
-
-    /// <summary>What the compute may take of the disk, MiB; 0: all that is free.</summary>
-    public int CacheSizeMb { get; init; }
-
-    /// <summary>The agent's memory for prefetched pages, MiB; null: its default.</summary>
-    public int? PrefetchMb { get; init; }
-
-    /// <summary>The manifest's <c>spec.settings</c>; null: none.</summary>
-    public IReadOnlyDictionary<string, int>? Settings { get; init; }
 
     /// <summary>Database made for the application; null: none.</summary>
     public string? AppDatabase { get; init; }
@@ -107,15 +93,8 @@ public sealed record ClusterSpec
     /// <summary>Of a kept volume that has finished its archive: the URL from which it restores a lost shard. It is not stored.</summary>
     internal string? RepairArchive { get; init; }
 
-    /// <summary>The archive comes from <c>spec.objectStore</c>, and ends when the manifest has none any more.</summary>
-    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ArchiveIsDeclared { get; init; }
-
     /// <summary>File with the key that the archive is encrypted with; null: it is not.</summary>
     public string? ArchiveKey { get; init; }
-
-    /// <summary>So many hours back any moment can be restored; 0: everything is kept.</summary>
-    public int ArchiveHours { get; init; }
 
     /// <summary>Name of the process that is the primary.</summary>
     public string Primary { get; init; } = "compute";
@@ -126,8 +105,8 @@ public sealed record ClusterSpec
     /// <summary>Where reads are spread over the replicas; 0: a free port, which is kept.</summary>
     public int ReadPort { get; init; }
 
-    /// <summary>The gateway; null: none. A release that does not know it runs the same database without one.</summary>
-    public LocalGatewaySpec? Gateway { get; init; }
+    /// <summary>The gateway's port, or the next free one; null: it has no gateway.</summary>
+    public int? GatewayPort { get; init; }
 
     /// <summary>Folders of storage processes that took the place of earlier ones, by name; others have their name.</summary>
     public IReadOnlyDictionary<string, string>? Folders { get; init; }
@@ -178,25 +157,58 @@ public sealed record ClusterSpec
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     public Guid? CopyId { get; init; }
 
-    /// <summary>The history window that the user chose; null: none. A release that does not know it runs without one.</summary>
-    public LocalHistorySpec? History { get; init; }
-
-    /// <summary>It has a window without <see cref="History"/> too. Clusters of release 0.3.0 and earlier do not.</summary>
+    /// <summary>It has a window without <c>spec.history</c> too. Clusters of release 0.3.0 and earlier do not.</summary>
     [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasDefaultHistory { get; init; }
-
-    /// <summary>How long the load history is kept, as the agent's variable has it; null: the default.</summary>
-    public string? LoadHistory { get; init; }
-
-    /// <summary><see cref="LoadHistory"/> comes from a manifest, and returns to the default when the manifest has it no more.</summary>
-    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
-    public bool LoadHistoryIsDeclared { get; init; }
 
     /// <summary>Copies that must have a record before it counts: 4 of 6, 2 of 3, 1 of 1.</summary>
     public int WriteQuorum => Shape.WriteQuorum;
 
     /// <summary>Copies that recovery must reach: 3 of 6, 2 of 3, 1 of 1.</summary>
     public int ReadQuorum => Shape.ReadQuorum;
+
+    /// <summary><c>spec.postgres.parameters</c> as text.</summary>
+    internal IReadOnlyDictionary<string, string> Parameters
+    {
+        get => Resource["postgres.parameters"]?.AsObject().ToDictionary(entry => entry.Key, entry => $"{entry.Value}") ?? [];
+        init => Resource = Resource.With("postgres.parameters", value.Count == 0 ? null : JsonSerializer.SerializeToNode(value));
+    }
+
+    /// <summary><c>spec.postgres.pgHBA</c> as the lines that come before those of <see cref="LocalAuth"/>; null: none.</summary>
+    internal string? Hba
+    {
+        get => Resource["postgres.pgHBA"] is JsonArray { Count: > 0 } rules ? string.Concat(rules.Select(rule => $"{rule}\n")) : null;
+        init => Resource = Resource.With("postgres.pgHBA", value is null ? null : new JsonArray([.. value.Split('\n').SkipLast(1)]));
+    }
+
+    /// <summary><c>spec.compute.cacheSize</c> in MiB; 0: all that is free.</summary>
+    internal int CacheSizeMb
+    {
+        get => Mebibytes("compute.cacheSize") ?? 0;
+        init => Resource = Resource.With("compute.cacheSize", value == 0 ? null : $"{value}Mi");
+    }
+
+    /// <summary><c>spec.settings</c>; null: none.</summary>
+    internal IReadOnlyDictionary<string, int>? Settings
+    {
+        get => Resource["settings"]?.AsObject().ToDictionary(entry => entry.Key, entry => (int)entry.Value!);
+        init => Resource = Resource.With("settings", value is null ? null : JsonSerializer.SerializeToNode(value));
+    }
+
+    /// <summary>The agent's memory for prefetched pages, MiB; null: its default.</summary>
+    internal int? PrefetchMb => Mebibytes("compute.prefetchMemory");
+
+    /// <summary>How long the load history is kept, as the agent's variable has it; null: the default.</summary>
+    internal string? LoadHistory => LoadRetention.ToVariable((string?)Resource["monitoring.loadHistory"]);
+
+    /// <summary>So many hours back any moment can be restored; 0: everything is kept.</summary>
+    internal int ArchiveHours => Resource.Value.RetentionHours() ?? 0;
+
+    /// <summary>Roles, databases and extensions as the agent reads them (JSON); null: none are declared.</summary>
+    internal string? Declared => DeclaredObjects.Of(Resource.Value)?.ToJson();
+
+    /// <summary>What the computes are told of the gateway, but for its addresses; null: it has none.</summary>
+    internal GatewaySettings? Gateway => GatewayPort is null ? null : GatewaySettings.Of(Resource.Value, []);
 
     /// <summary>Copies, quorums and protection groups.</summary>
     /// <exception cref="CliException">No quorum is safe for that number of copies.</exception>
@@ -280,39 +292,40 @@ public sealed record ClusterSpec
     /// <summary>The cluster as it was with the volume that has a snapshot; itself unless that is an earlier one.</summary>
     public ClusterSpec HolderOf(string snapshot) => Kept?.FirstOrDefault(k => k.Snapshots.Any(s => s.Name == snapshot))?.In(this) ?? this;
 
-    /// <summary>Reads cluster.json; null when there is none. A member that it lacks gets its default.</summary>
+    /// <summary>This spec with a gateway, on its present port or any free one unless a port is given.</summary>
+    internal ClusterSpec WithGateway(int? port = null) =>
+        (Resource.Has("gateway") ? this : WithOption("gateway", new JsonObject())) with { GatewayPort = port ?? GatewayPort ?? FreePorts.Take(1)[0] };
+
+    /// <inheritdoc cref="StoredSpec.WithOption"/>
+    internal ClusterSpec WithOption(string path, JsonNode? value) => this with { Resource = Resource.WithOption(path, value) };
+
+    /// <summary>Reads cluster.json; null when there is none.</summary>
     /// <exception cref="CliException">It is damaged, or has a newer format.</exception>
     public static ClusterSpec? Load(string file)
     {
-        if (!File.Exists(file))
+        if (File.Exists(file))
         {
-            // Between the two renames of an in-place restore, no command may take the folder for a free one.
-            var paths = new ClusterPaths(Path.GetDirectoryName(file)!);
-            return InPlaceRecord.Unswitched(paths) is { } restore ? throw new CliException(restore.Describe(paths)) : null;
+            return ClusterFile.Read(file);
         }
 
-        try
-        {
-            var members = JsonNode.Parse(File.ReadAllBytes(file), new JsonNodeOptions { PropertyNameCaseInsensitive = true }) as JsonObject
-                ?? throw new JsonException("it is not a JSON object");
-            RequireKnownFormat(file, members);
-            AddDefaults(members);
-
-            // A follower that an earlier release made has not run any subscription yet.
-            var spec = members.Deserialize(FileJson.Indented.ClusterSpec);
-            return spec is { Follows: not null, CopyId: null } ? spec with { CopyId = spec.Volume } : spec;
-        }
-        catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
-        {
-            string folder = Path.GetDirectoryName(file)!.Replace("'", @"'\''", StringComparison.Ordinal);
-            throw new CliException(
-                $"{file} is damaged ({e.Message}); fix it, or remove the cluster with ./redoubt down --destroy --force --dir '{folder}'");
-        }
+        // Between the two renames of an in-place restore, no command may take the folder for a free one.
+        var paths = new ClusterPaths(Path.GetDirectoryName(file)!);
+        return InPlaceRecord.Unswitched(paths) is { } restore ? throw new CliException(restore.Describe(paths)) : null;
     }
 
     /// <summary>Writes cluster.json, whole or not at all.</summary>
-    public void Save(string file) =>
-        WholeFile.Replace(file, JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec), isDurable: true);
+    public void Save(string file) => WholeFile.Replace(file, ToJson(), isDurable: true);
+
+    internal byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, FileJson.Indented.ClusterSpec);
+
+    /// <exception cref="CliException">It has a parameter that a gateway would ignore.</exception>
+    internal void RequireFitsGateway()
+    {
+        if (LoginPolicy.UnmetOf(Parameters.Keys) is { } parameter)
+        {
+            throw CliException.Usage($"A gateway, which branches and sleep need too, cannot apply {parameter}", "remove that parameter with up -f.");
+        }
+    }
 
     /// <summary>Checks what a person may have chosen.</summary>
     /// <exception cref="CliException">A choice that does not exist.</exception>
@@ -357,36 +370,5 @@ public sealed record ClusterSpec
         }
     }
 
-    private static void RequireKnownFormat(string file, JsonObject members)
-    {
-        if (members["format"] is not { } given)
-        {
-            return;
-        }
-
-        if (given is not JsonValue value || !value.TryGetValue(out int format) || format < 1)
-        {
-            throw new JsonException("its format is not a positive number");
-        }
-
-        if (format > CurrentFormat)
-        {
-            throw new CliException($"{file} has format {format}; this program reads up to {CurrentFormat}: use the release that wrote it.");
-        }
-    }
-
-    /// <remarks>The generated deserializer sets an init-only property that the file lacks to null or 0, whatever its initializer says.</remarks>
-    private static void AddDefaults(JsonObject members)
-    {
-        if (members["name"] is null || members["volume"] is null)
-        {
-            throw new JsonException("it lacks the name or the volume");
-        }
-
-        var defaults = JsonSerializer.SerializeToNode(new ClusterSpec { Name = "", Volume = Guid.Empty }, FileJson.Indented.ClusterSpec)!;
-        foreach (var (name, value) in defaults.AsObject())
-        {
-            members[name] ??= value?.DeepClone();
-        }
-    }
+    private int? Mebibytes(string path) => Resource[path] is { } size ? (int)(new ResourceQuantity($"{size}").ToDouble() / (1 << 20)) : null;
 }

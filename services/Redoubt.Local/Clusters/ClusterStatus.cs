@@ -128,6 +128,9 @@ public sealed record ClusterStatus
     {
         /// <summary>Which pages it holds; null in a volume that cannot be divided.</summary>
         public ShardsReport? Shards { get; init; }
+
+        /// <summary>The primary has no stream to it.</summary>
+        internal bool IsCutOff { get; init; }
     }
 
     /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, why it does not get on, and what can be restored.</summary>
@@ -239,6 +242,9 @@ public sealed record ClusterStatus
 
         /// <inheritdoc cref="ComputeReport.ChangedBySql"/>
         public IReadOnlyList<string>? ChangedBySql { get; init; }
+
+        /// <inheritdoc cref="ComputeReport.AwaitsQuorum"/>
+        public bool? AwaitsQuorum { get; init; }
 
         /// <summary>Why the primary's commits wait for synchronous standbys.</summary>
         public string? StandbyProblem { get; init; }

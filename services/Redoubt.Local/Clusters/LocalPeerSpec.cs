@@ -2,5 +2,4 @@ namespace Redoubt.Local.Clusters;
 
 /// <summary>The archive of the cluster with which a local one can switch roles.</summary>
 /// <param name="KeyFile">Null: it is not encrypted.</param>
-/// <param name="IsDeclared">It comes from <c>spec.peer</c>, and ends when the manifest has none any more.</param>
-public sealed record LocalPeerSpec(string Url, string? KeyFile, bool IsDeclared);
+public sealed record LocalPeerSpec(string Url, string? KeyFile);

@@ -22,13 +22,16 @@ internal static class LocalStorage
         }
         catch (RpcException e)
         {
-            throw StorageClient.IsRefusal(e) ? Refusal(e.Status.Detail, CodeOf(e.Refusal())) : new CliException(
+            throw StorageClient.IsRefusal(e) ? Refusal(e.Status.Detail, CodeOf(e.Refusal()), e.Earliest()) : new CliException(
                 $"The storage of {cluster} does not answer ({e.Reason()})", $"see ./redoubt status {options}");
         }
     }
 
-    public static CliException Refusal(string words, FailureCode code = FailureCode.Failed) =>
-        new($"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}.", null, code);
+    public static CliException Refusal(string words, FailureCode code = FailureCode.Failed, ulong? earliest = null) =>
+        new($"{char.ToUpperInvariant(words[0])}{words[1..].TrimEnd('.')}.", null, code)
+        {
+            EarliestLsn = earliest is { } lsn ? new Wal.Lsn(lsn).ToString() : null,
+        };
 
     private static FailureCode CodeOf(Refusal refusal) => refusal switch
     {

@@ -1,22 +1,21 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Orchestration.Storage;
-using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
 /// <summary>Asks every process for its /status and makes one picture of the cluster.</summary>
 internal sealed class StatusReader : IDisposable
 {
-    private const string Unreached = "compute cannot reach it";
+    public const string Unreached = "compute cannot reach it";
 
     /// <summary>A process that does not answer is reported as unresponsive, which one on a busy machine should not be.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -26,57 +25,38 @@ internal sealed class StatusReader : IDisposable
     private readonly HttpClient _http = new() { Timeout = Patience };
 
     /// <summary>The cluster as it is now.</summary>
-    /// <param name="spec">What it is.</param>
-    /// <param name="processes">Storage in index order, then compute.</param>
-    /// <param name="replicas">Replicas.</param>
-    /// <param name="port">Where PostgreSQL listens.</param>
-    public async Task<ClusterStatus> ReadAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
+    /// <param name="wanted">What the spec asks of the gateway.</param>
+    public async Task<ClusterStatus> ReadAsync(ClusterSpec spec, ClusterProcesses processes, ManagedProcess? gateway, GatewaySettings? wanted)
     {
-        var asked = replicas.Select(ObserveAsync).ToArray();
-        var status = Assemble(spec, port, await Task.WhenAll(processes.Select(ObserveAsync)), processes[^1].WasReady);
-        return WithReplicas(status, await Task.WhenAll(asked));
+        var observed = await Task.WhenAll(processes.All.Append(gateway).OfType<ManagedProcess>().Select(ObserveAsync));
+        return Assemble(spec, observed, processes.Storage.Count, wanted, processes.Primary.WasReady);
     }
 
     /// <summary>
     /// The cluster while it starts, with as little asked as can be, because every request costs the start: compute, and storage only when compute is
     /// ready without all copies, a process cannot start, or the progress of a restore is wanted.
     /// </summary>
-    public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port, bool asksProgress)
+    public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, ClusterProcesses processes, ManagedProcess? gateway, GatewaySettings? wanted, bool asksProgress)
     {
-        var compute = await ObserveAsync(processes[^1]);
+        var compute = await ObserveAsync(processes.Primary);
         bool ready = compute.Compute?.State == ProcessStates.Ready;
-        if (ready ? replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec) : compute.State == ProcessStates.Sleeping || processes.Any(p => p.Failure is not null))
+        if (ready ? processes.Replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec)
+            : compute.State == ProcessStates.Sleeping || processes.Storage.Append(processes.Primary).Any(p => p.Failure is not null))
         {
-            return await ReadAsync(spec, processes, replicas, port);
+            return await ReadAsync(spec, processes, gateway, wanted);
         }
 
-        var storage = await Task.WhenAll(processes.SkipLast(1).Select(async process =>
+        var storage = await Task.WhenAll(processes.Storage.Select(async process =>
             ready ? new Observation(process, new StorageReport { State = ProcessStates.Ready })
             : process.Problem is null && (spec.RestoredFrom is null || !asksProgress) ? new Observation(process)
             : await ObserveAsync(process)));
-        return Assemble(spec, port, [.. storage, compute], hasServed: false);
-    }
-
-    /// <summary>Adds the gateway, if there is one.</summary>
-    public async Task<ClusterStatus> WithGatewayAsync(ClusterStatus status, ManagedProcess? gateway, LocalGatewaySpec? wanted)
-    {
-        if (gateway is null)
-        {
-            return status;
-        }
-
-        var observed = await ObserveAsync(gateway);
-        status = GatewayStatus.Add(status, Describe(observed, []) with { Uri = GatewayStatus.UriOf(gateway) }, observed.Gateway);
-        return wanted is null ? status : GatewayStatus.AddPoolingAndReads(status, wanted, observed.Gateway);
+        Observation[] all = gateway is null ? [.. storage, compute] : [.. storage, compute, await ObserveAsync(gateway)];
+        return Assemble(spec, all, storage.Length, wanted, hasServed: false);
     }
 
     /// <summary>The role that a compute says it has, and its state; null: it does not answer.</summary>
     public async Task<(string? Role, string? State)?> SaysAsync(ManagedProcess process) =>
         (await ObserveAsync(process)).Compute is { } report ? (report.Role, report.State) : null;
-
-    /// <summary>Why a compute says that it failed; null: it does not.</summary>
-    public async Task<string?> FailureAsync(ManagedProcess process) =>
-        (await ObserveAsync(process)).Compute is { State: ProcessStates.Failed } report ? Text(report.Message) : null;
 
     /// <summary>A compute's status; null: it does not answer.</summary>
     public Task<ComputeReport?> AskComputeAsync(ManagedProcess process) => AskAsync(process, StatusJson.Compute);
@@ -120,28 +100,25 @@ internal sealed class StatusReader : IDisposable
         compute.Segments is { } segments && segments.Count == spec.Copies * spec.Groups
         && segments.All(s => s.Connected && (spec.Groups > 1 || s.Scl == compute.Vdl));
 
-    private static ClusterStatus Assemble(ClusterSpec spec, int port, Observation[] observed, bool hasServed)
+    /// <param name="observed">The copies, the primary, the replicas and the gateway, in this order.</param>
+    private static ClusterStatus Assemble(ClusterSpec spec, Observation[] observed, int copies, GatewaySettings? wanted, bool hasServed)
     {
-        var compute = observed[^1].Compute;
+        var (storage, primary) = (observed[..copies], observed[copies]);
+        var compute = primary.Compute;
         var cutOff = CutOff(compute);
-        var inventory = new Inventory([.. observed[..^1].Select(o => new InventoryCopy(o.Process.Is.Name, o.Process.Is.Zone, o.Storage))], spec.WriteQuorum);
+        var inventory = new Inventory([.. storage.Select(o => new InventoryCopy(o.Process.Is.Name, o.Process.Is.Zone, o.Storage))], spec.WriteQuorum);
         var pages = inventory.Pages;
-        var members = observed.Select((o, i) => Describe(o with { Storage = PageStatus.Shown(o.Storage, pages) }, cutOff) with
+        var members = storage.Select((o, i) => Describe(o with { Storage = Shown(o.Storage, pages) }, cutOff) with
         {
             LacksHoldings = o.Storage is not null && inventory.Lacks(i) ? true : null,
         }).ToList();
-        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1]), hasServed), inventory);
-        if (phase == ClusterPhases.Ready && compute?.Peer is { Role: Control.Peers.PeerRoles.Diverged } diverged)
-        {
-            (phase, message) = (ClusterPhases.Degraded, $"its peer was promoted, and {diverged.DescribeUnarrived()}; ./redoubt rejoin keeps them and makes it the standby");
-        }
-
-        var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
-        return new ClusterStatus
+        var replicas = observed[(copies + 1)..].Where(o => o.Process.Is.Role != ProcessRoles.Gateway).Select(o => Describe(o, [])).ToList();
+        var rollbacks = storage.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).OfType<string>().Distinct();
+        var status = new ClusterStatus
         {
             Name = spec.Name,
-            Phase = phase,
-            Message = Text(string.Join("; ", rollbacks.Prepend(message).OfType<string>())),
+            Phase = ClusterPhases.Starting,
+            Message = Text(string.Join("; ", rollbacks)),
             Epoch = (ulong)(compute?.Epoch ?? 0),
             Vdl = Text(compute?.Vdl),
             Peer = compute?.Peer,
@@ -155,34 +132,28 @@ internal sealed class StatusReader : IDisposable
             Survives = inventory.Tolerance(nodes: null, index => cutOff.Any(segment => segment.Name == $"storage-{index}")).Survives,
             PageLayout = pages?.Describe(spec.Layout),
             Incomplete = inventory.Incomplete.Count == 0 ? null : [.. inventory.Incomplete.Select(holding => holding.ToStatus())],
-            Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),
-            Processes = [members[^1], .. members[..^1]],
+            Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri(primary.Process.Is.Environment[Variables.Port]), [.. replicas.Select(r => r.Uri!)]),
+            Processes = [Describe(primary, []), .. replicas, .. members],
             Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
             History = observed.Select(o => o.Storage?.History).OfType<HistoryReport>().FirstOrDefault() is { } first
                 ? inventory.History(TimeSpan.FromMilliseconds(first.WindowMs)).Status
                 : inventory.Reach(),
         };
+        var gateway = observed[^1].Process.Is.Role == ProcessRoles.Gateway ? observed[^1] : null;
+        status = gateway is null ? status : GatewayStatus.Add(status, gateway.Process, Describe(gateway, []), gateway.Gateway, wanted);
+        return new LocalHealth(status, inventory)
+        {
+            HasServed = hasServed,
+            NeedsAllCopies = IsNewVolume(storage),
+            CutOff = [.. members.Where(m => m.State == ProcessStates.Ready && m.Segments!.Any(s => s.IsCutOff)).Select(m => m.Name)],
+            GatewayProblem = gateway is null ? null : GatewayStatus.Problem(status, gateway.Gateway),
+        }.Judged();
     }
 
-    /// <summary>Adds the replicas. One that is not ready makes a cluster degraded that is ready otherwise.</summary>
-    private static ClusterStatus WithReplicas(ClusterStatus status, Observation[] replicas)
-    {
-        if (replicas.Length == 0)
-        {
-            return status;
-        }
-
-        var members = replicas.Select(replica => Describe(replica, [])).ToList();
-        var missing = members.Where(m => m.State != ProcessStates.Ready).ToList();
-        bool degrades = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping && missing.Count > 0;
-        return status with
-        {
-            Phase = degrades ? ClusterPhases.Degraded : status.Phase,
-            Message = degrades ? string.Join("; ", missing.Select(m => $"{m.Name} is {m.State}{(m.Message is { } why ? $": {why}" : "")}")) : status.Message,
-            Endpoints = status.Endpoints! with { Replicas = [.. replicas.Select(r => LocalDatabase.Uri(r.Process.Is.Environment[Variables.Port]))] },
-            Processes = [status.Processes[0], .. members, .. status.Processes.Skip(1)],
-        };
-    }
+    /// <summary>A process that only lacks pages is not down. It is complete too if a change of the layout is the cause.</summary>
+    private static StorageReport? Shown(StorageReport? report, PagePlacement? pages) => report is { Segments: [{ Shards.IsCopying: true } segment] }
+        ? report with { State = ProcessStates.Ready, Segments = [pages!.IsChanging(segment) ? segment with { State = SegmentStates.Complete } : segment] }
+        : report;
 
     /// <summary>Whether anybody listens, without the cost of a failed request.</summary>
     public static async Task<bool> IsListeningAsync(ManagedProcess process)
@@ -290,6 +261,7 @@ internal sealed class StatusReader : IDisposable
             Branches = storage?.Branches,
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
+            AwaitsQuorum = compute?.AwaitsQuorum,
             StandbyProblem = Text(compute?.StandbyProblem),
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
             DisabledFeatures = compute?.DisabledFeatures,
@@ -313,7 +285,7 @@ internal sealed class StatusReader : IDisposable
             (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
             segment.Hydrating,
             segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) { IsMismatch = archive.IsMismatch } : null)
-        { Shards = segment.Shards };
+        { Shards = segment.Shards, IsCutOff = unheard };
     }
 
     /// <summary>The copies that a ready compute has no stream to.</summary>
@@ -324,79 +296,6 @@ internal sealed class StatusReader : IDisposable
     private static bool IsNewVolume(Observation[] storage) => storage.All(o => o.Storage is { } report
         ? report.Segments.All(s => s is { Generation: 0, Membership: MembershipStates.Learner })
         : o.Process.Failure is not null);
-
-    private static (string Phase, string? Message) Judge(
-        ClusterSpec spec, List<ClusterStatus.Member> members, bool needsAllCopies, bool hasServed)
-    {
-        var compute = members[^1];
-        var storage = members[..^1];
-        var down = storage.Where(s => s.State != ProcessStates.Ready).Select(s => (s.Disk is { State: DiskStates.Full } ? s.Disk.Message : s.Message) is { } why ? $"{s.Name} ({why})" : s.Name).ToList();
-        down.AddRange(storage.Where(m => m.State == ProcessStates.Ready && m.Segments?.Any(s => s.Message == Unreached) == true).Select(m => $"{m.Name} ({Unreached})"));
-        bool quorum = storage.Count - down.Count >= spec.WriteQuorum;
-        var failed = storage.FindAll(s => s.CannotStart);
-        bool sleeps = compute.State == ProcessStates.Sleeping;
-        if (compute.State != ProcessStates.Ready && !sleeps && storage.Count - failed.Count < (needsAllCopies ? spec.Copies : spec.WriteQuorum))
-        {
-            return (ClusterPhases.Failed, Reasons(failed, " cannot start"));
-        }
-
-        if (compute.State is ProcessStates.Failed or ProcessStates.Fenced)
-        {
-            return (ClusterPhases.Failed, $"{compute.Name} is {compute.State}: {compute.Message ?? "see its log"}");
-        }
-
-        if (compute.State == ProcessStates.Ready || sleeps)
-        {
-            return !quorum ? (ClusterPhases.Unavailable, $"{(sleeps ? null : compute.Message) ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
-                : compute.StandbyProblem is not null ? (ClusterPhases.Degraded, compute.Message)
-                : compute.Follows?.Superseded is { } warning ? (ClusterPhases.Degraded, $"{warning}; follow that volume with a new cluster (./redoubt restore --follow)")
-                : down.Count > 0 ? (ClusterPhases.Degraded, $"down: {string.Join(", ", down)}")
-                : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found
-                    ? (ClusterPhases.Degraded, $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")
-                : storage.FirstOrDefault(s => s.Disk?.Message is not null) is { } crowded ? (ClusterPhases.Degraded, $"{crowded.Name}: {crowded.Disk!.Message}")
-                : storage.Exists(m => m.Segments?.Any(s => s.Hydrating?.Problem is not null) == true) ? (ClusterPhases.Degraded, Copying(storage))
-                : (sleeps ? ClusterPhases.Sleeping : ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
-        }
-
-        string doing = compute.Message ?? $"{compute.Name} is {compute.State}";
-        if (!quorum && hasServed && storage.TrueForAll(s => s.Seeding is null))
-        {
-            string needed = Plural.Of(spec.WriteQuorum, "copy", "copies");
-            return (ClusterPhases.Unavailable, $"no write quorum: a commit needs {needed}; down: {string.Join(", ", down)}; {doing}");
-        }
-
-        bool isDown = compute.State is ProcessStates.Stopped or ProcessStates.Isolated or ProcessStates.Unresponsive;
-        return (
-            isDown ? ClusterPhases.Unavailable : ClusterPhases.Starting,
-            Reasons(storage.Where(s => s.Message is not null), "") is { Length: > 0 } reasons ? $"{reasons}; {doing}" : doing);
-    }
-
-    /// <summary>What a cluster without a primary follows; null: it has one.</summary>
-    private static string? Following(ClusterSpec spec, ClusterStatus.Member compute) => compute.Follows is not { } follows ? null : string.Create(
-        CultureInfo.InvariantCulture, $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until it is promoted");
-
-    /// <summary>How far a cluster that is made from a snapshot is; null: it is whole.</summary>
-    private static string? Copying(List<ClusterStatus.Member> storage)
-    {
-        var missing = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Hydrating).OfType<HydrationReport>().ToList();
-        return missing.Count == 0 ? null : $"copying pages from the restore source: {100 * missing.Sum(h => h.Pages) / Math.Max(1, missing.Sum(h => h.Of))} %"
-            + (missing.Select(h => h.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"; stalled: {problem}" : "");
-    }
-
-    /// <summary>Why the archive does not get on, or cannot be restored; null: all is well, or there is none.</summary>
-    private static string? NotArchiving(List<ClusterStatus.Member> storage)
-    {
-        var archives = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Archive).OfType<ClusterStatus.ArchiveState>().ToList();
-        return archives.Find(a => a.Problem is not null) is { } stalled ? $"nothing is archived: {stalled.Problem}"
-            : archives.Find(a => a.Window?.Problem is not null) is { } flawed ? $"the archive is not fully restorable: {flawed.Window!.Problem}"
-            : archives.Exists(a => a.Window is { To: null }) ? "nothing can be restored from the archive yet: it has no base backup"
-            : archives.Exists(a => a.Window is { BaseConfirmed: false }) ? "the newest base backup is not confirmed yet"
-            : null;
-    }
-
-    /// <summary>Processes with their messages; those with the same message are named together.</summary>
-    private static string Reasons(IEnumerable<ClusterStatus.Member> members, string verb) =>
-        string.Join("; ", members.GroupBy(m => m.Message).Select(same => $"{string.Join(", ", same.Select(m => m.Name))}{verb}: {same.Key?.TrimEnd('.')}"));
 
     private static string? Text(string? text) => string.IsNullOrEmpty(text) ? null : text;
 

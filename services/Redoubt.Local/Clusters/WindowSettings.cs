@@ -13,7 +13,7 @@ internal readonly record struct WindowSettings(long WindowMs, long MaxBytes, lon
 
     public static WindowSettings Of(ClusterSpec spec) => spec switch
     {
-        { History: { } chosen } => new(chosen.WindowMs, chosen.MaxBytes ?? 0, 0),
+        { Resource.Value.History: { } chosen } => new((long)chosen.Length().TotalMilliseconds, chosen.MaxBytes() ?? 0, 0),
         { HasDefaultHistory: true } => new((long)HistorySpec.DefaultLength.TotalMilliseconds, 0, DefaultBytes / Math.Max(1, spec.Copies)),
         _ => default,
     };

@@ -17,7 +17,7 @@ internal static class AwakeHold
     {
         for (var clock = Stopwatch.StartNew(); status.Endpoints?.Gateway is not null; await Task.Delay(20, cancellation))
         {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.Wake(), cancellation);
             var session = new NpgsqlConnection(LocalDatabase.ConnectionString(status));
             try
             {

@@ -26,7 +26,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     };
 
     private ClusterSpec _cluster = cluster;
-    private volatile LocalGatewaySpec? _wanted;
+    private volatile GatewaySettings? _wanted;
     private LogFile? _log;
     private volatile ManagedProcess? _process;
 
@@ -34,15 +34,14 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     public ManagedProcess? Process => _process;
 
     /// <summary>What was last applied; null while the cluster has no gateway.</summary>
-    public LocalGatewaySpec? Wanted => _wanted;
+    public GatewaySettings? Wanted => _wanted;
 
     /// <summary>Starts or stops the process, and writes the file. A process that runs keeps its port. One caller at a time.</summary>
-    /// <param name="wanted">Null: no gateway.</param>
     /// <exception cref="CliException">No port is free, or its certificate cannot be written.</exception>
-    public async Task ApplyAsync(LocalGatewaySpec? wanted)
+    public async Task ApplyAsync(ClusterSpec spec)
     {
-        _wanted = wanted;
-        if (wanted is null)
+        _wanted = spec.Gateway;
+        if (spec.GatewayPort is not { } port)
         {
             File.Delete(paths.Gateway);
             await StopAsync();
@@ -56,29 +55,19 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
                 ClusterCertificates.Ensure(paths, _cluster, DateTimeOffset.UtcNow, isDown: false, hasGateway: true);
             }
 
-            var process = new ManagedProcess(Define(wanted.Port), spawner, _log ??= new LogFile(paths.LogOf(Name)));
+            var process = new ManagedProcess(Define(port), spawner, _log ??= new LogFile(paths.LogOf(Name)));
             await process.StartAsync();
             _process = process;
         }
 
-        var variables = _process.Is.Environment;
-        var settings = new GatewaySettings([variables[Variables.LinkListen]], wanted.SleepAfterMs)
-        {
-            ClientAddress = variables[Variables.Listen],
-            Volume = _cluster.GatewayVolume?.ToString("D"),
-            PoolSize = wanted.PoolSize,
-            PoolQueueLength = wanted.PoolQueueLength,
-            PoolQueueTimeoutMs = wanted.PoolQueueTimeoutMs,
-            Reads = wanted.Reads,
-        };
-        WholeFile.Replace(paths.Gateway, settings.ToJson());
+        WriteSettings();
     }
 
     /// <summary>Writes the file for the computes of the volume that a major upgrade has made. The process goes on as it is.</summary>
-    public Task SwitchAsync(ClusterSpec upgraded)
+    public void Switch(ClusterSpec upgraded)
     {
         _cluster = _cluster.WithVolumesOf(upgraded);
-        return ApplyAsync(_wanted);
+        WriteSettings();
     }
 
     /// <inheritdoc/>
@@ -86,6 +75,20 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     {
         await StopAsync();
         _log?.Dispose();
+    }
+
+    private void WriteSettings()
+    {
+        if (_wanted is { } wanted && _process?.Is.Environment is { } variables)
+        {
+            var settings = wanted with
+            {
+                Gateways = [variables[Variables.LinkListen]],
+                ClientAddress = variables[Variables.Listen],
+                Volume = _cluster.GatewayVolume?.ToString("D"),
+            };
+            WholeFile.Replace(paths.Gateway, settings.ToJson());
+        }
     }
 
     private async Task StopAsync()

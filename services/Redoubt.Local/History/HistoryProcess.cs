@@ -96,7 +96,7 @@ internal static class HistoryProcess
     }
 
     private static async Task<HistoryLaunch> AskAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest(HistoryEnvironment.Mode), cancellation)).History!;
+        (await ControlClient.AskAsync(paths, new ControlRequest.History(), cancellation)).History!;
 
     private static async Task TellAsync(Process process, HistoryRequest request)
     {

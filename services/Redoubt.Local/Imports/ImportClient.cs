@@ -30,7 +30,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
     {
         var folder = new ImportFolder(paths);
         return folder.Order is null ? folder.Status is { IsSettled: true } ended ? ended : null
-            : (await ControlClient.TryAskAsync(paths, new("import", Import: new(ImportVerb.Show)), cancellation))?.Import!.Status
+            : (await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(new(ImportVerb.Show)), cancellation))?.Import!.Status
             ?? folder.Status;
     }
 
@@ -91,7 +91,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
             var withdrawal = new ImportRequest(ImportVerb.Steer, NewOrder(ImportGoal.Follow), IfRequest: wanted.Request);
-            bool isRunning = await ControlClient.TryAskAsync(paths, new("import", Import: withdrawal), CancellationToken.None) is not null;
+            bool isRunning = await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(withdrawal), CancellationToken.None) is not null;
             Console.Error.WriteLine(isRunning
                 ? $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}"
                 : "The request stays in force, and is carried out when the cluster is started.");
@@ -149,5 +149,5 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
     }
 
     private async Task<ImportAnswer> AskAsync(ImportRequest request, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest("import", Import: request), cancellation)).Import!;
+        (await ControlClient.AskAsync(paths, new ControlRequest.OnImport(request), cancellation)).Import!;
 }

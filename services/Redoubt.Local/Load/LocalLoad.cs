@@ -23,7 +23,7 @@ internal static class LocalLoad
         limit.CancelAfter(ReadTimeout);
         try
         {
-            var copies = (await ControlClient.AskAsync(paths, new ControlRequest("load"), limit.Token)).Storage!;
+            var copies = (await ControlClient.AskAsync(paths, new ControlRequest.Load(), limit.Token)).Storage!;
             var report = await LoadReader.ReadAsync(query, copies, RunAsync, limit.Token);
             string off = CommandName.AsTyped($"Load history is off; to turn it on: ./redoubt up --load-history 7d {Options()}");
             return paths.TryLoad()?.LoadHistory == LoadRetention.Off ? report with { Warnings = [off, .. report.Warnings] } : report;

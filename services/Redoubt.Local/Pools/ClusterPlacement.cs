@@ -78,7 +78,7 @@ internal static class ClusterPlacement
         bool hasMoved = false;
         while (ClusterSpec.Load(paths.Spec) is { IsPooled: true } spec
             && (spec.Placements?.Keys.Except(spec.Disks).Any() == true || Misplaced(spec).Count > 0)
-            && (await ControlClient.AskAsync(paths, new ControlRequest("move"), cancellation)).Done is { } done)
+            && (await ControlClient.AskAsync(paths, new ControlRequest.MoveOne(), cancellation)).Done is { } done)
         {
             Console.WriteLine($"{spec.Name}: {done}");
             hasMoved = true;

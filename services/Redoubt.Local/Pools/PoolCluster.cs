@@ -20,7 +20,7 @@ internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOn
     public static async Task<List<PoolCluster>> AskAsync(PoolPaths pool, IEnumerable<ClusterPaths> clusters, CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(clusters.Select(async paths =>
-            await ControlClient.TryAskAsync(paths, new("status"), cancellation) is { Status: { } status } && paths.TryLoad() is { } spec
+            await ControlClient.TryStatusAsync(paths, cancellation) is { } status && paths.TryLoad() is { } spec
                 ? new PoolCluster(paths, spec, [.. CopiesOf(pool, spec, status)]) : null));
         return [.. answers.OfType<PoolCluster>()];
     }

@@ -64,8 +64,8 @@ internal sealed class PoolMoves(PoolPaths paths, CancellationToken cancellation)
         {
             _tried.Add((granted.Move.Volume, granted.Move.Copy));
             var cluster = clusters[granted.Move.Volume];
-            var request = new ControlRequest("replace", StorageEnvironment.NameOf(granted.Move.Copy)) { Node = granted.To };
-            Console.WriteLine($"{cluster.Spec.Name}: {request.Target} moves from {granted.Move.From} to {granted.To}");
+            var request = new ControlRequest.Replace(StorageEnvironment.NameOf(granted.Move.Copy), granted.To);
+            Console.WriteLine($"{cluster.Spec.Name}: {request.Copy} moves from {granted.Move.From} to {granted.To}");
             _underWay.Add(Task.Run(() => TryAsync(cluster.Spec.Name, () => MoveAsync(cluster, request)), cancellation), granted);
         }
     }

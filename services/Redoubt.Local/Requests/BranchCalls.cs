@@ -11,7 +11,7 @@ internal static class BranchCalls
     /// <summary>The supervisor's answer.</summary>
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses.</exception>
     public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest("branch", Branch: request), cancellation)).Branches!;
+        (await ControlClient.AskAsync(paths, new ControlRequest.OnBranch(request), cancellation)).Branches!;
 
     /// <summary>Refuses something that a cluster's branches would not survive.</summary>
     /// <param name="paths">The cluster, which need not run.</param>

@@ -2,31 +2,19 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Requests;
 
-/// <summary>What it answers.</summary>
-/// <param name="Error">Why not; null when done.</param>
+/// <summary>A supervisor's answer. It has either a failure, or the member that its request asks for.</summary>
 /// <param name="Done">What was done, in words.</param>
-/// <param name="Storage">Of "load": the copies that run.</param>
+/// <param name="Error">The cause of a failure. It and the next four are the members of a <see cref="CliException"/>.</param>
 internal sealed record ControlAnswer(
-    string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
-    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null,
-    IReadOnlyList<StorageLaunch>? Storage = null)
+    string? Done = null, ClusterStatus? Status = null, BranchAnswer? Branches = null, StreamAnswer? Streams = null,
+    ImportAnswer? Import = null, UpgradeAnswer? Upgrade = null, HistoryLaunch? History = null, IReadOnlyList<StorageLaunch>? Storage = null,
+    IReadOnlyList<KeptCount>? Kept = null,
+    string? Error = null, string? Advice = null, FailureCode Code = FailureCode.Failed, int ExitCode = 0, string? EarliestLsn = null)
 {
-    /// <summary>Of "kept list".</summary>
-    public IReadOnlyList<KeptCount>? Kept { get; init; }
-
-    /// <summary>The parts of <see cref="Error"/>; null from a supervisor of release 0.4.0, whose clients read only the sentence.</summary>
-    public ErrorParts? Parts { get; init; }
-
     public static ControlAnswer Of(CliException failure) =>
-        new(failure.Message, failure.ExitCode, null, null) { Parts = new(failure.Code, failure.Cause, failure.Advice) };
+        new(Error: failure.Cause, Advice: failure.Advice, Code: failure.Code, ExitCode: failure.ExitCode, EarliestLsn: failure.EarliestLsn);
 
     /// <summary>Null when the request was done.</summary>
-    public CliException? ToFailure() => this switch
-    {
-        { Parts: { } parts } => new CliException(parts.Cause, parts.Advice, parts.Code) { ExitCode = ExitCode },
-        { Error: { } sentence } => new CliException(sentence, ExitCode),
-        _ => null,
-    };
-
-    internal sealed record ErrorParts(FailureCode Code, string Cause, string? Advice);
+    public CliException? ToFailure() =>
+        Error is null ? null : new CliException(Error, Advice, Code) { ExitCode = ExitCode, EarliestLsn = EarliestLsn };
 }

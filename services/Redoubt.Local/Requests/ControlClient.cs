@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using Redoubt.Local.Clusters;
-using Redoubt.Protocol;
 
 namespace Redoubt.Local.Requests;
 
@@ -13,7 +12,7 @@ internal static class ControlClient
     public static async Task<ControlAnswer?> TryAskAsync(ClusterPaths paths, ControlRequest request, CancellationToken cancellation)
     {
         // A supervisor of any release can be looked at and stopped.
-        if (request.Command is not ("status" or "starting" or "down"))
+        if (request is not (ControlRequest.Status or ControlRequest.Starting or ControlRequest.Down))
         {
             await RequireReleaseAsync(paths, cancellation);
         }
@@ -27,22 +26,23 @@ internal static class ControlClient
         return answer;
     }
 
-    /// <exception cref="CliException">The cluster runs, under a release before <see cref="Releases.Oldest"/>.</exception>
+    /// <exception cref="CliException">The cluster runs under a supervisor that cannot read this release's <c>cluster.json</c>.</exception>
     public static async Task RequireReleaseAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        if (await ExchangeAsync(paths, new ControlRequest("release"), cancellation) is null or { Error: null })
+        if (await ExchangeAsync(paths, new ControlRequest.Release(), cancellation) is { Error: not null })
         {
-            return;
-        }
-
-        // The oldest release does not name itself, but it is the first whose status says what the cluster survives.
-        if (await ExchangeAsync(paths, new ControlRequest("status"), cancellation) is { Status: { Survives: null } old })
-        {
-            string options = paths.Options(old.Name);
-            throw new CliException(
-                $"{old.Name} runs a release before {Releases.Oldest}", $"run ./redoubt down {options}, then ./redoubt up {options}");
+            string name = paths.RequireSpec().Name, options = paths.Options(name);
+            throw new CliException($"{name} runs release 0.4.0 or older", $"run ./redoubt down {options}, then ./redoubt up {options}");
         }
     }
+
+    /// <summary>Has the supervisor do something, and prints its sentence about that.</summary>
+    public static async Task RunAsync(ClusterPaths paths, ControlRequest request, CancellationToken cancellation) =>
+        Console.WriteLine((await AskAsync(paths, request, cancellation)).Done);
+
+    /// <summary>The cluster's status; null when no supervisor runs.</summary>
+    public static async Task<ClusterStatus?> TryStatusAsync(ClusterPaths paths, CancellationToken cancellation) =>
+        (await TryAskAsync(paths, new ControlRequest.Status(), cancellation))?.Status;
 
     /// <summary>The supervisor's answer.</summary>
     /// <exception cref="CliException">No supervisor runs, or it refused.</exception>
@@ -55,7 +55,7 @@ internal static class ControlClient
 
     /// <summary>The running cluster's status.</summary>
     public static async Task<ClusterStatus> StatusAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await AskAsync(paths, new ControlRequest("status"), cancellation)).Status!;
+        (await AskAsync(paths, new ControlRequest.Status(), cancellation)).Status!;
 
     private static async Task<ControlAnswer?> ExchangeAsync(ClusterPaths paths, ControlRequest request, CancellationToken cancellation)
     {

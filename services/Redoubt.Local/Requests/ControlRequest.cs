@@ -1,33 +1,85 @@
+using System.Text.Json.Serialization;
 using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Requests;
 
-/// <summary>What the command line asks the supervisor.</summary>
-/// <param name="Command">
-/// status, starting (status as far as a waiting up needs it), release, down, reload, replace, replica add, replica remove, failover,
-/// switchover, promote, gateway, layout, sleep, wake, branch, stream, import, upgrade, history, load, kept status, kept list,
-/// kept delete, storage pool (its target is the folder, its amount the quota), move, peer, demote, or a drill.
-/// </param>
-/// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add;
-/// the volume of kept status; the snapshot of kept delete; force, of promote.</param>
-/// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
-/// <param name="Replica">Of replica declare, which adds a point-in-time replica under a given name.</param>
-/// <param name="PageCopies">Of layout; null: all.</param>
-internal sealed record ControlRequest(
-    string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
-    StreamRequest? Stream = null, ReplicaSpec? Replica = null, int? PageCopies = null, int? PageShards = null,
-    ImportRequest? Import = null, UpgradeRequest? Upgrade = null)
+/// <summary>What a command asks of a cluster's supervisor. Supervisors of all releases understand the first three.</summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "command")]
+[JsonDerivedType(typeof(Status), "status"), JsonDerivedType(typeof(Starting), "starting"), JsonDerivedType(typeof(Down), "down")]
+[JsonDerivedType(typeof(Release), "release"), JsonDerivedType(typeof(Apply), "apply"), JsonDerivedType(typeof(Reload), "reload")]
+[JsonDerivedType(typeof(SetLayout), "layout"), JsonDerivedType(typeof(SetPool), "pool")]
+[JsonDerivedType(typeof(AddReplica), "add replica"), JsonDerivedType(typeof(RemoveReplica), "remove replica")]
+[JsonDerivedType(typeof(Failover), "failover"), JsonDerivedType(typeof(Promote), "promote"), JsonDerivedType(typeof(Demote), "demote")]
+[JsonDerivedType(typeof(Replace), "replace"), JsonDerivedType(typeof(MoveOne), "move"), JsonDerivedType(typeof(Drill), "drill")]
+[JsonDerivedType(typeof(Sleep), "sleep"), JsonDerivedType(typeof(Wake), "wake"), JsonDerivedType(typeof(History), "history")]
+[JsonDerivedType(typeof(Load), "load"), JsonDerivedType(typeof(KeptStatus), "kept status")]
+[JsonDerivedType(typeof(ListKept), "list kept"), JsonDerivedType(typeof(DeleteKept), "delete kept")]
+[JsonDerivedType(typeof(OnBranch), "branch"), JsonDerivedType(typeof(OnStream), "stream")]
+[JsonDerivedType(typeof(OnImport), "import"), JsonDerivedType(typeof(OnUpgrade), "upgrade")]
+internal abstract record ControlRequest
 {
-    /// <summary>Of kept delete: unarchived WAL is given up. Of kept status: no quorum is waited for. Of demote: consent.</summary>
-    public bool Force { get; init; }
-
-    /// <summary>Of replace: the node of its pool that gets the copy; null: the one with the most room.</summary>
-    public string? Node { get; init; }
-
-    /// <summary>Of down: the cluster stops only once its archive has all WAL.</summary>
-    public bool Drain { get; init; }
-
     /// <summary>Asks for a status with the storage of a volume. That of a kept one is started, and runs while it is asked for.</summary>
     public static ControlRequest StatusOf(ClusterPaths paths, Guid? volume) =>
-        paths.TryLoad()?.Kept?.Any(kept => kept.Volume == volume) == true ? new("kept status", $"{volume}") : new("status");
+        paths.TryLoad()?.Kept?.Any(kept => kept.Volume == volume) == true ? new KeptStatus(volume!.Value) : new Status();
+
+    internal sealed record Status : ControlRequest;
+
+    /// <summary>The status as far as a waiting <c>up</c> needs it.</summary>
+    internal sealed record Starting : ControlRequest;
+
+    /// <param name="Drain">The cluster stops only once its archive has all WAL.</param>
+    internal sealed record Down(bool Drain = false) : ControlRequest;
+
+    internal sealed record Release : ControlRequest;
+
+    /// <summary>Applies the peer and the gateway that <c>cluster.json</c> has now, and gives the streams their settings.</summary>
+    internal sealed record Apply : ControlRequest;
+
+    internal sealed record SetLayout(int? PageCopies, int PageShards) : ControlRequest;
+
+    internal sealed record SetPool(string? Folder, long? QuotaBytes) : ControlRequest;
+
+    internal sealed record Reload : ControlRequest;
+
+    internal sealed record AddReplica(string? AsOf = null, string? Name = null) : ControlRequest;
+
+    internal sealed record RemoveReplica(string Name) : ControlRequest;
+
+    internal sealed record Failover(string? To, bool IsPlanned) : ControlRequest;
+
+    internal sealed record Promote(bool Force) : ControlRequest;
+
+    internal sealed record Demote(bool Force = false) : ControlRequest;
+
+    internal sealed record Replace(string Copy, string? Node = null) : ControlRequest;
+
+    internal sealed record MoveOne : ControlRequest;
+
+    internal sealed record Drill(string Kind, string Target, long Amount = 0) : ControlRequest;
+
+    internal sealed record Sleep : ControlRequest;
+
+    internal sealed record Wake : ControlRequest;
+
+    /// <summary>Asks how to start a history command.</summary>
+    internal sealed record History : ControlRequest;
+
+    /// <summary>Asks how to read the load history from each copy that runs.</summary>
+    internal sealed record Load : ControlRequest;
+
+    /// <param name="Force">No quorum is waited for.</param>
+    internal sealed record KeptStatus(Guid Volume, bool Force = false) : ControlRequest;
+
+    internal sealed record ListKept : ControlRequest;
+
+    /// <param name="Force">WAL that is not archived is given up.</param>
+    internal sealed record DeleteKept(string Snapshot, bool Force) : ControlRequest;
+
+    internal sealed record OnBranch(BranchRequest Branch) : ControlRequest;
+
+    internal sealed record OnStream(StreamRequest Stream) : ControlRequest;
+
+    internal sealed record OnImport(ImportRequest Import) : ControlRequest;
+
+    internal sealed record OnUpgrade(UpgradeRequest Upgrade) : ControlRequest;
 }

@@ -10,5 +10,5 @@ internal sealed record KeptCount(string Name, int Copies, bool IsLost)
     /// <summary>Those of a running cluster.</summary>
     /// <exception cref="CliException">It does not run.</exception>
     public static async Task<IReadOnlyList<KeptCount>> AskAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest("kept list"), cancellation)).Kept!;
+        (await ControlClient.AskAsync(paths, new ControlRequest.ListKept(), cancellation)).Kept!;
 }

@@ -82,7 +82,8 @@ internal static class SnapshotRestore
             Folders = null,
             Placements = null,
             Replacing = null,
-            Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
+            Resource = of.Resource.With("objectStore", null).With("peer", null),
+            GatewayPort = of.GatewayPort is null ? null : FreePorts.Take(1)[0],
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };
         if (spec is { Groups: > 1, PageCopies: not null })

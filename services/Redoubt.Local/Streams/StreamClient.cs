@@ -17,7 +17,7 @@ internal static class StreamClient
     /// <summary>The streams, also of a cluster that does not run.</summary>
     /// <exception cref="CliException">There is no cluster.</exception>
     public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await ControlClient.TryAskAsync(paths, new("stream", Stream: new(StreamVerb.List)), cancellation))?.Streams!.Streams
+        (await ControlClient.TryAskAsync(paths, new ControlRequest.OnStream(new(StreamVerb.List)), cancellation))?.Streams!.Streams
         ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
     /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
@@ -131,5 +131,5 @@ internal static class StreamClient
     }
 
     private static async Task<StreamAnswer> AskAsync(ClusterPaths paths, StreamRequest request, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest("stream", Stream: request), cancellation)).Streams!;
+        (await ControlClient.AskAsync(paths, new ControlRequest.OnStream(request), cancellation)).Streams!;
 }

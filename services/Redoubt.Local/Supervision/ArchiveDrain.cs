@@ -46,8 +46,10 @@ internal static class ArchiveDrain
 
     /// <summary>Stops the writers of a running cluster, and returns when the archive has all WAL of all its volumes.</summary>
     /// <exception cref="CliException">It does not get there; the cluster serves again.</exception>
-    public static async Task RunningAsync(IUpgradeHost host, KeptVolumes kept, CancellationToken stop)
+    public static async Task RunningAsync(ClusterHost host)
     {
+        var stop = host.Stopping;
+
         // Storage answers only for the archive that it was started with.
         if (ClusterSpec.Load(host.Paths.Spec)?.Archive is { } archive && archive != host.Spec.Archive)
         {
@@ -58,7 +60,7 @@ internal static class ArchiveDrain
 
         foreach (var volume in host.Spec.Kept ?? [])
         {
-            Require(host.Spec, await AwaitAsync(() => kept.BacklogAsync(volume.Volume), stop));
+            Require(host.Spec, await AwaitAsync(() => host.Kept.BacklogAsync(volume.Volume), stop));
         }
 
         // No session is ended for a refusal that is certain.

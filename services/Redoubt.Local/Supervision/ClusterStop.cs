@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
@@ -45,7 +46,7 @@ internal static class ClusterStop
         }
 
         bool isClean = !destroy || await ImportAtStop.CancelAsync(paths, spec, cancellation);
-        var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
+        var status = await ControlClient.TryStatusAsync(paths, cancellation);
         await ImportAtStop.WarnAsync(destroy ? null : status);
         string? archive = spec?.Archive ?? (status is null ? spec?.FormerArchive : null);
         bool mustDrain = !force && spec is not null && archive is not null
@@ -58,7 +59,7 @@ internal static class ClusterStop
 
         if (status?.SupervisorPid is { } pid)
         {
-            var answer = await ControlClient.TryAskAsync(paths, new ControlRequest("down") { Drain = mustDrain }, cancellation);
+            var answer = await ControlClient.TryAskAsync(paths, new ControlRequest.Down(mustDrain), cancellation);
             mustDrain &= answer?.Done != ArchiveDrain.Done;
             var clock = Stopwatch.StartNew();
             while (ProcessTree.IsAlive(pid) && LockFile.IsHeld(paths.Lock))
@@ -73,8 +74,8 @@ internal static class ClusterStop
             }
         }
 
-        if (status?.Processes.FirstOrDefault(p => p.Role == "primary")?.Message is { } waiting
-            && waiting.StartsWith("waiting for a quorum", StringComparison.Ordinal))
+        if (status?.Processes.FirstOrDefault(p => p.Role == ProcessRoles.Primary)
+            is { AwaitsQuorum: true, State: ProcessStates.Ready, Message: var waiting })
         {
             Console.Error.WriteLine(
                 $"No write quorum answered: the commits that waited for one were not acknowledged ({waiting}).");

@@ -1,6 +1,6 @@
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Supervision;
@@ -53,47 +53,16 @@ internal sealed class ControlServer : IAsyncDisposable
         try
         {
             var request = JsonSerializer.Deserialize(await reader.ReadLineAsync(_stop.Token) ?? "", ControlJson.Line.ControlRequest)!;
-            _supervisor.Upgrades.RequireCompatible(request);
-            answer = request.Command switch
-            {
-                "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
-                "release" => new ControlAnswer(null, 0, null, Control.Values.ProductVersion.Current),
-                "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
-                "down" => await DownAsync(request.Drain),
-                "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
-                "replica declare" => new(null, 0, null, await _supervisor.AddReplicaAsync(request.Replica!.AsOf, request.Replica.Name)),
-                "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
-                "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
-                "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync(request.Target == "force")),
-                "demote" => new ControlAnswer(null, 0, null, await _supervisor.Peer.DemoteAsync(request.Force, HasCallerLeft)),
-                "peer" => new ControlAnswer(null, 0, null, _supervisor.Peer.Apply()),
-                "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "", request.Node)),
-                "storage pool" => new(null, 0, null, _supervisor.SetPool(request.Target, request.Amount > 0 ? request.Amount : null)),
-                "move" => new ControlAnswer(null, 0, null, await _supervisor.MoveOneAsync()),
-                "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
-                "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),
-                "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
-                "wake" => await DoneAsync(_supervisor.WakeAsync()),
-                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!, HasCallerLeft)),
-                "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
-                "import" => new ControlAnswer(null, 0, null, null, Import: await _supervisor.Import.HandleAsync(request.Import!)),
-                "upgrade" => new ControlAnswer(null, 0, null, null, Upgrade: await _supervisor.Upgrades.HandleAsync(request.Upgrade!)),
-                "history" => new ControlAnswer(null, 0, null, null, History: _supervisor.HistoryLaunch),
-                "load" => new ControlAnswer(null, 0, null, null, Storage: _supervisor.StorageLaunches),
-                "kept status" => new(null, 0, await _supervisor.Kept.Reports.StatusAsync(Guid.Parse(request.Target!), request.Force), null),
-                "kept list" => new(null, 0, null, null) { Kept = await _supervisor.Kept.Reports.CountAsync() },
-                "kept delete" => new ControlAnswer(null, 0, null, await _supervisor.Kept.Deletion.RunAsync(request.Target!, request.Force)),
-                "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
-                _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
-            };
+            _supervisor.Host.Upgrades.RequireCompatible(request);
+            answer = await HandleAsync(request, HasCallerLeft);
         }
         catch (CliException e)
         {
             answer = ControlAnswer.Of(e);
         }
-        catch (Exception e) when (e is JsonException or IOException or OperationCanceledException)
+        catch (Exception e) when (e is JsonException or NotSupportedException or IOException or OperationCanceledException)
         {
-            answer = new ControlAnswer(e.Message, CliException.Failed, null, null);
+            answer = ControlAnswer.Of(new CliException(e.Message));
         }
 
         try
@@ -108,16 +77,64 @@ internal sealed class ControlServer : IAsyncDisposable
         bool HasCallerLeft() => connection.Poll(0, SelectMode.SelectRead);
     }
 
+    private async Task<ControlAnswer> HandleAsync(ControlRequest request, Func<bool> hasCallerLeft)
+    {
+        var host = _supervisor.Host;
+        return request switch
+        {
+            ControlRequest.Status => new(Status: await _supervisor.StatusAsync()),
+            ControlRequest.Starting => new(Status: await _supervisor.StartingAsync(_stop.Token)),
+            ControlRequest.Down down => new(await DownAsync(down.Drain)),
+            ControlRequest.Release => new(Control.Values.ProductVersion.Current),
+            ControlRequest.Apply => await DoneAsync(ApplyAsync()),
+            ControlRequest.SetLayout layout => Done(() => _supervisor.Moves.SetLayout(layout.PageCopies, layout.PageShards)),
+            ControlRequest.SetPool pool => Done(() => _supervisor.Moves.SetPool(pool.Folder, pool.QuotaBytes)),
+            ControlRequest.Reload => Done(_supervisor.Reload),
+            ControlRequest.AddReplica add => new(await _supervisor.Replicas.AddAsync(add.AsOf, add.Name)),
+            ControlRequest.RemoveReplica remove => new(await _supervisor.Replicas.RemoveAsync(remove.Name)),
+            ControlRequest.Failover failover => new(await _supervisor.Failover.RunAsync(failover.To, failover.IsPlanned)),
+            ControlRequest.Promote promote => new(await _supervisor.Failover.PromoteAsync(promote.Force)),
+            ControlRequest.Demote demote => new(await host.Peer.DemoteAsync(demote.Force, hasCallerLeft)),
+            ControlRequest.Replace replace => new(await _supervisor.Moves.ReplaceAsync(replace.Copy, replace.Node)),
+            ControlRequest.MoveOne => new(await _supervisor.Moves.MoveOneAsync()),
+            ControlRequest.Drill drill => new(await _supervisor.Drills.RunAsync(drill.Kind, drill.Target, drill.Amount)),
+            ControlRequest.Sleep => new(await host.SleepAsync()),
+            ControlRequest.Wake => await DoneAsync(host.WakeAsync()),
+            ControlRequest.History => new(History: History.HistoryProcess.LaunchOf(host.Primary.Is, host.Gateway.Process?.Is)),
+            ControlRequest.Load => new(Storage: _supervisor.StorageLaunches),
+            ControlRequest.KeptStatus kept => new(Status: await host.Kept.Reports.StatusAsync(kept.Volume, kept.Force)),
+            ControlRequest.ListKept => new(Kept: await host.Kept.Reports.CountAsync()),
+            ControlRequest.DeleteKept delete => new(await host.Kept.Deletion.RunAsync(delete.Snapshot, delete.Force)),
+            ControlRequest.OnBranch(var branch) => new(Branches: await host.Branches.HandleAsync(branch, hasCallerLeft)),
+            ControlRequest.OnStream(var stream) => new(Streams: await host.Streams.HandleAsync(stream)),
+            ControlRequest.OnImport(var import) => new(Import: await host.Import.HandleAsync(import)),
+            ControlRequest.OnUpgrade(var upgrade) => new(Upgrade: await host.Upgrades.HandleAsync(upgrade)),
+            _ => throw new UnreachableException(),
+        };
+    }
+
+    private static ControlAnswer Done(Action work)
+    {
+        work();
+        return new();
+    }
+
     private static async Task<ControlAnswer> DoneAsync(Task work)
     {
         await work;
-        return new ControlAnswer(null, 0, null, "done");
+        return new();
     }
 
-    private async Task<ControlAnswer> DownAsync(bool drains)
+    private Task ApplyAsync()
     {
-        await (drains ? ArchiveDrain.RunningAsync(_supervisor, _supervisor.Kept, _supervisor.Stopping) : Task.CompletedTask);
-        _supervisor.RequestStop();
-        return new ControlAnswer(null, 0, null, drains ? ArchiveDrain.Done : "stopping");
+        _supervisor.Host.Peer.Apply();
+        return _supervisor.Host.SetGatewayAsync(_supervisor.Host.Stored);
+    }
+
+    private async Task<string> DownAsync(bool drains)
+    {
+        await (drains ? ArchiveDrain.RunningAsync(_supervisor.Host) : Task.CompletedTask);
+        _supervisor.Host.RequestStop();
+        return drains ? ArchiveDrain.Done : "stopping";
     }
 }

@@ -36,7 +36,7 @@ internal static class ImportAtStop
 
             Console.WriteLine($"Cancelling the {status.Title()}");
             var client = new ImportClient(paths, seen => status = seen);
-            if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is not null)
+            if (await ControlClient.TryStatusAsync(paths, cancellation) is not null)
             {
                 return Warn(await client.CancelAsync(cancellation));
             }

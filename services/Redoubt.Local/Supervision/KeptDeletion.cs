@@ -6,7 +6,7 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>Deletes a snapshot of a kept volume, and the volume with its last one.</summary>
-internal sealed class KeptDeletion(IUpgradeHost host, KeptVolumes volumes, CancellationToken stop)
+internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50), Deadline = TimeSpan.FromSeconds(30);
 

@@ -9,7 +9,7 @@ using Redoubt.Orchestration.Kept;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>What the status and the commands are told of a cluster's kept volumes. Each answer is of this moment.</summary>
-internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, CancellationToken stop)
+internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), Deadline = TimeSpan.FromSeconds(30);
 
@@ -32,8 +32,9 @@ internal sealed class KeptReports(IUpgradeHost host, KeptVolumes volumes, Cancel
         {
             if (await ShortageAsync(kept.Volume, waits: status.Phase != ClusterPhases.Degraded) is ({ } shortage, var health))
             {
-                status = status with { Phase = ClusterPhases.Degraded, Message = Append($"{Title(kept)} is incomplete: {shortage}") };
+                var (phase, reason) = new ClusterHealth { Serves = true, Impairment = $"{Title(kept)} is incomplete: {shortage}" }.Judge();
                 status = status with { Incomplete = [.. status.Incomplete ?? [], .. Rows(kept, health, shortage)] };
+                status = status with { Phase = phase, Message = Append(reason!) };
             }
 
             if (await volumes.BacklogAsync(kept.Volume) is { IsStalled: true } backlog)

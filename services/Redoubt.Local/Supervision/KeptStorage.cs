@@ -101,7 +101,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 
     /// <summary>Takes a copy to the disk that the present volume has for it, in the background, and empties its other disks.</summary>
     /// <param name="record">Stores the copy's new disk, with the processes that the volume has from then on.</param>
-    public void BeginMove(IUpgradeHost host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
+    public void BeginMove(ClusterHost host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
     {
         var old = _processes.Single(process => process.Is.Name == copy);
         string disk = KeptDisks.DiskOf(host.Spec, copy), folder = paths.For(spec).DataOf(disk);

@@ -16,7 +16,7 @@ namespace Redoubt.Local.Supervision;
 /// The volumes that a cluster had before its major upgrades and rollbacks. Their storage runs as <see cref="KeptUpkeep"/>
 /// decides, and each copy follows the present volume's from disk to disk (docs/decisions/0228).
 /// </summary>
-internal sealed class KeptVolumes(IUpgradeHost host, LogFile membership) : IAsyncDisposable
+internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), IdlePoll = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<Guid, KeptStorage> _storage = [];

@@ -29,14 +29,13 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
     private string Name => host.Spec().Name;
 
     /// <summary>Before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
-    public string Apply()
+    public void Apply()
     {
         lock (_gate)
         {
             _peer = host.Stored.Peer;
             WriteFile();
             _watching ??= IsPaired ? Task.Run(WatchAsync, CancellationToken.None) : null;
-            return "stored";
         }
     }
 

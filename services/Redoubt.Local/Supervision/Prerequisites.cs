@@ -57,7 +57,7 @@ internal static class Prerequisites
 
         _ = RepositoryLayout.Service("Redoubt.Storage");
         _ = RepositoryLayout.Service("Redoubt.Compute");
-        _ = spec.Gateway is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
+        _ = spec.GatewayPort is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
         _ = new StreamFolder(paths).Names() is [] ? null : RepositoryLayout.Service("Redoubt.Stream");
         return bin;
     }

@@ -33,7 +33,7 @@ internal static class RollbackProof
 
         async Task<string?> ReadRunningAsync()
         {
-            var lease = ControlRequest.StatusOf(paths, old.Volume) with { Force = true };
+            var lease = new ControlRequest.KeptStatus(old.Volume, Force: true);
             var status = (await ControlClient.AskAsync(paths, lease, cancellation)).Status!;
             using var client = LocalStorage.Open(() => status.Processes.Select(p => (p.Name, p.Endpoint!)), paths.Identity(old));
             var reading = ReadAsync(client);

@@ -38,7 +38,7 @@ internal static class DeclaredReplicas
                     continue;
                 }
 
-                Console.WriteLine((await ControlClient.AskAsync(paths, new ControlRequest("replica remove", name), cancellation)).Done);
+                await ControlClient.RunAsync(paths, new ControlRequest.RemoveReplica(name), cancellation);
             }
 
             if ((asOf is null ? problem : await AddAsync(new ReplicaSpec(name, asOf), paths, cancellation)) is { } why)
@@ -71,8 +71,8 @@ internal static class DeclaredReplicas
     {
         try
         {
-            var request = new ControlRequest("replica declare", Replica: replica);
-            Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
+            var request = new ControlRequest.AddReplica(replica.AsOf, replica.Name);
+            await ControlClient.RunAsync(paths, request, cancellation);
             return null;
         }
         catch (CliException e)

@@ -3,11 +3,11 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>Where a local cluster archives, with which key and for how long: by the options, else the manifest, else as before.</summary>
+/// <summary>Where a local cluster archives, and with which key: by the options, else the manifest, else as before.</summary>
 internal static class DesiredArchive
 {
     /// <exception cref="CliException">An option has no archive to apply to, or the archive's encryption would change.</exception>
-    public static ClusterSpec In(ClusterSpec spec, UpRequest request)
+    public static ClusterSpec In(ClusterSpec spec, ClusterSpec? existing, UpRequest request)
     {
         var manifest = request.Manifest;
         var store = request.Archive is null ? manifest?.Spec.ObjectStore : null;
@@ -16,7 +16,7 @@ internal static class DesiredArchive
         {
             "none" => null,
             null => given?.Url ?? store?.UploadLocator(credentials: null)
-                ?? (manifest is not null && spec.ArchiveIsDeclared ? null : spec.Archive),
+                ?? (manifest is not null && existing?.Resource.Has("objectStore") == true ? null : spec.Archive),
             var option => option,
         };
         if (url is null)
@@ -25,7 +25,7 @@ internal static class DesiredArchive
             return request is not { ArchiveKey: null, RetentionHours: null }
                 ? throw CliException.Usage(
                     $"{option} has no effect without an archive", "add --archive URL, or leave it out.")
-                : spec with { Archive = null, ArchiveKey = null, ArchiveIsDeclared = false };
+                : spec with { Archive = null, ArchiveKey = null };
         }
 
         bool continues = spec.Archive is not null && PlaceOf(url) == PlaceOf(spec.Archive);
@@ -59,14 +59,7 @@ internal static class DesiredArchive
                 CliException.WrongUsage);
         }
 
-        return spec with
-        {
-            Archive = url,
-            ArchiveKey = key,
-            ArchiveIsDeclared = store is not null || (request.Archive is null && spec.ArchiveIsDeclared),
-            ArchiveHours = request.RetentionHours
-                ?? (manifest?.Spec.ObjectStore is null ? spec.ArchiveHours : manifest.Spec.RetentionHours() ?? 0),
-        };
+        return spec with { Archive = url, ArchiveKey = key };
     }
 
     /// <summary>A store's URL without how it is reached.</summary>

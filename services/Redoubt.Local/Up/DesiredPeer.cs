@@ -11,8 +11,8 @@ internal static class DesiredPeer
     public static ClusterSpec In(ClusterSpec spec, ClusterSpec? existing, UpRequest request)
     {
         var given = request.Secrets?.Peer;
-        string? url = request.Peer == "none" ? null
-            : request.Peer ?? given?.Url ?? (request.Manifest is not null && spec.Peer is { IsDeclared: true } ? null : spec.Peer?.Url);
+        bool isDropped = request.Manifest is not null && existing?.Resource.Has("peer") == true;
+        string? url = request.Peer == "none" ? null : request.Peer ?? given?.Url ?? (isDropped ? null : spec.Peer?.Url);
         string? problem = url switch
         {
             null when request.PeerKey is not null => "--peer-key has no effect without a peer; add --peer URL, or leave it out",
@@ -36,8 +36,7 @@ internal static class DesiredPeer
             null => given?.KeyFile ?? KnownKey(spec, DesiredArchive.PlaceOf(url)),
         };
         Check(url, request.PeerKey is null ? null : key);
-        bool isDeclared = given is not null || (request.Peer is null && spec.Peer!.IsDeclared);
-        return spec with { Peer = new LocalPeerSpec(url, key, isDeclared) };
+        return spec with { Peer = new LocalPeerSpec(url, key) };
     }
 
     private static string? KnownKey(ClusterSpec spec, string place) => spec switch

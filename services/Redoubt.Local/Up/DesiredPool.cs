@@ -3,7 +3,6 @@ using Redoubt.Control.Pools;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Pools;
-using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Up;
 
@@ -59,17 +58,6 @@ internal static class DesiredPool
         {
             await ClusterPlacement.RequireRoomAsync(spec, cancellation);
         }
-    }
-
-    /// <summary>Tells the supervisor of a running cluster, which stores both.</summary>
-    public static async Task ApplyAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
-    {
-        if ((spec.StoragePool, spec.StorageSizeBytes) == (before.StoragePool, before.StorageSizeBytes))
-        {
-            return;
-        }
-
-        _ = await ControlClient.AskAsync(paths, new("storage pool", spec.StoragePool, spec.StorageSizeBytes ?? 0), cancellation);
     }
 
     private static long PageBytes(ClusterSpec spec, ClusterPaths paths, string disk)

@@ -140,7 +140,7 @@ internal static class ManifestBootstrap
         var holders = new List<(ClusterPaths Paths, ClusterSpec Spec)>();
         foreach (var neighbour in paths.Neighbours())
         {
-            if (await ControlClient.TryAskAsync(neighbour, new ControlRequest("status"), cancellation) is { Status: not null })
+            if (await ControlClient.TryStatusAsync(neighbour, cancellation) is not null)
             {
                 using var client = await SnapshotClient.OpenAsync(neighbour, cancellation);
                 if ((await client.ListAsync(cancellation)).Any(found => found.Name == snapshot)

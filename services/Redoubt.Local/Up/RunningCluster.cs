@@ -7,6 +7,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
 using Redoubt.Processes;
+using Redoubt.Protocol.Configurations;
 
 namespace Redoubt.Local.Up;
 
@@ -23,40 +24,48 @@ internal static class RunningCluster
     {
         await ControlClient.RequireReleaseAsync(paths, cancellation);
         Console.WriteLine($"{spec.Name} is running already.");
-        await DesiredLayout.ApplyAsync(before, spec, paths, cancellation);
-        await DesiredPool.ApplyAsync(before, spec, paths, cancellation);
-        bool changesAuth = spec.Trusts != before.Trusts;
-        bool reloads = changesAuth || spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
-        if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
+        if (spec.Layout != before.Layout)
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.SetLayout(spec.PageCopies, spec.PageShards), cancellation);
+            Console.WriteLine($"It changes to {spec.Layout.Describe()} in the background; ./redoubt status shows how far it is.");
+        }
+
+        if (spec.StoragePool != before.StoragePool || spec.StorageSizeBytes != before.StorageSizeBytes)
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.SetPool(spec.StoragePool, spec.StorageSizeBytes), cancellation);
+        }
+
+        if (!spec.ToJson().SequenceEqual(before.ToJson()))
         {
             var now = ClusterSpec.Load(paths.Spec)!;
             spec.WithRuntimeStateOf(now).WithVolumesOf(now).Save(paths.Spec);
         }
 
+        bool changesAuth = spec.Trusts != before.Trusts;
+        bool reloads = changesAuth || spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
         bool hasNewSecrets = ApplySecrets(secrets, before, spec, paths);
         string hash = ClusterFiles.WriteConfiguration(spec, paths);
-        if (spec.Peer != before.Peer)
+        if (spec.Peer != before.Peer || spec.GatewayPort is not null || before.GatewayPort is not null || changesAuth)
         {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("peer"), cancellation);
-            Console.WriteLine(spec.Peer is { } peer ? $"Its peer archives to {DesiredArchive.PlaceOf(peer.Url)}." : "It has no peer now.");
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.Apply(), cancellation);
+            DescribeGateway(before.Gateway, spec.Gateway);
         }
 
-        // That request also gives the streams their new settings.
-        if (spec.Gateway is not null || before.Gateway is not null || changesAuth)
+        if (spec.Peer != before.Peer)
         {
-            await ApplyGatewayAsync(before, spec, paths, cancellation);
+            Console.WriteLine(spec.Peer is { } peer ? $"Its peer archives to {DesiredArchive.PlaceOf(peer.Url)}." : "It has no peer now.");
         }
 
         // Only a running PostgreSQL can show that the manifest's roles and databases exist.
         bool declares = manifest is not null && (spec.Declared is not null || manifest.Has("spec.database"));
         if (before.Gateway is not null && (reloads || hasNewSecrets || declares || spec.Declared != before.Declared))
         {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.Wake(), cancellation);
         }
 
         if (reloads)
         {
-            _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+            _ = await ControlClient.AskAsync(paths, new ControlRequest.Reload(), cancellation);
             if ((await WaitUntilJudgedAsync(paths, hash, cancellation)).Processes.All(p => p.ParametersRejected is null or []))
             {
                 Console.WriteLine("Its parameters are reloaded; those that need a restart take effect with "
@@ -71,11 +80,14 @@ internal static class RunningCluster
         }
 
         Describe(before, spec, paths);
-        foreach (var request in before.Replicas.Except(spec.Replicas)
-            .Select(replica => new ControlRequest("replica remove", replica.Name))
-            .Concat(spec.Replicas.Except(before.Replicas).Select(_ => new ControlRequest("replica add"))))
+        foreach (var replica in before.Replicas.Except(spec.Replicas))
         {
-            Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
+            await ControlClient.RunAsync(paths, new ControlRequest.RemoveReplica(replica.Name), cancellation);
+        }
+
+        foreach (var _ in spec.Replicas.Except(before.Replicas))
+        {
+            await ControlClient.RunAsync(paths, new ControlRequest.AddReplica(), cancellation);
         }
 
         // An object may have been installed or dropped since the agent's last look.
@@ -89,7 +101,7 @@ internal static class RunningCluster
     private static async Task<ClusterStatus> ApplyDeclarationsAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         var asked = DateTimeOffset.UtcNow;
-        _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+        _ = await ControlClient.AskAsync(paths, new ControlRequest.Reload(), cancellation);
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(50, cancellation))
         {
             var status = await ControlClient.StatusAsync(paths, cancellation);
@@ -109,17 +121,9 @@ internal static class RunningCluster
     /// <returns>Whether a value has changed.</returns>
     private static bool ApplySecrets(DesiredSecrets? secrets, ClusterSpec before, ClusterSpec spec, ClusterPaths paths)
     {
-        var folder = new SecretFolder(paths);
-
-        // The agents of an earlier release know none of these files.
-        bool isFollowed = File.Exists(folder.SuperuserPassword) && File.Exists(folder.AppPassword);
         bool isChanged = secrets?.Save() == true;
-        if (isFollowed)
-        {
-            new ClusterLogins(paths).Complete(spec with { WithoutTls = !File.Exists(paths.AuthorityCertificate) || before.WithoutTls });
-        }
-
-        if (isChanged && isFollowed && !before.WithoutTls)
+        new ClusterLogins(paths).Complete(spec with { WithoutTls = !File.Exists(paths.AuthorityCertificate) || before.WithoutTls });
+        if (isChanged && !before.WithoutTls)
         {
             ClusterCertificates.Ensure(paths, spec, DateTimeOffset.UtcNow, isDown: false);
         }
@@ -127,7 +131,7 @@ internal static class RunningCluster
         if (isChanged)
         {
             string options = paths.Options(spec.Name);
-            Console.WriteLine(isFollowed && spec.AppUser == before.AppUser ? "Its changed Secrets take effect within seconds."
+            Console.WriteLine(spec.AppUser == before.AppUser ? "Its changed Secrets take effect within seconds."
                 : $"Its changed Secrets take effect when it is started again: ./redoubt down {options}, then ./redoubt up {options}");
         }
 
@@ -137,7 +141,7 @@ internal static class RunningCluster
     /// <summary>The URIs that are printed next name the password file, which has the new password already.</summary>
     private static async Task WaitForPasswordAsync(ClusterPaths paths, CancellationToken cancellation)
     {
-        _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+        _ = await ControlClient.AskAsync(paths, new ControlRequest.Reload(), cancellation);
         var status = await ControlClient.StatusAsync(paths, cancellation);
         for (var clock = Stopwatch.StartNew(); status.Endpoints?.PassFile is { } file; await Task.Delay(200, cancellation))
         {
@@ -163,32 +167,36 @@ internal static class RunningCluster
         }
     }
 
-    private static async Task ApplyGatewayAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    private static void DescribeGateway(GatewaySettings? before, GatewaySettings? now)
     {
-        _ = await ControlClient.AskAsync(paths, new ControlRequest("gateway", Gateway: spec.Gateway), cancellation);
-        if ((spec.Gateway is null) != (before.Gateway is null))
+        if ((now is null) != (before is null))
         {
-            Console.WriteLine(spec.Gateway is null ? "Its gateway is stopped." : "Its gateway is started.");
+            Console.WriteLine(now is null ? "Its gateway is stopped." : "Its gateway is started.");
         }
 
-        if (spec.Gateway is { } gateway && gateway.SleepAfterMs != before.Gateway?.SleepAfterMs)
+        if (now is not null && now.SleepAfterMs != before?.SleepAfterMs)
         {
-            Console.WriteLine(gateway.SleepAfterMs is { } ms
+            Console.WriteLine(now.SleepAfterMs is { } ms
                 ? $"It sleeps when it has been idle for {Duration.Format(TimeSpan.FromMilliseconds(ms))}."
                 : "It no longer goes to sleep by itself.");
         }
 
-        if (spec.Gateway is not null && spec.Gateway.PoolSize != before.Gateway?.PoolSize)
+        if (now is not null && now.PoolSize != before?.PoolSize)
         {
-            Console.WriteLine(spec.Gateway.PoolSize is not { } size ? "Its sessions no longer share backends."
-                : $"Its {(before.Gateway?.PoolSize is null ? "new " : "")}sessions share "
-                    + $"{Plural.Of(size, "backend")} for each database and role.");
+            string sessions = before?.PoolSize is null ? "new sessions" : "sessions";
+            Console.WriteLine(now.PoolSize is { } size
+                ? $"Its {sessions} share {Plural.Of(size, "backend")} for each database and role."
+                : "Its sessions no longer share backends.");
         }
 
-        if (spec.Gateway is { Reads: var reads } && reads != (before.Gateway?.Reads ?? GatewayReads.Primary))
+        if (now is not null && now.Reads != (before?.Reads ?? GatewayReads.Primary))
         {
-            Console.WriteLine(reads == GatewayReads.Primary ? "All its reads go to the primary."
-                : $"Its read-only transactions{(reads == GatewayReads.Auto ? " and statements" : "")} may go to replicas.");
+            Console.WriteLine(now.Reads switch
+            {
+                GatewayReads.Primary => "All its reads go to the primary.",
+                GatewayReads.Auto => "Its read-only transactions and statements may go to replicas.",
+                _ => "Its read-only transactions may go to replicas.",
+            });
         }
     }
 
@@ -205,11 +213,10 @@ internal static class RunningCluster
             (spec.Trusts && !LocalAuth.AtStart(spec).Trusts, $"--auth {LocalAuth.Password}"),
             (ClusterBuild.Change(spec) is not null, $"the PostgreSQL in {ClusterBuild.Change(spec)}"),
             (spec.Port != before.Port, $"--port {spec.Port}"),
-            ((spec.Gateway?.Port - before.Gateway?.Port) is not (null or 0), $"--gateway-port {spec.Gateway?.Port}"),
+            ((spec.GatewayPort - before.GatewayPort) is not (null or 0), $"--gateway-port {spec.GatewayPort}"),
             (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),
             ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
-            (WindowSettings.Of(spec) != WindowSettings.Of(before),
-                "the history window"),
+            (WindowSettings.Of(spec) != WindowSettings.Of(before), "the history window"),
             (spec.LoadHistory != before.LoadHistory, "the load history"),
             (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),
             (!(spec.Settings?.ToHashSet() ?? []).SetEquals(before.Settings?.ToList() ?? []), "spec.settings"),

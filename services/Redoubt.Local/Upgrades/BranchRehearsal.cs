@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Local.Upgrades;
@@ -12,7 +13,7 @@ internal static class BranchRehearsal
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <exception cref="CliException">The branch cannot be made.</exception>
-    public static async Task<UpgradeResult> RunAsync(IUpgradeHost host, UpgradeProgress progress, CancellationToken stop)
+    public static async Task<UpgradeResult> RunAsync(ClusterHost host, UpgradeProgress progress, CancellationToken stop)
     {
         var (name, checks) = (progress.Request.Branch!, new UpgradeChecks(host));
         var result = new UpgradeResult(host.Spec.Postgres, progress.Request.Postgres);

@@ -4,6 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -11,7 +12,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>The supervisor's part in major upgrades: one at a time, each in the background, whatever becomes of its command.</summary>
-internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
+internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private readonly CancellationTokenSource _stop = new();
@@ -75,12 +76,18 @@ internal sealed class LocalUpgrades(IUpgradeHost host) : IAsyncDisposable
     /// <exception cref="CliException">The request is such a one.</exception>
     public void RequireCompatible(ControlRequest request)
     {
-        if (_run?.IsClosing == true && request
-            is { Command: "replica add" or "replica declare" or "replica remove" or "failover" or "switchover" or "gateway" or "layout" }
-            or { Command: "sleep" or "history" or "kept status" or "kept delete" } or { Drain: true }
-            or { Command: "start", Target: not ['s', 't', 'o', 'r', ..] }
-            or { Branch.Verb: not (BranchVerb.List or BranchVerb.Show) } or { Stream.Verb: not StreamVerb.List }
-            or { Import.Verb: not ImportVerb.Show })
+        bool interferes = request switch
+        {
+            ControlRequest.AddReplica or ControlRequest.RemoveReplica or ControlRequest.Failover or ControlRequest.Apply => true,
+            ControlRequest.SetLayout or ControlRequest.Sleep or ControlRequest.History => true,
+            ControlRequest.KeptStatus or ControlRequest.DeleteKept or ControlRequest.Down { Drain: true } => true,
+            ControlRequest.Drill { Kind: "start" } drill => !drill.Target.StartsWith(ProcessRoles.Storage, StringComparison.Ordinal),
+            ControlRequest.OnBranch(var branch) => branch.Verb is not (BranchVerb.List or BranchVerb.Show),
+            ControlRequest.OnStream(var stream) => stream.Verb != StreamVerb.List,
+            ControlRequest.OnImport(var import) => import.Verb != ImportVerb.Show,
+            _ => false,
+        };
+        if (interferes && _run?.IsClosing == true)
         {
             throw new CliException($"{host.Spec.Name} is being upgraded", "run this again when that has ended.");
         }

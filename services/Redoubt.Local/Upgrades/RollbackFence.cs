@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
+using Redoubt.Local.Supervision;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
@@ -17,7 +18,7 @@ internal static class RollbackFence
     /// <summary>Leaves the primary stopped for the command, which stops the cluster. It serves again if that does not come.</summary>
     /// <returns>The wait for that stop.</returns>
     /// <exception cref="CliException">A client has committed meanwhile; the primary serves again.</exception>
-    public static async Task<Task> CloseAsync(IUpgradeHost host, CancellationToken stop)
+    public static async Task<Task> CloseAsync(ClusterHost host, CancellationToken stop)
     {
         long nextXid = host.Spec.Rollback?.NextXid ?? throw new CliException($"{host.Spec.Name} has no upgrade to roll back.");
 
@@ -70,7 +71,7 @@ internal static class RollbackFence
         return reopening;
     }
 
-    private static async Task ReopenAsync(IUpgradeHost host, TimeSpan after, CancellationToken stop)
+    private static async Task ReopenAsync(ClusterHost host, TimeSpan after, CancellationToken stop)
     {
         await Task.Delay(after, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!stop.IsCancellationRequested)

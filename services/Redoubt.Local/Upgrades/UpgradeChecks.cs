@@ -2,6 +2,7 @@ using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Orchestration.Upgrades;
@@ -9,7 +10,7 @@ using Redoubt.Orchestration.Upgrades;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>What the supervisor knows without a rehearsal: what forbids an upgrade, and what an upgrade would end.</summary>
-internal sealed class UpgradeChecks(IUpgradeHost host)
+internal sealed class UpgradeChecks(ClusterHost host)
 {
     private string Options => host.Paths.Options(host.Spec.Name);
 

@@ -36,7 +36,7 @@ internal static class UpgradeClient
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses or ends.</exception>
     public static async Task<UpgradeAnswer> AskAsync(ClusterPaths paths, UpgradeRequest request, CancellationToken cancellation)
     {
-        if (await ControlClient.TryAskAsync(paths, new ControlRequest("upgrade", Upgrade: request), cancellation) is { } answer)
+        if (await ControlClient.TryAskAsync(paths, new ControlRequest.OnUpgrade(request), cancellation) is { } answer)
         {
             return answer.Upgrade!;
         }

@@ -6,6 +6,7 @@ using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Orchestration.Upgrades;
@@ -19,7 +20,7 @@ namespace Redoubt.Local.Upgrades;
 /// One attempt of <see cref="Orchestration.Upgrades.MajorUpgrade"/>. Only the switch is stored: a supervisor that dies before it takes the
 /// job with it, and the next one starts the old version and runs <see cref="UpgradeSweep"/>.
 /// </summary>
-internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : IPlatform<View, Step>
+internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : IPlatform<View, Step>
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20), StartDeadline = TimeSpan.FromMinutes(3);
     private readonly UpgradeRequest _request = progress.Request;
@@ -186,7 +187,7 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
                 VolumeSwitch.Prepare(host.Paths, Upgraded(_old));
                 VolumeFolders.Release(host.Paths.For(Upgraded(_old))); // unless the cluster switches to it
                 VolumeSwitch.Certify(host.Paths, Upgraded(_old), _old);
-                _next = await host.StartVolumeAsync(Upgraded(_old), _request.Bin!);
+                _next = await NextVolume.StartAsync(host, Upgraded(_old), _request.Bin!);
                 break;
             case Step.BeginPause:
                 await LookAsync();
@@ -291,14 +292,14 @@ internal sealed class UpgradeRun(IUpgradeHost host, UpgradeProgress progress) : 
         progress.Say($"Starting PostgreSQL {_request.Postgres}");
         await _pause.AwaitReplicasStoppedAsync();
         _isSwitching = true;
-        _rest = await host.SwitchAsync(
+        _rest = await _next!.SwitchAsync(
+            host,
             spec => Upgraded(spec) with
             {
                 Fork = new VolumeFork(Root, Root, new Lsn(_kept.Lsn).ToString(), point.Time),
                 Kept = [.. spec.Kept ?? [], KeptVolume.Of(spec, snapshots, branches)],
                 Rollback = point,
-            },
-            _next!);
+            });
         (_result, _view) = (_result with { Upgraded = true, Rollback = point }, new View { Phase = Phase.Idle, IsWanted = false });
     }
 

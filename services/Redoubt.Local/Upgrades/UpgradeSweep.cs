@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 
@@ -15,7 +16,7 @@ internal static class UpgradeSweep
     /// <summary>No upgrade may be under way.</summary>
     /// <exception cref="RpcException">Storage does not answer.</exception>
     /// <exception cref="IOException">A file cannot be deleted.</exception>
-    public static async Task RunAsync(IUpgradeHost host, CancellationToken cancellation)
+    public static async Task RunAsync(ClusterHost host, CancellationToken cancellation)
     {
         if (!Directory.Exists(host.Paths.Upgrade))
         {

@@ -98,7 +98,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         Trusts = true, // as the stock servers beside it
         Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards, HasDefaultHistory = options.HasDefaults,
         History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
-        Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null, IsDeclared: false) : null,
+        Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null) : null,
     };
 
     private static async Task<BenchCluster> StartAsync(
@@ -161,7 +161,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <returns>Npgsql's, to it.</returns>
     public async Task<string> AddReplicaAsync()
     {
-        await _supervisor.AddReplicaAsync();
+        await _supervisor.Replicas.AddAsync();
         var uri = new Uri((await StatusAsync()).Endpoints!.Replicas[^1]);
         return new NpgsqlConnectionStringBuilder(ConnectionString) { Port = uri.Port }.ConnectionString;
     }
@@ -171,19 +171,19 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     {
         foreach (var replica in (await StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Replica))
         {
-            await _supervisor.RemoveReplicaAsync(replica.Name);
+            await _supervisor.Replicas.RemoveAsync(replica.Name);
         }
     }
 
     /// <summary>Makes a replica the primary, at the same port, and waits until the one before is a replica that answers.</summary>
     public async Task FailoverAsync(bool isPlanned, CancellationToken cancellation)
     {
-        await _supervisor.FailoverAsync(to: null, isPlanned);
+        await _supervisor.Failover.RunAsync(to: null, isPlanned);
         await ReadyAsync(_supervisor, _paths, cancellation);
     }
 
     /// <summary>SIGKILL, and its disk is deleted; it comes back.</summary>
-    public Task WipeAsync(string target) => _supervisor.DrillAsync("wipe", target, 0);
+    public Task WipeAsync(string target) => _supervisor.Drills.RunAsync("wipe", target, 0);
 
     /// <summary>Waits until a copy is complete in all groups, with its log applied up to a position.</summary>
     public Task CompleteAsync(string name, Lsn at, CancellationToken cancellation) => UntilAsync(
@@ -217,7 +217,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         TimeSpan.FromMinutes(60), "The pages were not copied within an hour", cancellation);
 
     /// <summary>SIGKILL for the whole tree of a process; it comes back.</summary>
-    public Task KillAsync(string target) => _supervisor.DrillAsync("kill", target, 0);
+    public Task KillAsync(string target) => _supervisor.Drills.RunAsync("kill", target, 0);
 
     /// <summary>SIGKILL for the compute, then waits until it is back: its data folder is made anew, and every page is in storage only.</summary>
     /// <param name="cancellation">Gives up.</param>

@@ -85,7 +85,7 @@ public sealed class BranchUsageTests : IDisposable
     {
         var paths = new ClusterPaths(Path.Combine(_folder, "cluster"));
         Directory.CreateDirectory(paths.Logs);
-        new ClusterSpec { Name = "demo", Volume = Guid.NewGuid(), Gateway = new(6000) }.Save(paths.Spec);
+        new ClusterSpec { Name = "demo", Volume = Guid.NewGuid() }.WithGateway(6000).Save(paths.Spec);
         var folder = new BranchFolder(paths);
         string live = Guid.NewGuid().ToString(), expired = Guid.NewGuid().ToString();
         folder.Write(live, BranchRecord.New("live", live));

@@ -10,6 +10,7 @@ namespace Redoubt.Cli.Tests.Manifests;
 public sealed class DesiredGatewayTests
 {
     private static readonly UpRequest Plain = new("a");
+    private static readonly GatewaySettings Bare = new([], null);
 
     [Fact]
     public void The_gateway_and_its_idle_time_stay_until_each_is_turned_off()
@@ -19,8 +20,9 @@ public sealed class DesiredGatewayTests
         Assert.Equal(300_000, sleepy.Gateway!.SleepAfterMs);
         Assert.Equal(sleepy.Gateway, DesiredSpec.Of(sleepy, Plain).Gateway);
         Assert.Equal(sleepy.Gateway, Apply(sleepy, "{}").Gateway);
-        Assert.Equal(new LocalGatewaySpec(sleepy.Gateway.Port), DesiredSpec.Of(sleepy, Plain with { SleepAfter = "never" }).Gateway);
-        Assert.Equal(new LocalGatewaySpec(6432, 300_000), DesiredSpec.Of(sleepy, Plain with { GatewayPort = 6432 }).Gateway);
+        Assert.Equal(Bare, DesiredSpec.Of(sleepy, Plain with { SleepAfter = "never" }).Gateway);
+        Assert.Equal(sleepy.GatewayPort, Apply(sleepy, "{gateway: {}}").GatewayPort);
+        Assert.True(DesiredSpec.Of(sleepy, Plain with { GatewayPort = 6432 }) is { GatewayPort: 6432, Gateway.SleepAfterMs: 300_000 });
         Assert.Null(DesiredSpec.Of(sleepy, Plain with { Gateway = false }).Gateway);
     }
 
@@ -46,7 +48,7 @@ public sealed class DesiredGatewayTests
         Assert.True(both.Gateway is { PoolSize: 20, Reads: GatewayReads.Auto });
         Assert.Equal(both.Gateway, DesiredSpec.Of(both, Plain with { Gateway = true }).Gateway);
         Assert.Equal(
-            new LocalGatewaySpec(both.Gateway.Port), DesiredSpec.Of(both, Plain with { Pool = "off", Reads = "primary" }).Gateway);
+            Bare, DesiredSpec.Of(both, Plain with { Pool = "off", Reads = "primary" }).Gateway);
         Assert.Null(DesiredSpec.Of(both, Plain with { Gateway = false, Pool = "off" }).Gateway);
     }
 
@@ -56,7 +58,7 @@ public sealed class DesiredGatewayTests
         var declared = Apply(null, "{gateway: {pool: {size: 5, queueLength: 7, queueTimeout: 2m}, reads: ReadOnly}}");
         Assert.True(declared.Gateway is { PoolSize: 5, PoolQueueLength: 7, PoolQueueTimeoutMs: 120_000, Reads: GatewayReads.ReadOnly });
         Assert.Equal(
-            new LocalGatewaySpec(declared.Gateway.Port, IsDeclared: true) { PoolSize = 20 },
+            Bare with { PoolSize = 20 },
             Apply(declared, "{gateway: {pool: {}}}").Gateway);
         Assert.Equal(declared.Gateway with { PoolSize = 9 }, DesiredSpec.Of(declared, Plain with { Pool = "9" }).Gateway);
         Assert.True(DesiredSpec.Of(declared, Plain with { Pool = "off" }).Gateway is { PoolQueueLength: null, PoolQueueTimeoutMs: null });

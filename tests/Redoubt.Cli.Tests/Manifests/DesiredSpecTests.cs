@@ -31,7 +31,7 @@ public sealed class DesiredSpecTests : IDisposable
             DesiredSpec.Of(existing, new UpRequest("a") { History = window, HistoryMaxBytes = bytes });
 
         var given = With(With(null, "24h", 1L << 30), "2min");
-        Assert.Equal(new LocalHistorySpec(120_000, 1L << 30), Up(With(given, null), "{}").History);
+        Assert.Equal(new WindowSettings(120_000, 1L << 30, 0), WindowSettings.Of(Up(With(given, null), "{}")));
         Assert.Equal(default, WindowSettings.Of(Up(With(given, "off"), "{}")));
         AssertRefused(() => With(given, "off", 1L << 30), "has no effect");
         AssertRefused(() => With(null, "0"), "use 1min to 365d, or off");
@@ -39,8 +39,8 @@ public sealed class DesiredSpecTests : IDisposable
         AssertRefused(() => With(given, null, 20 << 20), "at least 64MiB");
 
         var declared = Up(given, "{history: {window: 1h, maxSize: 2Gi}}");
-        Assert.Equal(new LocalHistorySpec(3_600_000, 2L << 30, IsDeclared: true), declared.History);
-        Assert.Null(Up(declared, "{}").History);
+        Assert.Equal(new WindowSettings(3_600_000, 2L << 30, 0), WindowSettings.Of(declared));
+        Assert.Null(Up(declared, "{}").Resource.Value.History);
     }
 
     [Fact]
@@ -134,14 +134,14 @@ public sealed class DesiredSpecTests : IDisposable
     public void The_page_layout_changes_only_when_it_is_named()
     {
         var divided = Up(null, "{storage: {pageCopies: 3, pageShards: 2}}");
-        Assert.Equal((3, 2, 2), Layout(divided));
-        Assert.Equal((3, 2, 2), Layout(Up(divided, "{}")));
-        Assert.Equal((3, 2, 2), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 3 })));
-        Assert.Equal((3, 1, 2), Layout(Up(divided, "{storage: {pageCopies: 3}}")));
-        Assert.Equal((null, 1, 1), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 6 })));
-        Assert.Equal((null, 1, 1), Layout(Up(null, "{storage: {copies: 3, groups: 2, pageCopies: 3}}")));
+        Assert.Equal((3, 2), Layout(divided));
+        Assert.Equal((3, 2), Layout(Up(divided, "{}")));
+        Assert.Equal((3, 2), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 3 })));
+        Assert.Equal((3, 1), Layout(Up(divided, "{storage: {pageCopies: 3}}")));
+        Assert.Equal((null, 1), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 6 })));
+        Assert.Equal((null, 1), Layout(Up(null, "{storage: {copies: 3, groups: 2, pageCopies: 3}}")));
 
-        static (int?, int, int) Layout(ClusterSpec spec) => (spec.PageCopies, spec.PageShards, spec.Format);
+        static (int?, int) Layout(ClusterSpec spec) => (spec.PageCopies, spec.PageShards);
     }
 
     [Theory]

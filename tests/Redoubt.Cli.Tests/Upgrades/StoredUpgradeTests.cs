@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
@@ -22,12 +23,14 @@ public sealed class StoredUpgradeTests : IDisposable
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
     [Fact]
-    public void Format_3_is_written_as_it_was_read_and_only_while_it_is_needed()
+    public void Format_3_keeps_its_volumes_when_it_is_saved()
     {
-        string stored = File.ReadAllText(_paths.Spec).TrimEnd();
+        var stored = JsonNode.Parse(File.ReadAllText(_paths.Spec))!;
         _spec.Save(_paths.Spec);
-        Assert.Equal(stored, File.ReadAllText(_paths.Spec));
-        Assert.Equal(1, _spec.WithoutUpgrades().Format);
+        var saved = JsonNode.Parse(File.ReadAllText(_paths.Spec))!;
+        Assert.All(
+            ["volume", "postgres", "volumeFolder", "gatewayVolume", "kept", "rollback", "fork"],
+            member => Assert.True(JsonNode.DeepEquals(stored[member], saved[member]), member));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class BranchCluster : IAsyncLifetime
     public Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition) =>
         Wait.ForAsync(what, StatusAsync, condition, status => (status.Phase, status.Message));
 
-    public Task DrillAsync(string kind, string target) => ControlClient.AskAsync(Paths, new ControlRequest(kind, target), default);
+    public Task DrillAsync(string kind, string target) => ControlClient.AskAsync(Paths, Commands.Request(kind, target), default);
 
     /// <summary>Waits until all copies serve the cluster and all of its branches.</summary>
     public Task HealedAsync() => WaitForAsync("all copies to have all branches", IsHealed);

@@ -134,7 +134,7 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
 
     private async Task LoseComputeAsync(Node node, bool wipe)
     {
-        if (node == Root || cluster.Supervisor.Branches.Computes.All.Any(c => c.Branch.Name == node.Name && c.Process is not null))
+        if (node == Root || cluster.Supervisor.Host.Branches.Computes.All.Any(c => c.Branch.Name == node.Name && c.Process is not null))
         {
             await DrillAsync(wipe, node.Name is { } name ? BranchCompute.NameOf(name) : "compute");
         }
@@ -149,7 +149,7 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
 
     private async Task DrillAsync(bool wipe, string target) => Steps.Add(await cluster.DrillAsync(wipe ? "wipe" : "kill", target));
 
-    private Task<BranchAnswer> AskAsync(BranchRequest request) => cluster.Supervisor.Branches.HandleAsync(request);
+    private Task<BranchAnswer> AskAsync(BranchRequest request) => cluster.Supervisor.Host.Branches.HandleAsync(request);
 
     private async Task<NpgsqlConnection> OpenAsync(Node node)
     {

@@ -58,7 +58,7 @@ internal sealed class Subject : IAsyncDisposable
     public async Task AskAsync(string command, string? target = null, long amount = 0)
     {
         Note($"{command} {target} {(amount > 0 ? amount : null)}".TrimEnd());
-        await ControlClient.AskAsync(Cluster.Paths, new ControlRequest(command, target, amount), default);
+        await ControlClient.AskAsync(Cluster.Paths, Commands.Request(command, target, amount), default);
     }
 
     /// <summary>Runs a command; the result is its output. Its failure must be one line.</summary>
@@ -103,7 +103,7 @@ internal sealed class Subject : IAsyncDisposable
 
     /// <summary>The phase and its reason, for the message of a failure.</summary>
     public async Task<string> DescribeAsync() =>
-        await ControlClient.TryAskAsync(Cluster.Paths, new ControlRequest("status"), default) is { Status: { } status }
+        await ControlClient.TryStatusAsync(Cluster.Paths, default) is { } status
             ? $"The cluster is {status.Phase}. {status.Message}"
             : "The cluster is stopped.";
 }

@@ -40,7 +40,7 @@ public sealed class CustomWalTests
             "the replica to follow");
 
         // Page images need no redo.
-        await cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        await cluster.Supervisor.Replicas.RemoveAsync("replica-0");
         await cluster.DrillAsync("wipe", "compute");
         await cluster.ExecuteAsync("INSERT INTO t SELECT bump('counter', true)");
         Assert.Equal("2 rows, counter 2", await cluster.QueryAsync<string>(State));

@@ -10,17 +10,17 @@ internal static class GatewayCluster
 {
     public static async Task<(TestCluster Cluster, int Port)> StartAsync(int copies = 1, int replicas = 0, int? postgres = null)
     {
-        var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
+        int port = FreePorts.Take(1)[0];
         var cluster = await ClusterTemplate.StartAsync(
-            copies, postgres: postgres, replicas: replicas, change: spec => spec with { Gateway = gateway, Hba = TenantClient.Hba });
+            copies, postgres: postgres, replicas: replicas, change: spec => spec.WithGateway(port) with { Hba = TenantClient.Hba });
         await cluster.ExecuteAsync(TenantClient.Schema);
-        return (cluster, gateway.Port);
+        return (cluster, port);
     }
 
     /// <summary>Puts it to sleep, and checks that PostgreSQL has ended.</summary>
     public static async Task<ClusterStatus> SleepAsync(this TestCluster cluster)
     {
-        await cluster.Supervisor.SleepAsync();
+        await cluster.Supervisor.Host.SleepAsync();
         var status = await cluster.WaitForAsync("the phase Sleeping", s => s.Phase == ClusterPhases.Sleeping);
         Assert.Null(status.Processes[0].PostgresPid);
         return status;

@@ -84,10 +84,10 @@ public sealed class ReplicaReadTests
         Assert.Equal("0 I", await a.AskAsync("select n from t"));
 
         string lsn = await cluster.QueryAsync<string>("select pg_current_wal_flush_lsn()::text");
-        string past = (await cluster.Supervisor.AddReplicaAsync(lsn)).Split(' ')[0];
+        string past = (await cluster.Supervisor.Replicas.AddAsync(lsn)).Split(' ')[0];
         await BeginAsync(a, "select n from t");
         await cluster.ExecuteAsync("update t set n = 1");
-        await cluster.Supervisor.RemoveReplicaAsync("replica-0");
+        await cluster.Supervisor.Replicas.RemoveAsync("replica-0");
         Assert.Equal("1 off T", await a.AskAsync(Read));
         Assert.Equal("I", await a.AskAsync("commit"));
         await cluster.WaitForAsync("the past", s => s.Processes.Any(p => p.Name == past && p.State == ProcessStates.Ready));

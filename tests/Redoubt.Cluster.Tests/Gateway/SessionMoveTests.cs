@@ -27,7 +27,7 @@ public sealed class SessionMoveTests
         for (int round = 0; round < Rounds; round++)
         {
             var before = await cluster.WaitForAsync("the replica", s => s.Phase == ClusterPhases.Ready);
-            var switchover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+            var switchover = cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: true);
             await Task.WhenAll([switchover, .. clients.Select((client, seed) => OrderThroughAsync(client, switchover, seed))]);
 
             var asleep = await cluster.SleepAsync();

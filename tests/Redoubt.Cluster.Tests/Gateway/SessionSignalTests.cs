@@ -33,11 +33,11 @@ public sealed class SessionSignalTests
         const string Peer = "select host(inet_client_addr()), inet_client_port()";
         int port = FreePorts.Take(1)[0];
         await using var cluster = await ClusterTemplate.StartAsync(
-            copies: 1, change: spec => spec with { Gateway = new LocalGatewaySpec(port), Hba = "host all all 127.0.0.0/8 trust\n" });
+            copies: 1, change: spec => spec.WithGateway(port) with { Hba = "host all all 127.0.0.0/8 trust\n" });
         using var single = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.2"));
         Assert.Equal($"127.0.0.2 {single.LocalPort} I", await single.AskAsync(Peer));
-        await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port) { PoolSize = 1 });
-        await cluster.WaitForAsync("the pool", status => status.Pooling is { Message: null });
+        await cluster.Supervisor.Host.SetGatewayAsync(cluster.Supervisor.Host.Stored.WithOption("gateway.pool.size", 1));
+        await cluster.WaitForAsync("the pool", status => status.Pooling is not null);
         using var first = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.3"));
         using var second = await ConnectAsync(port, from: IPAddress.Parse("127.0.0.4"));
         string id = (await first.AskAsync("select pg_backend_pid()"))[..^2];
@@ -59,8 +59,8 @@ public sealed class SessionSignalTests
         var (started, port) = await GatewayCluster.StartAsync();
         await using var cluster = started;
         await cluster.ExecuteAsync("create sequence never");
-        await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port) { PoolSize = 1 });
-        await cluster.WaitForAsync("the pool", status => status.Pooling is { Message: null });
+        await cluster.Supervisor.Host.SetGatewayAsync(cluster.Supervisor.Host.Stored.WithOption("gateway.pool.size", 1));
+        await cluster.WaitForAsync("the pool", status => status.Pooling is not null);
         using WireClient idle = await ConnectAsync(port), queued = await ConnectAsync(port), holder = await ConnectAsync(port);
         await using var tenant = new NpgsqlConnection(TenantClient.ConnectionString(port));
         await using var colleague = new NpgsqlConnection(TenantClient.ConnectionString(port));

@@ -18,11 +18,11 @@ public sealed class SleepTests
         await using var cluster = started;
         await using (var direct = await cluster.ConnectAsync())
         {
-            await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port, SleepAfterMs: 1000));
+            await cluster.Supervisor.Host.SetGatewayAsync(cluster.Supervisor.Host.Stored.WithOption("sleepAfter", "1s"));
             await cluster.WaitForAsync("a reason to stay awake", s => s.Processes[0].KeptAwakeBy is not null);
             if (Tier.IsSoak)
             {
-                var refusal = await Assert.ThrowsAsync<CliException>(cluster.Supervisor.SleepAsync);
+                var refusal = await Assert.ThrowsAsync<CliException>(cluster.Supervisor.Host.SleepAsync);
                 Assert.Contains("stays awake, because", refusal.Message, StringComparison.Ordinal);
             }
 

@@ -39,7 +39,7 @@ public sealed class ImportFaultTests
         await BreakAtAsync("index_gate");
         await import.UntilAsync("the copy", report => report.Phase == ImportPhases.Following);
         await BreakAsync();
-        import.Change(order => order with { Reverse = true, ClusterAddress = $"127.0.0.1:{cluster.Supervisor.PortOf(null)}" });
+        import.Change(order => order with { Reverse = true, ClusterAddress = $"127.0.0.1:{cluster.Supervisor.Host.Port}" });
         import.Ask(ImportGoal.Cutover);
         await BreakAtAsync("pause_gate");
         Assert.Null((await import.UntilAsync("the cutover", r => r.Phase == ImportPhases.Reversing || r.Refusal is not null)).Refusal);
@@ -74,7 +74,7 @@ public sealed class ImportFaultTests
         async Task BreakAsync()
         {
             await cluster.WaitForAsync("the cluster", status => status.Phase == "Ready");
-            await (failsOver ? cluster.Supervisor.FailoverAsync(null, isPlanned: false) : cluster.DrillAsync("wipe", "primary"));
+            await (failsOver ? cluster.Supervisor.Failover.RunAsync(null, isPlanned: false) : cluster.DrillAsync("wipe", "primary"));
         }
     }
 

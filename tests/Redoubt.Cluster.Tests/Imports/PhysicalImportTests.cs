@@ -86,7 +86,7 @@ public sealed partial class PhysicalImportTests
         try
         {
             await rig.ImportAsync();
-            await ControlClient.AskAsync(rig.Paths, new ControlRequest("slow", "storage-0", 2000), default);
+            await ControlClient.AskAsync(rig.Paths, new ControlRequest.Drill("slow", "storage-0", 2000), default);
         }
         finally
         {

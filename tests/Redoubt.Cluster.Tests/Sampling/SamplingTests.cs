@@ -35,9 +35,8 @@ public sealed class SamplingTests
         var began = DateTimeOffset.UtcNow;
         await using var cluster = await TestCluster.StartAsync(
             replicas: 1, parameters: new Dictionary<string, string> { ["log_statement"] = "all" },
-            change: spec => TestCluster.WithLongLease(spec) with
+            change: spec => TestCluster.WithLongLease(spec).WithGateway() with
             {
-                Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]),
                 Settings = new Dictionary<string, int> { ["REDOUBT_CACHE_WARMING"] = 0 },
             });
         var query = new LoadQuery { Volume = cluster.Volume.ToString(), From = began, Points = 1000 };
@@ -55,13 +54,13 @@ public sealed class SamplingTests
         AssertNoLiterals(cluster);
         Assert.DoesNotContain("pg_stat_get_activity", cluster.LogOf("compute"), StringComparison.Ordinal);
 
-        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
         var after = await UntilAsync(cluster, query, "the failover", report => report.Gaps.Any(g => g.Reason == LoadGapReason.Failover));
         Assert.Equal(waited, after.Blockers[0].WaitedSeconds, tolerance: waited * 0.05);
         await cluster.WaitForAsync("the cluster to be ready", status => status.Phase == "Ready");
         await WaitForStorageAsync(cluster, query);
 
-        await cluster.Supervisor.SleepAsync();
+        await cluster.Supervisor.Host.SleepAsync();
         var asleep = await UntilAsync(cluster, query, "the sleep", report => report.Gaps[^1].Reason == LoadGapReason.Asleep);
         Assert.Equal(asleep.To, asleep.Gaps[^1].To);
         Assert.Contains((await cluster.StatusAsync()).Processes, process => process.SleepingMs is not null);
@@ -107,7 +106,7 @@ public sealed class SamplingTests
             (string part) => Assert.Contains(all.Queries, q => q.Text.Contains(part, StringComparison.Ordinal)));
         return waited;
 
-        string Uri(string sql) => $"postgresql://postgres@127.0.0.1:{cluster.Supervisor.PortOf(null)}/latin?client_encoding=UTF8"
+        string Uri(string sql) => $"postgresql://postgres@127.0.0.1:{cluster.Supervisor.Host.Port}/latin?client_encoding=UTF8"
             + (sql.Contains("nonconforming", StringComparison.Ordinal) && TestMajor.Default < 19
                 ? "&options=-cstandard_conforming_strings%3Doff" : "");
     }

@@ -39,7 +39,7 @@ public sealed class CompressedImageTests
         await replica.CatchUpAsync();
         await replica.AssertSamePagesAsync("t", indexes);
 
-        await cluster.Supervisor.RemoveReplicaAsync(replica.Name);
+        await cluster.Supervisor.Replicas.RemoveAsync(replica.Name);
         await cluster.DrillAsync("wipe", "compute");
         foreach (string index in indexes)
         {

@@ -19,7 +19,7 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
         cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_SIZE_MB", "0");
         cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         cluster.Supervisor.SetComputeVariable("REDOUBT_REPLICA_SKIP", skips ? "1" : "0");
-        await cluster.Supervisor.AddReplicaAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
         return new ReplicaProbe(cluster, name);
     }
 

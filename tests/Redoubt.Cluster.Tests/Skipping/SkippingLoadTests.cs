@@ -46,7 +46,7 @@ public sealed class SkippingLoadTests
         await using var cluster = await ClusterTemplate.StartAsync(copies, groups, postgres, parameters: parameters, cacheSizeMb: DiskMb);
         await cluster.ExecuteAsync(Schema);
         await cluster.ExecuteAsync("VACUUM account");
-        await cluster.Supervisor.AddReplicaAsync();
+        await cluster.Supervisor.Replicas.AddAsync();
         var replica = new ReplicaProbe(cluster, "replica-0");
         using var stop = new CancellationTokenSource();
         int reads = 0;

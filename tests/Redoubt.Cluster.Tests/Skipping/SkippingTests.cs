@@ -201,7 +201,7 @@ public sealed class SkippingTests
         string expected = await cluster.QueryAsync<string>(Digest);
         long blocks = await BlocksAsync(cluster, "emptied");
 
-        await cluster.Supervisor.FailoverAsync(replica.Name, isPlanned: true);
+        await cluster.Supervisor.Failover.RunAsync(replica.Name, isPlanned: true);
         Assert.Equal(expected, await cluster.QueryAsync<string>(Digest));
         await cluster.ExecuteAsync($"INSERT INTO emptied {Rows} LIMIT 15000");
         Assert.Equal(blocks, await BlocksAsync(cluster, "emptied"));

@@ -89,7 +89,7 @@ internal sealed class ServerPair(TestCluster cluster, StockPostgres stock, Journ
         {
             case Fault.Branch:
                 var request = new BranchRequest(BranchVerb.Create, BranchName) { SleepAfterMs = 0 };
-                _branchUri = (await cluster.Supervisor.Branches.HandleAsync(request)).Branches[0].Uri;
+                _branchUri = (await cluster.Supervisor.Host.Branches.HandleAsync(request)).Branches[0].Uri;
                 break;
             case Fault.WipeAfterStop:
                 // A branch's compute deletes its own disk when it stops.

@@ -57,7 +57,7 @@ public sealed class StoragePoolTests : IAsyncLifetime
 
         Assert.Empty(bank.Failures);
         Assert.False(Directory.Exists(_pool.Paths.Folder));
-        Assert.Equal(1, new ClusterPaths(Clusters.Dir("shop")).TryLoad()!.Format);
+        Assert.False(new ClusterPaths(Clusters.Dir("shop")).TryLoad()!.IsPooled);
         await DrillAsync(Clusters.Dir("shop"), "wipe", "primary");
         await _pool.ReadyAsync("shop");
         await bank.AssertNothingLostAsync();

@@ -103,7 +103,7 @@ public abstract partial class ReaderCases(ReaderCluster shared)
             var still = await Cluster.WaitForAsync("the phase Sleeping", s => s.Phase == ClusterPhases.Sleeping);
             Assert.Equal(asleep.Epoch, still.Epoch);
 
-            await Cluster.Supervisor.WakeAsync();
+            await Cluster.Supervisor.Host.WakeAsync();
             await slot.ChangeAsync();
             await slot.AssertDecodesAsync(decoder, await slot.ExpectWithoutAsync(5));
         }

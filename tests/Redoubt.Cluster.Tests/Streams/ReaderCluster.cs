@@ -26,9 +26,8 @@ public abstract class ReaderCluster(int postgres, int copies, int groups) : IAsy
 
     public async ValueTask InitializeAsync()
     {
-        var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
         Cluster = await ClusterTemplate.StartAsync(
-            copies, groups, postgres, parameters: Parameters, change: spec => spec with { Gateway = gateway });
+            copies, groups, postgres, parameters: Parameters, change: spec => spec.WithGateway());
         Reader = new ReaderProcess(Cluster, postgres == 17 ? "reader" : "a-reader-whose-folder-is-much-too-long-for-the-path-of-a-socket");
     }
 

@@ -36,7 +36,7 @@ public sealed class ReaderSoakTests
         {
             await slot.ChangeAsync();
             await cluster.WaitForAsync("the replica", s => s.Phase == ClusterPhases.Ready);
-            await cluster.Supervisor.FailoverAsync(null, isPlanned);
+            await cluster.Supervisor.Failover.RunAsync(null, isPlanned);
             await cluster.ExecuteAsync("VACUUM FULL pg_class");
             await slot.AssertDecodesAsync(first, await slot.ExpectAsync());
         }
@@ -59,7 +59,7 @@ public sealed class ReaderSoakTests
     public async Task A_pin_outlives_the_horizon_and_crashes_and_a_reader_lets_storage_idle()
     {
         await using var cluster = await TestCluster.StartAsync(
-            copies: 1, groups: 2, parameters: Logical, change: spec => spec with { Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]) });
+            copies: 1, groups: 2, parameters: Logical, change: spec => spec.WithGateway());
         await using var reader = new ReaderProcess(cluster, "reader");
         await using var slot = await ReaderSlot.CreateAsync(cluster, "kept");
         await cluster.ExecuteAsync(slot.Insert(1000));
@@ -91,7 +91,7 @@ public sealed class ReaderSoakTests
             async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes > 0
                 && (await AttendAsync(cluster)).State.Idle,
             "storage to be idle");
-        await cluster.Supervisor.WakeAsync();
+        await cluster.Supervisor.Host.WakeAsync();
     }
 
     [Fact, Soak]

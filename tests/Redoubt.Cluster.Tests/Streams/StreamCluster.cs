@@ -50,7 +50,7 @@ public sealed class StreamCluster : IAsyncLifetime
     public Task<ClusterStatus> StatusAsync() => Clusters.StatusAsync(Name);
 
     /// <summary>Asks the supervisor for a drill, a failover or a switchover, without the cost of a command.</summary>
-    public Task DrillAsync(string kind, string? target = null) => ControlClient.AskAsync(Paths, new ControlRequest(kind, target), default);
+    public Task DrillAsync(string kind, string? target = null) => ControlClient.AskAsync(Paths, Commands.Request(kind, target), default);
 
     public Task ReadyAsync() => TestCluster.UntilAsync(async () => (await StatusAsync()).Phase == ClusterPhases.Ready, "the phase Ready");
 

@@ -24,7 +24,7 @@ public sealed class StreamLifeTests
         await stream.CatchUpAsync(tables: 1);
 
         string gateway = (await cluster.StatusAsync()).Endpoints!.Gateway!;
-        await SleepAfterAsync(cluster, gateway, 1000);
+        await SleepAfterAsync(cluster, "1s");
         ulong epoch = (await AsleepAsync(cluster, 0)).Epoch;
 
         // A stream that has begun needs no primary, not even to start.
@@ -36,7 +36,7 @@ public sealed class StreamLifeTests
         await Commands.ExecuteAsync(gateway, "INSERT INTO t VALUES (3)");
         await stream.UntilAsync("the event", _ => stream.Outline(stream.TopicOf("t")) == "r1 c2 c3");
 
-        await SleepAfterAsync(cluster, gateway, null);
+        await SleepAfterAsync(cluster, null);
         await cluster.DrillAsync("stop", stream.Process);
         await Commands.ExecuteAsync(gateway, "INSERT INTO t VALUES (4)");
         await cluster.OnAsync("down");
@@ -87,8 +87,11 @@ public sealed class StreamLifeTests
         Assert.Equal("r1 r3", next.Outline(next.TopicOf("t")));
     }
 
-    private static Task<ControlAnswer> SleepAfterAsync(StreamCluster cluster, string gateway, long? ms) => ControlClient.AskAsync(
-        cluster.Paths, new ControlRequest("gateway", Gateway: new LocalGatewaySpec(new Uri(gateway).Port, ms)), default);
+    private static Task<ControlAnswer> SleepAfterAsync(StreamCluster cluster, string? length)
+    {
+        cluster.Paths.RequireSpec().WithOption("sleepAfter", length).Save(cluster.Paths.Spec);
+        return ControlClient.AskAsync(cluster.Paths, new ControlRequest.Apply(), default);
+    }
 
     private static async Task<ClusterStatus> AsleepAsync(StreamCluster cluster, long ms)
     {

@@ -33,7 +33,7 @@ internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, stri
     private StreamOptions Options => new()
     {
         Definition = Definition,
-        Primary = new DnsEndPoint("127.0.0.1", int.Parse(cluster.Supervisor.PortOf(null), CultureInfo.InvariantCulture)),
+        Primary = new DnsEndPoint("127.0.0.1", cluster.Supervisor.Host.Port),
         ReaderSocket = reader.SocketPath,
         HttpListen = new IPEndPoint(IPAddress.Loopback, 0),
         BatchBytes = 16 << 10,

@@ -34,7 +34,7 @@ internal static class BranchDetach
             Console.WriteLine($"Branch {branch} accepts no more clients, and {target.Name} copies its pages.");
         }
 
-        bool runs = await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is not null;
+        bool runs = await ControlClient.TryStatusAsync(paths, cancellation) is not null;
         int status = runs ? 0 : await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, inBackground, cancellation);
         if (!runs && !inBackground)
         {
@@ -53,7 +53,7 @@ internal static class BranchDetach
 
         async Task<ClusterStatus> BothRunAsync()
         {
-            _ = await ControlClient.AskAsync(source, new ControlRequest("status"), cancellation);
+            _ = await ControlClient.AskAsync(source, new ControlRequest.Status(), cancellation);
             return await ControlClient.StatusAsync(paths, cancellation);
         }
     }

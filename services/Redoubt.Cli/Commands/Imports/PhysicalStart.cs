@@ -26,7 +26,7 @@ internal static class PhysicalStart
     public static async Task DiscardAsync(ImportStatus ended, ClusterPaths paths, CancellationToken cancellation)
     {
         if (ended is { IsPhysical: true, IsCutOver: false }
-            && await ControlClient.TryAskAsync(paths, new("status"), cancellation) is
+            && await ControlClient.TryAskAsync(paths, new ControlRequest.Status(), cancellation) is
             { Status.Processes: [{ State: ProcessStates.AwaitingCutover }, ..] })
         {
             await ReplaceVolumeAsync(paths, _ => { }, cancellation);

@@ -35,7 +35,7 @@ internal static class Rollback
         var spec = paths.RequireSpec();
         var cancellation = call.Cancellation;
         string options = paths.Options(spec.Name);
-        var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
+        var status = await ControlClient.TryStatusAsync(paths, cancellation);
         if (RollbackMarks.IsUnfinished(paths, spec))
         {
             var resumed = new Result(spec.Kept![^1].Postgres, spec.Postgres, null, false, "The rollback was interrupted, and goes on.");

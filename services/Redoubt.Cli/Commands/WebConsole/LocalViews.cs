@@ -87,8 +87,7 @@ internal static class LocalViews
             return reported.Window == HistorySpec.Off ? null : HistoryWindowView.Of(reported.Window, reported);
         }
 
-        bool isOn = spec.History is { } chosen ? chosen.WindowMs > 0 : spec.HasDefaultHistory;
-        return isOn ? HistoryWindowView.Of(null, null) : null;
+        return WindowSettings.Of(spec).WindowMs > 0 ? HistoryWindowView.Of(null, null) : null;
     }
 
     private static bool IsShown(ClusterStatus.Member process) =>

@@ -22,13 +22,10 @@ public sealed record PoolingStatus
     /// <summary>The sessions that have been pinned the longest.</summary>
     [JsonPropertyName("pinnedSessions")] public IReadOnlyList<PinnedSession>? PinnedSessions { get; init; }
 
-    /// <summary>Why pooling is not in force everywhere; null: it is.</summary>
-    [JsonPropertyName("message")] public string? Message { get; init; }
-
     /// <summary>One line for people.</summary>
     public string Summary() => string.Create(
         CultureInfo.InvariantCulture,
-        $"Pooling: size {Size} for each database and role; {Waiting} waiting, {Pinned} pinned{(Message is null ? "" : $"; {Message}")}");
+        $"Pooling: size {Size} for each database and role; {Waiting} waiting, {Pinned} pinned");
 
     /// <summary>The tables for people that have rows, each with its heading first. Control characters are escaped.</summary>
     public IEnumerable<string[][]> Tables()

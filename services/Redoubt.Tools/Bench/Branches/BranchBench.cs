@@ -48,5 +48,5 @@ internal sealed class BranchBench(BenchRun run) : Measurement(run)
 
     /// <summary>Asks the cluster's supervisor, as the command line does.</summary>
     public static async Task<IReadOnlyList<ListedBranch>> AskAsync(BenchCluster cluster, BranchVerb verb, string? name = null) =>
-        (await cluster.Supervisor.Branches.HandleAsync(new BranchRequest(verb, name))).Branches;
+        (await cluster.Supervisor.Host.Branches.HandleAsync(new BranchRequest(verb, name))).Branches;
 }

@@ -20,7 +20,7 @@ internal sealed class ChangedRowBench(BenchRun run, int mib) : Measurement(run)
         var branch = (await BranchBench.AskAsync(cluster, BranchVerb.Create, "changed"))[0];
         await ExecuteAsync(LocalDatabase.Parse(branch.Uri).ToString(), "UPDATE pgbench_accounts SET abalance = 1 WHERE aid = 50000");
         long running = await LargestFolderAsync(cluster, branch.Volume);
-        await cluster.Supervisor.Branches.Computes.StopAsync(branch.Volume);
+        await cluster.Supervisor.Host.Branches.Computes.StopAsync(branch.Volume);
         long stopped = await LargestFolderAsync(cluster, branch.Volume);
         long listed = (await BranchBench.AskAsync(cluster, BranchVerb.List))[0].Bytes;
 

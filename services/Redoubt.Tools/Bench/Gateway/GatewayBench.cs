@@ -60,7 +60,7 @@ internal sealed class GatewayBench(BenchRun run) : Measurement(run)
         ];
         foreach (var part in parts.Where(part => Has(part.Name)))
         {
-            await cluster.Supervisor.WakeAsync();
+            await cluster.Supervisor.Host.WakeAsync();
             await part.RunAsync();
         }
 

@@ -18,7 +18,7 @@ internal sealed partial class IdleCost(BenchRun run, BenchCluster cluster) : Mea
     public async Task RunAsync()
     {
         Say($"idle: sleeping for {SettleSeconds + (Periods * Options.Seconds)} s");
-        await cluster.Supervisor.SleepAsync();
+        await cluster.Supervisor.Host.SleepAsync();
         var processes = (await cluster.StatusAsync()).Processes;
         double StorageSeconds() => processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => CpuSeconds(p.Pid!.Value));
         double atSleep = StorageSeconds();

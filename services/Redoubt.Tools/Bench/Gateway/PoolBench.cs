@@ -18,13 +18,13 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
     {
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
         var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
-        await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = Backends });
+        await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = Backends });
         foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
         {
             await CompareAsync(usesTls);
         }
 
-        await cluster.Supervisor.SetGatewayAsync(plain);
+        await cluster.Supervisor.Host.SetGatewayAsync(plain);
         Report.Notes.Add($"Each pool had {Active} active and {Idle} idle clients on {Backends} backends.");
     }
 

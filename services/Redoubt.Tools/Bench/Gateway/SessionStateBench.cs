@@ -33,9 +33,9 @@ internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Me
         var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
         try
         {
-            await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = 1 });
+            await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = 1 });
             await CompareStatementsAsync();
-            await cluster.Supervisor.SetGatewayAsync(plain with { PoolSize = Backends });
+            await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = Backends });
             await CompareTenantsAsync();
         }
         finally
@@ -43,7 +43,7 @@ internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Me
             _clients.ForEach(client => client.Dispose());
         }
 
-        await cluster.Supervisor.SetGatewayAsync(plain);
+        await cluster.Supervisor.Host.SetGatewayAsync(plain);
     }
 
     private async Task<NpgsqlCommand> PrepareAsync(NpgsqlConnection client, string sql)

@@ -26,9 +26,9 @@ internal sealed class WakeBench(BenchRun run, BenchCluster cluster, int wakes, i
         List<double> fresh = [], kept = [], started = [], replaced = [];
         for (int round = 0; round < wakes; round++)
         {
-            await cluster.Supervisor.SleepAsync();
+            await cluster.Supervisor.Host.SleepAsync();
             fresh.Add(await TimeAsync(() => ExecuteAsync(_gateway, Query)));
-            await cluster.Supervisor.SleepAsync();
+            await cluster.Supervisor.Host.SleepAsync();
             kept.Add(await TimeAsync(() => statement.ExecuteScalarAsync(Cancellation)));
             await stock.Primary.StopAsync(fast: true, Cancellation);
             started.Add(await TimeAsync(async () =>
@@ -41,11 +41,11 @@ internal sealed class WakeBench(BenchRun run, BenchCluster cluster, int wakes, i
         Say($"wake: {slowRounds} rounds without the agent and its directory");
         for (int round = 0; round < slowRounds; round++)
         {
-            await cluster.Supervisor.SleepAsync();
-            await cluster.Supervisor.DrillAsync("stop", "compute", 0);
+            await cluster.Supervisor.Host.SleepAsync();
+            await cluster.Supervisor.Drills.RunAsync("stop", "compute", 0);
             await cluster.WipeAsync("compute");
             replaced.Add(await TimeAsync(() => Task.WhenAll(
-                ExecuteAsync(_gateway, Query), cluster.Supervisor.DrillAsync("start", "compute", 0))));
+                ExecuteAsync(_gateway, Query), cluster.Supervisor.Drills.RunAsync("start", "compute", 0))));
         }
 
         string peer = $"start of stock {Options.Postgres}";

@@ -76,8 +76,8 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
         {
             seconds.Add(await SecondsAsync(() => StartAsync(_pool.Folder)));
             var supervisor = _clusters[^1].Supervisor;
-            _ = await supervisor.SleepAsync();
-            _ = await Task.WhenAll(supervisor.DrillAsync("stop", "primary", 0), supervisor.DrillAsync("stop", "gateway", 0));
+            _ = await supervisor.Host.SleepAsync();
+            _ = await Task.WhenAll(supervisor.Drills.RunAsync("stop", "primary", 0), supervisor.Drills.RunAsync("stop", "gateway", 0));
         }
 
         Report.Add("a new database, to its first commit", "s", Median(seconds));
@@ -97,7 +97,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
         // The pool's supervisor would start a node again that is only killed.
         await File.WriteAllTextAsync(Path.Combine(nodes[0].DataDir, "node.json"), "", Cancellation);
         ProcessTree.Kill(nodes[0].Pid!.Value);
-        _ = await sides.Dedicated.Supervisor.DrillAsync("stop", "storage-0", 0);
+        _ = await sides.Dedicated.Supervisor.Drills.RunAsync("stop", "storage-0", 0);
         await CompareWakesAsync("a wake with a node down", sides);
     }
 
@@ -106,7 +106,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
         List<int> unparked = [];
         await AddAsync(name, "s", sides, async cluster =>
         {
-            _ = await cluster.Supervisor.SleepAsync();
+            _ = await cluster.Supervisor.Host.SleepAsync();
             await Task.Delay(TimeSpan.FromSeconds(Options.Seconds), Cancellation);
             unparked.AddRange(cluster == sides.Pooled ? [await CountUnparkedAsync(cluster.Volume)] : []);
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
@@ -165,7 +165,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
 
         _ = await Task.WhenAll(awake.Select(CommitAsync));
         Report.Add($"pgbench on {Awake} more: memory of the largest node", "MiB", nodes.Max(n => ProcFile.MemoryMiB(n.Pid, "VmRSS")));
-        _ = await Task.WhenAll(awake.Select(cluster => cluster.Supervisor.SleepAsync()));
+        _ = await Task.WhenAll(awake.Select(cluster => cluster.Supervisor.Host.SleepAsync()));
     }
 
     private async Task AddAsync(string name, string unit, Sides sides, Func<BenchCluster, Task<double>> measure)

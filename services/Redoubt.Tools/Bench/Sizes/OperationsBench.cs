@@ -82,7 +82,7 @@ internal sealed class OperationsBench(BenchRun run) : Measurement(run)
     private async Task MeasurePrimariesAsync(BenchCluster cluster)
     {
         string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster));
-        await TimeAsync("a wake, to its first answer", () => RequireAsync(gateway, 0), before: () => cluster.Supervisor.SleepAsync());
+        await TimeAsync("a wake, to its first answer", () => RequireAsync(gateway, 0), before: () => cluster.Supervisor.Host.SleepAsync());
         await TimeAsync("primary killed, to a commit", async () =>
         {
             await cluster.KillAsync("compute");
@@ -91,7 +91,7 @@ internal sealed class OperationsBench(BenchRun run) : Measurement(run)
 
         await TimeAsync("failover, to a commit", async () =>
         {
-            await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+            await cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: false);
             await CommitAgainAsync(cluster);
         }, after: cluster.RemoveReplicasAsync, before: cluster.AddReplicaAsync);
     }

@@ -26,7 +26,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         cancellation);
 
     /// <summary>Does a drill to the stream's process.</summary>
-    public Task DrillAsync(string kind) => cluster.Supervisor.DrillAsync(kind, $"stream-{Name}", 0);
+    public Task DrillAsync(string kind) => cluster.Supervisor.Drills.RunAsync(kind, $"stream-{Name}", 0);
 
     /// <exception cref="CliException">It has stopped.</exception>
     public async Task<StreamListing> StatusAsync(CancellationToken cancellation)
