@@ -19,7 +19,8 @@ internal static class FamilyCpuTime
         {
             // A child's time moves to its parent when it is reaped. Around the listing, that would count it twice or not at all.
             var before = Ticks(parent);
-            string[]? living = Text($"/proc/{parent}/task/{parent}/children")?.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+            string[]? living = TextFile.TryRead($"/proc/{parent}/task/{parent}/children")
+                ?.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
             if (living is null || Ticks(parent) is not { } after)
             {
                 return null;
@@ -46,7 +47,7 @@ internal static class FamilyCpuTime
 
     private static (long Own, long Reaped)? Ticks(string pid)
     {
-        if (Text($"/proc/{pid}/stat") is not { Length: > 0 } text)
+        if (TextFile.TryRead($"/proc/{pid}/stat") is not { Length: > 0 } text)
         {
             return null;
         }
@@ -55,17 +56,5 @@ internal static class FamilyCpuTime
         string[] fields = text[(text.LastIndexOf(')') + 2)..].Split(' ', 16);
         long[] ticks = Array.ConvertAll(fields[11..15], field => long.Parse(field, CultureInfo.InvariantCulture));
         return (ticks[0] + ticks[1], ticks[2] + ticks[3]);
-    }
-
-    private static string? Text(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
     }
 }

@@ -148,17 +148,10 @@ public static partial class ProcessTree
 
     private static (char State, int Parent)? Stat(int pid)
     {
-        try
-        {
-            // "pid (name) state ppid ..."; the name may hold anything, the last ')' ends it.
-            string text = File.ReadAllText($"/proc/{pid}/stat");
-            string[] fields = text[(text.LastIndexOf(')') + 2)..].Split(' ', 3);
-            return (fields[0][0], int.Parse(fields[1], CultureInfo.InvariantCulture));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        // "pid (name) state ppid ..."; the name may hold anything, the last ')' ends it.
+        string? text = TextFile.TryRead($"/proc/{pid}/stat");
+        string[]? fields = text?[(text.LastIndexOf(')') + 2)..].Split(' ', 3);
+        return fields is null ? null : (fields[0][0], int.Parse(fields[1], CultureInfo.InvariantCulture));
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

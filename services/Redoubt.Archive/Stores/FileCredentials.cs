@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Amazon.Runtime;
+using Redoubt.Processes;
 
 namespace Redoubt.Archive.Stores;
 
@@ -31,17 +32,8 @@ internal sealed class FileCredentials(string folder) : AWSCredentials
     private string? Read(string name) => Read(folder, name);
 
     /// <summary>A key of a mounted Secret; null: it is missing, empty or unreadable.</summary>
-    public static string? Read(string folder, string name)
-    {
-        try
-        {
-            return File.ReadAllText(Path.Combine(folder, name)).Trim() is { Length: > 0 } value ? value : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public static string? Read(string folder, string name) =>
+        TextFile.TryRead(Path.Combine(folder, name))?.Trim() is { Length: > 0 } value ? value : null;
 
     private sealed record Reading(ImmutableCredentials Keys, long At);
 }

@@ -50,14 +50,7 @@ internal sealed class PendingScripts(string? file)
         for (string? now = _text; now == _text;)
         {
             await Task.Delay(LookPeriod, cancellation).ConfigureAwait(false);
-            try
-            {
-                now = await File.ReadAllTextAsync(file!, cancellation).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // It is being replaced.
-            }
+            now = TextFile.TryRead(file) ?? now;
         }
     }
 

@@ -1,3 +1,4 @@
+using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Configuration;
@@ -18,16 +19,5 @@ internal static class ConfigurationFiles
                     .Select(f => Path.Combine(tls, f)))
             .Select(One));
 
-    public static string One(string? path)
-    {
-        try
-        {
-            return path is null ? string.Empty : File.ReadAllText(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // In the middle of being swapped; the next look sees it.
-            return string.Empty;
-        }
-    }
+    public static string One(string? path) => TextFile.TryRead(path) ?? "";
 }

@@ -15,7 +15,7 @@ public sealed record ImportFiles(string? OrderFile, string? UriFile)
     {
         try
         {
-            return ImportOrder.Parse(Read(OrderFile));
+            return ImportOrder.Parse(ConfigurationFiles.One(OrderFile));
         }
         catch (JsonException e)
         {
@@ -25,17 +25,6 @@ public sealed record ImportFiles(string? OrderFile, string? UriFile)
 
     /// <summary>The other server; null while the file is missing or empty.</summary>
     /// <exception cref="FormatException">The file holds no URI.</exception>
-    public Conninfo? ReadUri() => Read(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : Conninfo.Parse(text);
-
-    private static string Read(string? path)
-    {
-        try
-        {
-            return File.Exists(path) ? File.ReadAllText(path) : "";
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return ""; // it is being swapped
-        }
-    }
+    public Conninfo? ReadUri() =>
+        ConfigurationFiles.One(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : Conninfo.Parse(text);
 }

@@ -31,13 +31,6 @@ public sealed class OwnZone(string? name, string? file)
         }
 
         Volatile.Write(ref _readAt, Environment.TickCount64 + ReadEveryMs);
-        try
-        {
-            return File.ReadAllText(file).Trim() is { Length: > 0 } zone ? _name = zone : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null; // the kubelet is swapping it
-        }
+        return TextFile.TryRead(file)?.Trim() is { Length: > 0 } zone ? _name = zone : null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Configuration;
@@ -16,15 +17,6 @@ public sealed class PrimaryTurn(string? file, string? cluster)
     public WriterId Writer(string name) =>
         cluster is null ? new WriterId(name) : new WriterId(name, Math.Max(Volatile.Read(ref _ordered), Read()), cluster);
 
-    private long Read()
-    {
-        try
-        {
-            return file is not null && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out long turn) ? turn : 0;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return 0; // the kubelet is swapping it; epochs alone keep writers apart
-        }
-    }
+    /// <summary>0 while the kubelet swaps the file. Epochs alone then keep writers apart.</summary>
+    private long Read() => long.TryParse(TextFile.TryRead(file), CultureInfo.InvariantCulture, out long turn) ? turn : 0;
 }

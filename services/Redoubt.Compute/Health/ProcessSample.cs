@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Health;
 
@@ -46,15 +47,5 @@ internal readonly record struct ProcessSample(char State, ulong Switches, ulong 
         return rest[..Math.Max(0, rest.IndexOf('\n'))];
     }
 
-    private static string? Read(int pid, string file)
-    {
-        try
-        {
-            return File.ReadAllText($"/proc/{pid}/{file}");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    private static string? Read(int pid, string file) => TextFile.TryRead($"/proc/{pid}/{file}");
 }

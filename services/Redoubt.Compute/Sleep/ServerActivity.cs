@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Health;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Values;
 
@@ -53,10 +54,8 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
     /// <summary>Whether the postmaster has a child that the last look did not show: a connection that is not authenticated yet.</summary>
     public bool HasUnseenChild(int postmaster)
     {
-        string children = Read(string.Create(CultureInfo.InvariantCulture, $"/proc/{postmaster}/task/{postmaster}/children"));
-        return children.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Any(pid =>
-            !_processes.Contains(int.Parse(pid, CultureInfo.InvariantCulture))
-            && Read($"/proc/{pid}/cmdline").TrimEnd('\0', ' ') is { Length: > 0 } title
+        return ProcessSample.ChildrenOf(postmaster).Any(pid => !_processes.Contains(pid)
+            && ProcessSample.TitleOf(pid)?.TrimEnd('\0', ' ') is { Length: > 0 } title
             && !title.EndsWith(": logger", StringComparison.Ordinal));
     }
 
@@ -70,16 +69,4 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
         "autovacuum launcher" or "logical replication launcher" or "parallel worker" => null,
         var type => row[2] == "t" ? $"background worker {UserText.Quote(type ?? "")} is in a transaction" : null,
     };
-
-    private static string Read(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return ""; // the process is gone, or the kernel does not list children
-        }
-    }
 }
