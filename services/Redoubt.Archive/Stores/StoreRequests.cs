@@ -22,8 +22,7 @@ internal readonly record struct StoreRequests(
     {
         for (bool isLast = false; ; isLast = true)
         {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            deadline.CancelAfter(StallTimeout);
+            using var deadline = cancellation.WithTimeout(StallTimeout);
             try
             {
                 return await request(deadline).ConfigureAwait(false);

@@ -108,8 +108,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     private async Task CheckAsync(string oid, string name, CancellationToken stop)
     {
         await using var connection = await login.OpenInAsync(name, stop).ConfigureAwait(false);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(SessionTime * (1 + (_failures.GetValueOrDefault(oid) / FailuresPerStep)));
+        using var timeout = stop.WithTimeout(SessionTime * (1 + (_failures.GetValueOrDefault(oid) / FailuresPerStep)));
         await CollationCheck.QueryAsync(connection, "SET jit = off; SET standard_conforming_strings = on", null, timeout.Token)
             .ConfigureAwait(false);
         if (await CollationCheck.RunAsync(connection, name, timeout.Token).ConfigureAwait(false) is { } mismatch)

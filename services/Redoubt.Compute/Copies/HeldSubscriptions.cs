@@ -26,8 +26,7 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
             return;
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(QueryTimeout);
+        using var timeout = cancellationToken.WithTimeout(QueryTimeout);
         try
         {
             var held = await QueryAsync(timeout.Token).ConfigureAwait(false);

@@ -101,8 +101,7 @@ internal sealed class SharedHistory(TermState terms, OpenedVolume volume, IReadO
     /// <summary>The entries that end at or after an LSN.</summary>
     private async Task FetchAsync(GrpcSegment segment, ulong from, TimeSpan timeout, LogEntryAction each, CancellationToken stop)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(timeout);
+        using var limit = stop.WithTimeout(timeout);
         try
         {
             var positions = segment.FetchPositionsAsync(volume.Epoch, from, from + 1, limit.Token);

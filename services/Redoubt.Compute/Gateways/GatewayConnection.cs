@@ -36,8 +36,7 @@ internal sealed class GatewayConnection : IDisposable
     /// <exception cref="OperationCanceledException">Cancelled, or the gateway does not answer in time.</exception>
     public static async Task<GatewayConnection> OpenAsync(IPEndPoint address, TlsIdentity? identity, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(ConnectTimeout);
+        using var timeout = cancellation.WithTimeout(ConnectTimeout);
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         Stream? stream = null;
         try

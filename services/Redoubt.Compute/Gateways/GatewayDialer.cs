@@ -27,8 +27,7 @@ internal sealed class GatewayDialer(TlsIdentity? identity, Func<GatewayConnectio
     /// <param name="stop">Ends the lookups, and keeps the connections from being made again.</param>
     public async Task UpdateAsync(IReadOnlyList<DnsEndPoint> gateways, TimeSpan timeout, CancellationToken stop)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(timeout);
+        using var limit = stop.WithTimeout(timeout);
         var lookups = gateways.Select(gateway => ResolveAsync(gateway, limit.Token));
         await foreach (var lookup in Task.WhenEach(lookups).ConfigureAwait(false))
         {

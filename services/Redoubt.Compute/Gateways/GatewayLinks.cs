@@ -107,8 +107,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
     /// <summary>One answer for each linked gateway; null for one that gives none in time.</summary>
     public async Task<ActivityAnswer?[]> AskActivityAsync(CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(ActivityTimeout);
+        using var timeout = cancellation.WithTimeout(ActivityTimeout);
         return await AskAllAsync<ActivityAnswer>(id => new ActivityQuery(id), timeout.Token).ConfigureAwait(false);
     }
 
@@ -162,8 +161,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             _isHeld = _isDraining = true;
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(timeoutMs);
+        using var timeout = cancellation.WithTimeout(TimeSpan.FromMilliseconds(timeoutMs));
         return await AskAllAsync<DrainAnswer>(id => new DrainRequest(id, deadlineMs, force), timeout.Token).ConfigureAwait(false);
     }
 

@@ -27,8 +27,7 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
     /// <summary>Runs statements that change nothing; see <see cref="SimpleSession.QueryAsync"/> and <see cref="IsFailure"/>.</summary>
     public async Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(QueryTimeout);
+        using var timeout = cancellation.WithTimeout(QueryTimeout);
         try
         {
             await _turn.WaitAsync(timeout.Token).ConfigureAwait(false);

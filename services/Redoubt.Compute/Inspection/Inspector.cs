@@ -66,16 +66,7 @@ internal sealed class Inspector : IBranchServer
             Creation = new CreationRecord(isKnown: true, file: null),
         };
         var inspector = new Inspector(options, account);
-        try
-        {
-            await inspector.WaitUntilReadyAsync(new Lsn(branch.Lsn), cancellation).ConfigureAwait(false);
-            return inspector;
-        }
-        catch
-        {
-            await inspector.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        return await inspector.SetUpAsync(() => inspector.WaitUntilReadyAsync(new Lsn(branch.Lsn), cancellation)).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()

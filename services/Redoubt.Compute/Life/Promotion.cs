@@ -92,8 +92,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
     /// <summary>A checkpoint after a handover would fork the volume from its peer.</summary>
     private async Task<bool> MayWriteAsync(VolumeWriter writer, TimeSpan patience, CancellationToken stop)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(patience);
+        using var limit = stop.WithTimeout(patience);
         try
         {
             options.Terms.Store(TermRecord.Find((await VolumeEnd.ReadAsync(options, writer, logger, limit.Token).ConfigureAwait(false)).Files));

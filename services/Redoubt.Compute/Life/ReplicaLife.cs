@@ -314,8 +314,7 @@ internal sealed class ReplicaLife(
             return;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(WriteTimeout);
+        using var limit = stop.WithTimeout(WriteTimeout);
         await _volume.LookAsync(limit.Token).ConfigureAwait(false);
         ulong began = _progress.Vdl;
         for (bool isAsked = false; ; isAsked = true)

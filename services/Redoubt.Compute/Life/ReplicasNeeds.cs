@@ -31,8 +31,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
             return;
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(EstablishTimeout);
+        using var timeout = stop.WithTimeout(EstablishTimeout);
         try
         {
             await feedback.TellAsync(atStart, timeout.Token).ConfigureAwait(false);
@@ -94,8 +93,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
             return feedback.IsOpen ? null : 0;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(CallTimeout);
+        using var patience = stop.WithTimeout(CallTimeout);
         try
         {
             return (await asked.Segment.GetStateAsync(patience.Token).ConfigureAwait(false)).ReplicasXmin;

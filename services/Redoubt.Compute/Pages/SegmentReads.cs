@@ -70,8 +70,7 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
         List<ReadTarget> candidates, Func<GrpcSegment, CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
         where T : class
     {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        attempt.CancelAfter(AttemptTimeout);
+        using var attempt = cancellationToken.WithTimeout(AttemptTimeout);
         var calls = new List<Task<T>>(Hedging.MostAtOnce);
         var all = new List<(Task<T> Call, CancellationTokenSource End)>();
         string error = string.Empty;

@@ -139,8 +139,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         {
             await _terms.WhenAsync(() => _terms.Settings.Url is not null || OwesLastNote, stop).ConfigureAwait(false);
             var changed = _terms.Changed;
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            limit.CancelAfter(RoundTimeout);
+            using var limit = stop.WithTimeout(RoundTimeout);
             var running = round(limit.Token);
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (running.Exception?.InnerException is { } error)

@@ -268,8 +268,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     {
         await DisconnectAsync();
         List<string> warnings = [.. _volume.Record!.Warnings ?? []];
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(DropTimeout);
+        using var timeout = cancellation.WithTimeout(DropTimeout);
         try
         {
             await orders.Source().DropSlotAsync(timeout.Token);

@@ -23,8 +23,7 @@ internal sealed class SourceWatch(Func<PhysicalSource> source)
             return;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
+        using var limit = cancellation.WithTimeout(Limit);
         try
         {
             Warnings = [.. Warnings.Union(await ClosedSource.TendAsync(source(), limit.Token))];

@@ -35,16 +35,14 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
         string refusal = "";
         for (int r = 0, d = 0; r < roles.Count && d < databases.Count;)
         {
-            var connection = new NpgsqlConnection(ConnectionString(roles[r], databases[d]));
             try
             {
-                await ConnectAsync(connection, cancellationToken).ConfigureAwait(false);
+                var connection = await ConnectAsync(roles[r], databases[d], cancellationToken).ConfigureAwait(false);
                 (_role, _database) = (roles[r], databases[d]);
                 return connection;
             }
             catch (Npgsql.PostgresException e) when (NoSuchRole.Contains(e.SqlState))
             {
-                await connection.DisposeAsync().ConfigureAwait(false);
                 refusal = e.MessageText;
                 if (!knowsRoles)
                 {
@@ -55,7 +53,6 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
             }
             catch (Npgsql.PostgresException e) when (NoSuchDatabase.Contains(e.SqlState))
             {
-                await connection.DisposeAsync().ConfigureAwait(false);
                 refusal = e.MessageText;
                 if (!knowsDatabases)
                 {
@@ -64,11 +61,6 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
 
                 d++;
             }
-            catch
-            {
-                await connection.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
         }
 
         throw new LockedOutException($"no superuser can log in to any database: {refusal}");
@@ -76,27 +68,14 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
 
     /// <summary>Logs in to a certain database, as the superuser who logged in last.</summary>
     /// <exception cref="NpgsqlException">It fails.</exception>
-    public async Task<NpgsqlConnection> OpenInAsync(string database, CancellationToken cancellationToken)
-    {
-        var connection = new NpgsqlConnection(ConnectionString(_role, database));
-        try
-        {
-            await ConnectAsync(connection, cancellationToken).ConfigureAwait(false);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
-    }
+    public Task<NpgsqlConnection> OpenInAsync(string database, CancellationToken cancellationToken) =>
+        ConnectAsync(_role, database, cancellationToken);
 
-    private Task<NpgsqlConnection> ConnectAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        files.OwnSessions.CountAsync(async () =>
-        {
-            await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
-            return connection;
-        });
+    private Task<NpgsqlConnection> ConnectAsync(string role, string database, CancellationToken cancellationToken)
+    {
+        var connection = new NpgsqlConnection(ConnectionString(role, database));
+        return files.OwnSessions.CountAsync(() => connection.SetUpAsync(() => connection.OpenAsync(cancellationToken)));
+    }
 
     // Npgsql need not read the catalogue of types, which would fetch half of it from storage at every start.
     internal string ConnectionString(string role, string database) => new NpgsqlConnectionStringBuilder

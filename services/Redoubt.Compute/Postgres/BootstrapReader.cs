@@ -138,8 +138,7 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
 
     private async Task<List<BootstrapChunk>> ReadFromAsync(GrpcSegment segment, GroupPosition at, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(AttemptTimeout);
+        using var timeout = cancellationToken.WithTimeout(AttemptTimeout);
         var request = new GetBootstrapRequest
         {
             Segment = segment.Id,

@@ -162,8 +162,7 @@ public sealed class PostgresMetrics
                 return;
             }
 
-            using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limited.CancelAfter(Patience);
+            using var limited = cancellationToken.WithTimeout(Patience);
             bool isUp = false;
             try
             {

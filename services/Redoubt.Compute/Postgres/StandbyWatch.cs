@@ -42,8 +42,7 @@ internal sealed class StandbyWatch(ServerFiles files, ServerSettings settings, A
 
     private async Task<bool> CommitsWaitAsync(string names, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(QueryTimeout);
+        using var timeout = cancellation.WithTimeout(QueryTimeout);
         try
         {
             await using var connection = await login.OpenAsync(timeout.Token).ConfigureAwait(false);

@@ -17,8 +17,7 @@ internal sealed record WalHold(Lsn QuorumFrom, Lsn AnyFrom, bool IsOfAll)
     /// <returns>Null unless a write quorum of every group has stored that.</returns>
     public static async Task<WalHold?> AskAsync(VolumeWriter writer, int writeQuorum, Lsn from, CancellationToken stop)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(CallTimeout);
+        using var timeout = stop.WithTimeout(CallTimeout);
         var answers = await Task.WhenAll(writer.Streams.Select(group => Task.WhenAll(group.Select(AskCopyAsync)))).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
         var starts = Array.ConvertAll(answers, group => group.OfType<SegmentState>().Select(state => state.LogStart).Order().ToArray());

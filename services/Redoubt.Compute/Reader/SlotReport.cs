@@ -17,8 +17,7 @@ internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StoragePr
     /// <exception cref="OrderFailedException">Storage cannot tell.</exception>
     public async Task<ReaderAnswer> MakeAsync(string name, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Timeout);
+        using var limit = cancellationToken.WithTimeout(Timeout);
         await using var volume = new VolumeWatch(options, storage);
         try
         {

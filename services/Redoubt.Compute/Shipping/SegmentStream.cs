@@ -421,8 +421,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     /// <summary>Makes the segment obey this writer. False: it obeys a newer one.</summary>
     private async Task<bool> PrepareAsync(CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(CallTimeout);
+        using var timeout = cancellationToken.WithTimeout(CallTimeout);
         ulong asked = BootClock.NowUs;
         var (state, run) = await Greeting.GreetAsync(segment, writer, log, timeout.Token).ConfigureAwait(false);
         segment.Run = run;
@@ -449,8 +448,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
     private async Task LocateAsync(CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(CallTimeout);
+        using var timeout = cancellationToken.WithTimeout(CallTimeout);
         var others = writer.Streams[segment.Group].Where(s => s.IsConnected);
         await Task.WhenAll(others.Select(other => Greeting.LocateAsync(segment, other.Segment, timeout.Token))).ConfigureAwait(false);
     }

@@ -158,8 +158,7 @@ public sealed partial class VolumeWriter
     {
         try
         {
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            timeout.CancelAfter(ConfirmTimeout);
+            using var timeout = stop.WithTimeout(ConfirmTimeout);
             ulong asked = BootClock.NowUs;
             var vote = await segment.ConfirmEpochAsync(Volume.Epoch, timeout.Token).ConfigureAwait(false);
             lock (_gate)

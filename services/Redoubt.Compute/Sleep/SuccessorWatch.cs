@@ -54,8 +54,7 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
     /// <summary>The states of those that answer with a vote.</summary>
     private async Task<List<SegmentState>> AskAsync(ISegment[] copies, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(CallTimeout);
+        using var timeout = cancellation.WithTimeout(CallTimeout);
         var states = await Task.WhenAll(copies.Select(copy => VoteOfAsync(copy, timeout.Token))).ConfigureAwait(false);
         return [.. states.OfType<SegmentState>()];
     }

@@ -59,8 +59,7 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
     private async Task AskStatesAsync(Func<bool> isEnough, CancellationToken cancellationToken)
     {
         _states.Clear();
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(Patience);
+        using var timeout = cancellationToken.WithTimeout(Patience);
         await Task.WhenAll(segments.Select(async segment =>
         {
             try
@@ -150,8 +149,7 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
     {
         foreach (var segment in BestFirst(group, from, to))
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(Patience);
+            using var patience = cancellationToken.WithTimeout(Patience);
             var found = new SortedList<ulong, (ulong End, byte[] Bytes)>();
             var parts = new MemoryStream();
             long renewed = Stopwatch.GetTimestamp();

@@ -62,8 +62,7 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
     /// <exception cref="ClientLostException">It does not answer.</exception>
     public async Task<Message> AskAsync(byte[] request)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(options.LoginTimeout);
+        using var timeout = cancellation.WithTimeout(options.LoginTimeout);
         try
         {
             await client.WriteAsync(request, timeout.Token);

@@ -46,7 +46,7 @@ internal sealed class WireStream : Stream
     {
         var address = endPoint.Address.IsIPv4MappedToIPv6 ? endPoint.Address.MapToIPv4() : endPoint.Address;
         var stream = new WireStream(new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false });
-        try
+        return await stream.SetUpAsync(async () =>
         {
             try
             {
@@ -60,14 +60,7 @@ internal sealed class WireStream : Stream
                     throw new SocketException(error);
                 }
             }
-
-            return stream;
-        }
-        catch
-        {
-            await stream.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        }).ConfigureAwait(false);
     }
 
     /// <summary>Ends the stream's own use of the socket: from now on reads and writes go to the tap.</summary>

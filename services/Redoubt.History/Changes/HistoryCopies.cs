@@ -87,8 +87,7 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             return all;
         }
 
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        over.CancelAfter(StateTimeout);
+        using var over = cancellation.WithTimeout(StateTimeout);
         ulong[] starts = await Task.WhenAll(all.Select(async copy =>
         {
             try

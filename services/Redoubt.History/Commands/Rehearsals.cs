@@ -48,8 +48,7 @@ internal static class Rehearsals
             return Outcome.Works;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
+        using var limit = cancellation.WithTimeout(Limit);
         try
         {
             var silent = new Terminal(Stream.Null, TextWriter.Null);

@@ -58,17 +58,11 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         };
         settings.Options = Options(settings);
         var connection = new NpgsqlConnection(settings.ConnectionString);
-        try
+        return await connection.SetUpAsync(async () =>
         {
             await connection.OpenAsync(cancellation);
             await (IsWritten ? RequireUnfencedAsync(connection, Name, cancellation) : Task.CompletedTask);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        });
     }
 
     /// <summary>A program such as <c>pg_dump</c> that connects to it.</summary>

@@ -285,8 +285,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
     private static async Task WithinAsync(Func<CancellationToken, Task> wait, CancellationToken cancellation, string? late = null)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(DrainTimeout);
+        using var timeout = cancellation.WithTimeout(DrainTimeout);
         try
         {
             await wait(timeout.Token);

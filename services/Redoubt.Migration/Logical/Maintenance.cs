@@ -86,8 +86,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         }
         else if (run.Record.Stage == Stage.Released && database.Writes is not null)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            limit.CancelAfter(LookLimit);
+            using var limit = cancellation.WithTimeout(LookLimit);
             await using var old = await run.Source.OpenAsync(database.Name, limit.Token);
             await SaveIfAsync(await OldServer.LookAsync(run, database, old, follows: false, limit.Token), cancellation);
         }

@@ -53,16 +53,7 @@ public sealed class PhysicalSource
     public async Task<PhysicalReplicationConnection> OpenReplicationAsync(CancellationToken cancellation)
     {
         var connection = new PhysicalReplicationConnection(_connectionString) { WalReceiverStatusInterval = TimeSpan.FromSeconds(1) };
-        try
-        {
-            await connection.Open(cancellation);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        return await connection.SetUpAsync(() => connection.Open(cancellation));
     }
 
     /// <summary>Ends all other sessions of this import, so that no earlier agent holds the slot or commits a cutover.</summary>

@@ -22,7 +22,7 @@ internal sealed class UnloggedData : IAsyncDisposable
     public static async Task<UnloggedData> WatchAsync(PhysicalSource source, CancellationToken cancellation)
     {
         var watch = new UnloggedData();
-        try
+        return await watch.SetUpAsync(async () =>
         {
             var databases = await source.Server.InSessionAsync("postgres", s => s.TextsAsync(Databases, cancellation), cancellation);
             foreach (string database in databases)
@@ -32,14 +32,7 @@ internal sealed class UnloggedData : IAsyncDisposable
                     watch._sessions.Add(await source.Server.OpenAsync(database, cancellation));
                 }
             }
-
-            return watch;
-        }
-        catch
-        {
-            await watch.DisposeAsync();
-            throw;
-        }
+        });
     }
 
     /// <summary>The obstacle of the databases that cannot be looked into; null when there is none.</summary>

@@ -48,16 +48,10 @@ internal sealed class Endpoint
     {
         const string Quiet = "SELECT set_config('session_replication_role', 'replica', false) FROM pg_event_trigger LIMIT 1";
         var connection = await Server.OpenAsync(database, cancellation);
-        try
+        return await connection.SetUpAsync(async () =>
         {
             _ = Uri is null ? null : await connection.TryAsync(Quiet, cancellation);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        });
     }
 
     /// <summary>A session that has the server's own defaults, except for timeouts.</summary>

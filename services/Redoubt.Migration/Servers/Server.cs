@@ -106,7 +106,7 @@ public sealed class Server(string role, string connectionString)
             TcpKeepAliveTime = probes ? Seconds(_settings.TcpKeepAliveTime, 15) : 0,
             TcpKeepAliveInterval = probes ? Seconds(_settings.TcpKeepAliveInterval, 5) : 0,
         }.ConnectionString);
-        try
+        return await connection.SetUpAsync(async () =>
         {
             await connection.OpenAsync(cancellation);
             int major = connection.PostgreSqlVersion.Major;
@@ -117,14 +117,7 @@ public sealed class Server(string role, string connectionString)
                 await connection.ExecuteAsync(more + "SET idle_session_timeout = 0", cancellation);
                 await Skips.MarkAsync(connection, cancellation);
             }
-
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        });
     }
 
     private string Refusal(Exception error, string? database)

@@ -44,8 +44,7 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
 
     private async Task<bool> TryCatchUpAsync()
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(LongestCatchUp);
+        using var timeout = cancellation.WithTimeout(LongestCatchUp);
         try
         {
             await catchUp(timeout.Token);

@@ -33,16 +33,7 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
     public static async Task<Side> OpenAsync(Server server, string database, CancellationToken cancellation)
     {
         var side = new Side(server, await server.OpenAsync(database, cancellation));
-        try
-        {
-            await side.RunAsync(Settings, cancellation);
-            return side;
-        }
-        catch
-        {
-            await side.DisposeAsync();
-            throw;
-        }
+        return await side.SetUpAsync(() => side.RunAsync(Settings, cancellation));
     }
 
     public int Major => connection.PostgreSqlVersion.Major;

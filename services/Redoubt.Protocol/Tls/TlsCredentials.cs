@@ -181,16 +181,8 @@ public sealed class TlsCredentials
             await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
             TcpLiveness.Apply(socket);
             var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            try
-            {
-                await AuthenticateAsClientAsync(stream, [SslApplicationProtocol.Http2], cancellation).ConfigureAwait(false);
-                return stream;
-            }
-            catch
-            {
-                await stream.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
+            return await stream.SetUpAsync(
+                () => AuthenticateAsClientAsync(stream, [SslApplicationProtocol.Http2], cancellation)).ConfigureAwait(false);
         }
         catch
         {

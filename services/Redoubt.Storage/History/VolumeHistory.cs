@@ -73,8 +73,7 @@ internal sealed class VolumeHistory
             return reach;
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(ReachTimeout);
+        using var timeout = cancellation.WithTimeout(ReachTimeout);
         try
         {
             return await _archived!.QueryAsync(end, chain =>

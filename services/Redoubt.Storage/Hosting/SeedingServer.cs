@@ -45,17 +45,11 @@ internal sealed class SeedingServer : IAsyncDisposable
             }));
         });
         var server = new SeedingServer(builder.Build(), cancellation);
-        try
+        return await server.SetUpAsync(async () =>
         {
             StatusEndpoints.Map(server._app, node, tenants, isSeedingServer: true);
             await server._app.StartAsync(cancellation).ConfigureAwait(false);
-            return server;
-        }
-        catch
-        {
-            await server.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        }).ConfigureAwait(false);
     }
 
     /// <summary>Frees the port, and starts the server that stays.</summary>

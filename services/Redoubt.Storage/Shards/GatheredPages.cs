@@ -111,8 +111,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
     private static async Task<AsyncServerStreamingCall<T>> NextAsync<T>(AsyncServerStreamingCall<T> call, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(StreamTimeout);
+        using var patience = cancellation.WithTimeout(StreamTimeout);
         return await call.ResponseStream.MoveNext(patience.Token).ConfigureAwait(false)
             ? call
             : throw new RpcException(new Status(StatusCode.Unavailable, "a holder ended its stream early"));

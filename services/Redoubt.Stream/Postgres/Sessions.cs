@@ -47,16 +47,7 @@ internal static class Sessions
     public static async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder server, CancellationToken cancellation)
     {
         var connection = new NpgsqlConnection(server.ConnectionString);
-        try
-        {
-            await connection.OpenAsync(cancellation);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        return await connection.SetUpAsync(() => connection.OpenAsync(cancellation));
     }
 
     /// <summary>

@@ -114,8 +114,7 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
         async Task<ClusterView> ReadAsync()
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-            limit.CancelAfter(StatusTimeout);
+            using var limit = _stop.Token.WithTimeout(StatusTimeout);
             return await _source.ReadClusterAsync(limit.Token);
         }
     }

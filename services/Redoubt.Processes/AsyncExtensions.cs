@@ -1,0 +1,29 @@
+namespace Redoubt;
+
+/// <summary>Two patterns of asynchronous code for which .NET has no single call.</summary>
+public static class AsyncExtensions
+{
+    /// <summary>A source that is cancelled with the token, or after the timeout. The caller disposes of it.</summary>
+    public static CancellationTokenSource WithTimeout(this CancellationToken cancellation, TimeSpan timeout)
+    {
+        var source = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        source.CancelAfter(timeout);
+        return source;
+    }
+
+    /// <summary>Runs the steps that make a new resource usable, and returns it. If they fail, it is disposed of.</summary>
+    public static async Task<T> SetUpAsync<T>(this T resource, Func<Task> steps)
+        where T : IAsyncDisposable
+    {
+        try
+        {
+            await steps().ConfigureAwait(false);
+            return resource;
+        }
+        catch
+        {
+            await resource.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+}
