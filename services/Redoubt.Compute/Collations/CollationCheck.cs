@@ -57,11 +57,11 @@ internal static partial class CollationCheck
     /// <summary>Null when no version has changed, which takes one statement to find out.</summary>
     public static async Task<CollationMismatch?> RunAsync(NpgsqlConnection connection, string database, CancellationToken cancellation)
     {
-        var changed = await QueryAsync(connection, ChangedCollations, null, cancellation).ConfigureAwait(false);
+        var changed = await connection.TableAsync(ChangedCollations, cancellation).ConfigureAwait(false);
         foreach (string[] pinned in changed.FindAll(c => uint.Parse(c[0], CultureInfo.InvariantCulture) is not 100 and < FirstUnpinnedOid))
         {
-            if (await QueryAsync(connection, ColumnsWithCollation, pinned[0], cancellation).ConfigureAwait(false) is []
-                && await QueryAsync(connection, DependentIndexes, pinned[0], cancellation).ConfigureAwait(false) is [])
+            if (await connection.TableAsync(ColumnsWithCollation, cancellation, pinned[0]).ConfigureAwait(false) is []
+                && await connection.TableAsync(DependentIndexes, cancellation, pinned[0]).ConfigureAwait(false) is [])
             {
                 changed.Remove(pinned);
             }
@@ -73,7 +73,7 @@ internal static partial class CollationCheck
         }
 
         string oids = string.Join(' ', changed.Select(c => c[0]));
-        var indexes = (await QueryAsync(connection, DependentIndexes, oids, cancellation).ConfigureAwait(false)).ConvertAll(i => i[0]);
+        var indexes = (await connection.TableAsync(DependentIndexes, cancellation, oids).ConfigureAwait(false)).ConvertAll(i => i[0]);
         var rebuild = indexes.Count > CollationMismatch.MostIndexes ? [CollationMismatch.ReindexAll]
             : indexes.ConvertAll(index => $"REINDEX INDEX {index};");
         var refresh = changed.Select(
@@ -85,13 +85,6 @@ internal static partial class CollationCheck
             [.. indexes.Take(CollationMismatch.MostIndexes).Select(Printable)],
             [.. rebuild.Concat(refresh).Select(Printable)]);
     }
-
-    /// <summary>The rows of a statement whose columns are all text.</summary>
-    public static Task<List<string[]>> QueryAsync(
-        NpgsqlConnection connection, string sql, string? argument, CancellationToken cancellation) =>
-        connection.RowsAsync(
-            sql, row => Enumerable.Range(0, row.FieldCount).Select(row.GetString).ToArray(), cancellation,
-            argument is null ? [] : [argument]);
 
     /// <summary>Rewrites quoted identifiers that hold control characters with Unicode escapes, which are safe to print.</summary>
     private static string Printable(string sql) => QuotedIdentifier().Replace(sql, name => !name.Value.Any(char.IsControl) ? name.Value

@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using System.Net.Sockets;
-using Npgsql;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Collations;
 
@@ -39,8 +38,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     /// <summary>Ends as soon as it is stopped, also in the middle of a statement.</summary>
     public Task RunAsync(CancellationToken stop) => Task.Run(() => WatchAsync(stop), stop).WaitAsync(stop);
 
-    private static bool IsFailure(Exception e) => e is NpgsqlException or IOException or TimeoutException or SocketException
-        or LockedOutException or Postgres.PostgresException or Pages.PageUnavailableException or OperationCanceledException;
+    private static bool IsFailure(Exception e) => AgentLogin.IsFailure(e) || e is OperationCanceledException;
 
     private async Task WatchAsync(CancellationToken stop)
     {
@@ -61,7 +59,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
         try
         {
             await using var connection = await login.OpenAsync(stop).ConfigureAwait(false);
-            databases = await CollationCheck.QueryAsync(connection, Databases, null, stop).ConfigureAwait(false);
+            databases = await connection.TableAsync(Databases, stop).ConfigureAwait(false);
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -109,8 +107,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     {
         await using var connection = await login.OpenInAsync(name, stop).ConfigureAwait(false);
         using var timeout = stop.WithTimeout(SessionTime * (1 + (_failures.GetValueOrDefault(oid) / FailuresPerStep)));
-        await CollationCheck.QueryAsync(connection, "SET jit = off; SET standard_conforming_strings = on", null, timeout.Token)
-            .ConfigureAwait(false);
+        await connection.ExecuteAsync("SET jit = off; SET standard_conforming_strings = on", timeout.Token).ConfigureAwait(false);
         if (await CollationCheck.RunAsync(connection, name, timeout.Token).ConfigureAwait(false) is { } mismatch)
         {
             _mismatches[oid] = mismatch;

@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Copies;
 
@@ -37,8 +37,7 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
 
             status.HeldSubscriptions = held;
         }
-        catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException or SocketException or LockedOutException
-            or Postgres.PostgresException or Pages.PageUnavailableException or OperationCanceledException)
+        catch (Exception e) when (AgentLogin.IsFailure(e) || e is OperationCanceledException)
         {
             // Clients may have taken every connection; the next look tries again.
         }
@@ -57,19 +56,15 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
     private async Task<List<HeldSubscription>> QueryAsync(CancellationToken cancellationToken)
     {
         await using var connection = await login.OpenAsync(cancellationToken).ConfigureAwait(false);
-        await using var command = new NpgsqlCommand(Query, connection);
-        await using var rows = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-        var held = new List<HeldSubscription>();
-        while (await rows.ReadAsync(cancellationToken).ConfigureAwait(false))
-        {
-            // The hold of an earlier release only disabled them.
-            var (isEnabled, isDetached) = (rows.GetBoolean(3), rows.GetBoolean(4));
-            if (isDetached || (!isEnabled && record.Wrote(uint.Parse(rows.GetString(0), CultureInfo.InvariantCulture))))
-            {
-                held.Add(new HeldSubscription(rows.GetString(1), rows.GetString(2)) { Detached = isDetached });
-            }
-        }
+        var rows = await connection.RowsAsync(Query, ReadIfHeld, cancellationToken).ConfigureAwait(false);
+        return [.. rows.OfType<HeldSubscription>()];
+    }
 
-        return held;
+    private HeldSubscription? ReadIfHeld(NpgsqlDataReader row)
+    {
+        // The hold of an earlier release only disabled them.
+        bool isDisabledByHold = !row.GetBoolean(3) && record.Wrote(uint.Parse(row.GetString(0), CultureInfo.InvariantCulture));
+        bool isDetached = row.GetBoolean(4);
+        return isDetached || isDisabledByHold ? new HeldSubscription(row.GetString(1), row.GetString(2)) { Detached = isDetached } : null;
     }
 }

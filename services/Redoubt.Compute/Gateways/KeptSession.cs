@@ -21,8 +21,7 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
     private volatile bool _isDisposed;
 
     /// <summary>Whether an exception means that PostgreSQL cannot be asked now.</summary>
-    public static bool IsFailure(Exception e) => e is NpgsqlException or IOException or SocketException or TimeoutException
-        or UnauthorizedAccessException or LockedOutException or Postgres.PostgresException or Pages.PageUnavailableException;
+    public static bool IsFailure(Exception e) => AgentLogin.IsFailure(e) || e is UnauthorizedAccessException;
 
     /// <summary>Runs statements that change nothing; see <see cref="SimpleSession.QueryAsync"/> and <see cref="IsFailure"/>.</summary>
     public async Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken cancellation)

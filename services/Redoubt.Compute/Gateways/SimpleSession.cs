@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
 using Redoubt.Compute.Postgres;
@@ -11,7 +10,6 @@ namespace Redoubt.Compute.Gateways;
 /// <summary>A session on PostgreSQL's own socket that speaks the simple query protocol, the only one that a WAL sender accepts.</summary>
 internal sealed class SimpleSession : IDisposable
 {
-    private const int MaxMessageBytes = 1 << 20;
     private static readonly byte[] Terminate = Frame('X', []);
     private readonly NetworkStream _stream;
     private readonly BufferedStream _input;
@@ -55,15 +53,10 @@ internal sealed class SimpleSession : IDisposable
     {
         await _stream.WriteAsync(message, cancellation).ConfigureAwait(false);
         var results = new List<List<string?[]>>();
-        byte[] header = new byte[5];
         while (true)
         {
-            await _input.ReadExactlyAsync(header, cancellation).ConfigureAwait(false);
-            int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4;
-            byte[] body = length is >= 0 and <= MaxMessageBytes ? new byte[length]
-                : throw new IOException("a message of PostgreSQL is too long");
-            await _input.ReadExactlyAsync(body, cancellation).ConfigureAwait(false);
-            switch ((char)header[0])
+            var (type, body) = await ReadAsync(_input, cancellation).ConfigureAwait(false);
+            switch (type)
             {
                 case 'T':
                     results.Add([]);

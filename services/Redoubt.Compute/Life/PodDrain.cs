@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Replicas;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Life;
 
@@ -34,8 +35,7 @@ internal static partial class PodDrain
         try
         {
             await using var connection = await login.OpenAsync(cancellation).ConfigureAwait(false);
-            await using var command = new NpgsqlCommand(ReplicaDrain.BusySessions, connection);
-            return (long?)await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false);
+            return await connection.ScalarAsync<long?>(ReplicaDrain.BusySessions, cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is NpgsqlException or LockedOutException or IOException or TimeoutException or SocketException)
         {

@@ -42,8 +42,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
                 await Task.Delay(1, timeout.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is Postgres.PostgresException or NpgsqlException or IOException or SocketException or TimeoutException
-            or LockedOutException or Pages.PageUnavailableException || (e is OperationCanceledException && !stop.IsCancellationRequested))
+        catch (Exception e) when (AgentLogin.IsFailure(e) || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
             logger.NoFeedback(e is OperationCanceledException ? "PostgreSQL has not accepted the replicas' xmin in time" : e.Message);
         }

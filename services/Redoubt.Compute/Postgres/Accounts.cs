@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Compute.Access;
 using Redoubt.Compute.Configuration;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Compute.Postgres;
@@ -35,7 +36,7 @@ internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
             bool isNew = await SetOwnAsync(superuser, "superuser", superuserPassword).ConfigureAwait(false);
             if (superuser.IsShutOut && isNew)
             {
-                await ExecuteAsync(connection, $"ALTER ROLE {Quote.Name(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
+                await connection.ExecuteAsync($"ALTER ROLE {Quote.Name(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
             }
             else if (superuser.IsShutOut)
             {
@@ -154,8 +155,8 @@ internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
 
         try
         {
-            await ExecuteAsync(
-                connection, $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(verifier)}", cancellationToken).ConfigureAwait(false);
+            await connection.ExecuteAsync(
+                $"ALTER ROLE {Quote.Name(role.Name)} PASSWORD {Quote.Escaped(verifier)}", cancellationToken).ConfigureAwait(false);
             applied.Set(fact, verifier);
             history.Add(verifier);
             return true;
@@ -175,35 +176,20 @@ internal sealed class Accounts(ComputeOptions options, AppliedFacts applied)
             return password;
         }
 
-        await using var command = new NpgsqlCommand(
-            "SELECT CASE WHEN pg_catalog.current_setting('server_encoding') = 'UTF8' THEN pg_catalog.normalize($1, 'NFKC') ELSE $1 END", connection)
-        {
-            Parameters = { new NpgsqlParameter<string> { TypedValue = mapped } },
-        };
-        return Encoding.UTF8.GetBytes((string)(await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false))!);
+        const string Normalize =
+            "SELECT CASE WHEN pg_catalog.current_setting('server_encoding') = 'UTF8' THEN pg_catalog.normalize($1, 'NFKC') ELSE $1 END";
+        return Encoding.UTF8.GetBytes((await connection.ScalarAsync<string>(Normalize, cancellationToken, mapped).ConfigureAwait(false))!);
     }
 
     private static async Task<Role?> FindAsync(NpgsqlConnection connection, string condition, string? argument, CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand(
+        var roles = await connection.RowsAsync(
             "SELECT rolname::text, rolpassword, NOT rolcanlogin OR rolconnlimit = 0 OR COALESCE(rolvaliduntil < pg_catalog.now(), false) "
             + $"FROM pg_catalog.pg_authid WHERE {condition}",
-            connection);
-        if (argument is not null)
-        {
-            command.Parameters.Add(new NpgsqlParameter<string> { TypedValue = argument });
-        }
-
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-        return await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
-            ? new Role(reader.GetString(0), reader.IsDBNull(1) ? null : reader.GetString(1), reader.GetBoolean(2))
-            : null;
-    }
-
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancellationToken)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+            row => new Role(row.GetString(0), row.GetValue(1) as string, row.GetBoolean(2)),
+            cancellationToken,
+            argument is null ? [] : [argument]).ConfigureAwait(false);
+        return roles.FirstOrDefault();
     }
 
     private sealed record Role(string Name, string? Verifier, bool IsShutOut);

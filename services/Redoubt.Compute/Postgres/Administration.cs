@@ -157,9 +157,7 @@ internal sealed class Administration(
     }
 
     /// <summary>What can go wrong with a server, a socket or a file, and be right later.</summary>
-    internal static bool IsFailure(Exception e) =>
-        e is NpgsqlException or IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException or LockedOutException
-            or PostgresException or Pages.PageUnavailableException or ConfigurationException;
+    internal static bool IsFailure(Exception e) => AgentLogin.IsFailure(e) || e is UnauthorizedAccessException or ConfigurationException;
 
     /// <summary>Makes the postmaster read its files, and waits until it has: whoever connects from now on finds them in force.</summary>
     /// <remarks>The postmaster tells its children to read the files after it has begun to read them itself, and takes no connection before it is done.</remarks>

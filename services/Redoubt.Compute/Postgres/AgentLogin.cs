@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Npgsql;
 
 namespace Redoubt.Compute.Postgres;
@@ -24,6 +25,10 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
 
     /// <summary>The database that it logged in to.</summary>
     public string Database => _database;
+
+    /// <summary>Whether an exception of a login or a statement means that PostgreSQL cannot be asked now.</summary>
+    public static bool IsFailure(Exception e) => e is NpgsqlException or IOException or SocketException or TimeoutException
+        or LockedOutException or PostgresException or Pages.PageUnavailableException;
 
     /// <summary>Logs in.</summary>
     /// <exception cref="LockedOutException">Nobody is let in.</exception>

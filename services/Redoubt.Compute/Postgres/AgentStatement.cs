@@ -1,5 +1,4 @@
-using System.Net.Sockets;
-using Npgsql;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -22,11 +21,9 @@ internal sealed class AgentStatement(string sql, AgentLogin login, ILogger logge
         try
         {
             await using var connection = await Task.Run(() => login.OpenAsync(cancellationToken), CancellationToken.None).ConfigureAwait(false);
-            await using var command = new NpgsqlCommand(sql, connection);
-            await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+            await connection.ExecuteAsync(sql, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException or SocketException or LockedOutException or OperationCanceledException or PostgresException
-            or Pages.PageUnavailableException)
+        catch (Exception e) when (AgentLogin.IsFailure(e) || e is OperationCanceledException)
         {
             logger.StatementFailed(sql, e.Message);
         }

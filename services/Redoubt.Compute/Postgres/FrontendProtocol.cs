@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net.Sockets;
 using Redoubt.Postgres.Wire;
 
@@ -6,6 +7,8 @@ namespace Redoubt.Compute.Postgres;
 /// <summary>The socket and the errors of the agent's sessions that Npgsql cannot run.</summary>
 internal static class FrontendProtocol
 {
+    private const int MaxMessageBytes = 1 << 20;
+
     /// <summary>Connects to a unix socket and logs in. A failure closes the socket.</summary>
     public static async Task<T> ConnectAsync<T>(string path, Func<NetworkStream, Task<T>> logIn, CancellationToken cancellation)
     {
@@ -20,6 +23,23 @@ internal static class FrontendProtocol
             socket.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Reads the next message.</summary>
+    /// <exception cref="IOException">The connection has ended, or the message is longer than 1 MiB.</exception>
+    public static async Task<(char Type, byte[] Body)> ReadAsync(Stream input, CancellationToken cancellation)
+    {
+        byte[] header = new byte[Message.HeaderLength];
+        await input.ReadExactlyAsync(header, cancellation).ConfigureAwait(false);
+        int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - sizeof(int);
+        if (length is < 0 or > MaxMessageBytes)
+        {
+            throw new IOException("a message of PostgreSQL is too long");
+        }
+
+        byte[] body = new byte[length];
+        await input.ReadExactlyAsync(body, cancellation).ConfigureAwait(false);
+        return ((char)header[0], body);
     }
 
     /// <summary>The body of an ErrorResponse as Npgsql would throw it.</summary>

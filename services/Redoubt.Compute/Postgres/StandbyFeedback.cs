@@ -1,6 +1,5 @@
-using System.Buffers.Binary;
-using System.Globalization;
 using System.Net.Sockets;
+using Redoubt.Control.Values;
 using Redoubt.Postgres.Wire;
 using static Redoubt.Compute.Postgres.FrontendProtocol;
 using static Redoubt.Postgres.Wire.FrontendMessages;
@@ -17,8 +16,6 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="role">A superuser.</param>
 internal sealed class StandbyFeedback(string socket, Func<string> role) : IDisposable
 {
-    private const int MostMessage = 1 << 20;
-    private static readonly DateTime PostgresEpoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
     private NetworkStream? _stream;
 
     /// <summary>True while PostgreSQL keeps rows for replicas.</summary>
@@ -44,8 +41,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
                 .ConfigureAwait(false);
 
             // Hot Standby feedback message: time, xmin and its epoch, catalog_xmin and its epoch.
-            long now = (DateTime.UtcNow - PostgresEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-            byte[] message = new MessageBuilder('d').Byte('h').Int64(now)
+            byte[] message = new MessageBuilder('d').Byte('h').Int64(PostgresClock.Now)
                 .Int32((int)xmin).Int32((int)(xmin >> 32)).Int32(0).Int32(0).ToArray();
             await _stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }
@@ -81,17 +77,13 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
     {
         while (true)
         {
-            var header = new byte[5];
-            await stream.ReadExactlyAsync(header, cancellationToken).ConfigureAwait(false);
-            int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4;
-            var body = length is >= 0 and <= MostMessage ? new byte[length] : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"a message of {length} bytes is not valid"));
-            await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
-            if (header[0] == 'E')
+            var (type, body) = await ReadAsync(stream, cancellationToken).ConfigureAwait(false);
+            if (type == 'E')
             {
                 throw new PostgresException(ErrorResponse.Field(body, 'M') ?? "PostgreSQL refuses");
             }
 
-            if (header[0] == kind)
+            if (type == kind)
             {
                 return body;
             }

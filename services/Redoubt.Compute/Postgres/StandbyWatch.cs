@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Control.Postgres;
 using Redoubt.Processes;
@@ -53,8 +52,7 @@ internal sealed class StandbyWatch(ServerFiles files, ServerSettings settings, A
             return row.GetInt64(0) < SynchronousStandbys.Needed(names)
                 && (row.GetBoolean(1) || !WaitForNone.Contains(level, StringComparer.OrdinalIgnoreCase));
         }
-        catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException or SocketException or LockedOutException
-            or PostgresException or Pages.PageUnavailableException or OperationCanceledException)
+        catch (Exception e) when (AgentLogin.IsFailure(e) || e is OperationCanceledException)
         {
             return status.StandbyProblem.Length > 0; // waiting commits may have taken every connection
         }

@@ -1,7 +1,7 @@
-using Npgsql;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Values;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Sleep;
 
@@ -39,14 +39,9 @@ internal static class ScheduledJobs
         }
 
         await using var connection = await login.OpenInAsync(cronDatabase, cancellation).ConfigureAwait(false);
-        bool hasJob = await IsTrueAsync(HasCronTable).ConfigureAwait(false)
-            && await IsTrueAsync("SELECT EXISTS (SELECT FROM cron.job WHERE active)").ConfigureAwait(false);
+        bool hasJob = await connection.ScalarAsync<bool>(HasCronTable, cancellation).ConfigureAwait(false)
+            && await connection.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM cron.job WHERE active)", cancellation)
+                .ConfigureAwait(false);
         return hasJob ? "pg_cron has an active job" : null;
-
-        async Task<bool> IsTrueAsync(string query)
-        {
-            await using var command = new NpgsqlCommand(query, connection);
-            return await command.ExecuteScalarAsync(cancellation).ConfigureAwait(false) is true;
-        }
     }
 }

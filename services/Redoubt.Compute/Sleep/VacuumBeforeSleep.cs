@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Values;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Sleep;
@@ -122,8 +123,7 @@ internal sealed class VacuumBeforeSleep(PgVersion version, ILogger logger)
         {
             try
             {
-                await using var command = new NpgsqlCommand(statement, connection);
-                await command.ExecuteNonQueryAsync(cancellation).ConfigureAwait(false);
+                await connection.ExecuteAsync(statement, cancellation).ConfigureAwait(false);
             }
             catch (Npgsql.PostgresException e) when (e.InvariantSeverity == "ERROR")
             {

@@ -59,7 +59,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
             await using (var connection = await _server.OpenAsync("template1", cancellation))
             {
                 const string All = "SELECT oid::text, datname::text FROM pg_database WHERE datname <> 'template0'";
-                Databases = (await CollationCheck.QueryAsync(connection, All, null, cancellation))
+                Databases = (await connection.TableAsync(All, cancellation))
                     .ToDictionary(row => Oid(row[0]), row => row[1]);
                 _lostOrigins = [.. shared.Origins.Except(await connection.TextsAsync(SharedCatalogs.ForeignOrigins, cancellation))];
                 _hasOtherUnicode = (await connection.TextsAsync("SELECT unicode_version()", cancellation))[0] != shared.UnicodeVersion;
@@ -192,14 +192,14 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
     private static async Task<IEnumerable<(string Index, string Name)>> RefreshCollationsAsync(
         NpgsqlConnection connection, CancellationToken cancellation)
     {
-        var changed = await CollationCheck.QueryAsync(connection, CollationCheck.ChangedCollations, null, cancellation);
+        var changed = await connection.TableAsync(CollationCheck.ChangedCollations, cancellation);
         if (changed.Count == 0)
         {
             return [];
         }
 
         var sorted =
-            await CollationCheck.QueryAsync(connection, SortedByChanged, string.Join(' ', changed.Select(row => row[0])), cancellation);
+            await connection.TableAsync(SortedByChanged, cancellation, string.Join(' ', changed.Select(row => row[0])));
         foreach (string[] row in changed)
         {
             string refresh =

@@ -1,6 +1,5 @@
 using System.Text;
 using Npgsql;
-using Redoubt.Compute.Collations;
 using Redoubt.Compute.Postgres;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Postgres;
@@ -61,7 +60,7 @@ internal static class ComparisonRepair
 
         async Task<List<string>> ChangedAsync()
         {
-            var now = await CollationCheck.QueryAsync(upgraded, $"SELECT name, operators FROM ({Comparisons.Uses}) u", null, cancellation);
+            var now = await upgraded.TableAsync($"SELECT name, operators FROM ({Comparisons.Uses}) u", cancellation);
             return [.. Comparisons.Changed(old.Select(row => (row[0], row[1])), now.Select(row => (row[0], row[1])))];
         }
     }

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Net.Sockets;
 using Npgsql;
-using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
@@ -54,8 +52,7 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
 
                 await (names is [var name] ? AnalyzeAsync(name, record.NextOid, stop) : Task.CompletedTask);
             }
-            catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException or SocketException or LockedOutException
-                or Postgres.PostgresException or PageUnavailableException)
+            catch (Exception e) when (AgentLogin.IsFailure(e))
             {
                 stop.ThrowIfCancellationRequested();
                 logger.NotAnalyzed(e.Message);
