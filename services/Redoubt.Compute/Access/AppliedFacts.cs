@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Compute.Records;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Access;
@@ -23,7 +24,7 @@ internal sealed class AppliedFacts
     /// <summary>Reads them from the small files of a volume. There are none without a record.</summary>
     /// <exception cref="InvalidOperationException">The record is damaged, or of a newer release.</exception>
     public static AppliedFacts Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
-        new(AccessJson.Find(files, Path, AccessJson.Default.Record)?.Applied ?? []);
+        new(KeptRecord.Find(files, Path, AccessJson.Default.Record, record => record.Format == AccessJson.Format)?.Applied ?? []);
 
     /// <summary>Null if it was never applied.</summary>
     public string? ValueOf(Fact fact) => _values.GetValueOrDefault(fact);
@@ -45,7 +46,7 @@ internal sealed class AppliedFacts
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(
         new Record(AccessJson.Format, [.. _values.Select(pair => new Entry(pair.Key, pair.Value))]), AccessJson.Default.Record);
 
-    internal sealed record Record(int Format, IReadOnlyList<Entry> Applied) : IAccessRecord;
+    internal sealed record Record(int Format, IReadOnlyList<Entry> Applied);
 
     internal sealed record Entry(Fact Fact, string Value);
 }

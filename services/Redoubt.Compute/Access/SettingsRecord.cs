@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Compute.Records;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Access;
@@ -6,15 +7,15 @@ namespace Redoubt.Compute.Access;
 /// <summary>A volume's record of the last settings that its primary accepted whole. It is a <see cref="KeptFile"/> with JSON.</summary>
 /// <param name="Volume">Copies inherit the record. It holds only for this volume, because a copy may have stricter rules.</param>
 /// <param name="Running">A parameters file with what was in force: without the changes that wait for a restart.</param>
-internal sealed record SettingsRecord(string Volume, string Parameters, string Hba, string Running) : IAccessRecord
+internal sealed record SettingsRecord(string Volume, string Parameters, string Hba, string Running)
 {
     public const string Path = KeptFile.Statistics + ".settings";
 
     public int Format { get; init; } = AccessJson.Format;
 
-    /// <inheritdoc cref="AccessJson.Find"/>
+    /// <inheritdoc cref="KeptRecord.Find"/>
     public static SettingsRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
-        AccessJson.Find(files, Path, AccessJson.Default.SettingsRecord);
+        KeptRecord.Find(files, Path, AccessJson.Default.SettingsRecord, record => record.Format == AccessJson.Format);
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, AccessJson.Default.SettingsRecord);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Redoubt.Compute.Records;
 using Redoubt.Control.Postgres;
 using Redoubt.Wal;
 
@@ -23,7 +24,6 @@ internal static class ArchitectureRecord
         {
             [""] => null,
             [Format, (CpuArchitecture.Amd64 or CpuArchitecture.Arm64) and var architecture, ""] => architecture,
-            _ => throw new InvalidOperationException(
-                $"The volume's {Path} has a format that this release does not know; use the release that wrote it."),
+            _ => throw KeptRecord.Unknown(Path),
         };
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Redoubt.Compute.Records;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Copies;
@@ -26,7 +27,7 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
         {
             [] => new HoldRecord([]),
             [Format, .. var lines] => new HoldRecord([.. lines.Select(Parse)]),
-            _ => throw Unreadable(),
+            _ => throw KeptRecord.Unknown(Path),
         };
     }
 
@@ -53,10 +54,7 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
         && ulong.TryParse(first, CultureInfo.InvariantCulture, out var from)
         && ulong.TryParse(end, CultureInfo.InvariantCulture, out var to)
             ? new Hold(id, from, to)
-            : throw Unreadable();
-
-    private static InvalidOperationException Unreadable() =>
-        new($"The volume's {Path} has a format that this release does not know; use the release that wrote it.");
+            : throw KeptRecord.Unknown(Path);
 
     /// <summary>One copy's hold.</summary>
     /// <param name="First">The first full transaction id that it could use.</param>

@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Records;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Copies;
@@ -48,8 +49,7 @@ internal static class IsolationRecord
         {
             [] => null,
             [Format, var copy] when Guid.TryParse(copy, out var id) => id,
-            _ => throw new InvalidOperationException(
-                $"The volume's {Path} has a format that this release does not know; use the release that wrote it."),
+            _ => throw KeptRecord.Unknown(Path),
         };
     }
 }

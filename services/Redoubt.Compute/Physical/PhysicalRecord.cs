@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Compute.Records;
 using Redoubt.Wal;
 using static Redoubt.Orchestration.Imports.PhysicalImport;
 
@@ -26,22 +27,9 @@ internal sealed partial record PhysicalRecord(int Format, string Volume, Stage S
     /// <summary>What the user must know after the cutover.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    /// <summary>Reads it from the small files of a volume; null when there is none.</summary>
-    /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
-    public static PhysicalRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
-    {
-        const string Unknown = $"The volume's {Path} has a format that this release does not know; use the release that wrote it.";
-        try
-        {
-            return files.FirstOrDefault(file => file.Path == Path).Contents is not { IsEmpty: false } contents ? null
-                : JsonSerializer.Deserialize(contents.Span, Json.Default.PhysicalRecord) is { Format: CurrentFormat } record ? record
-                : throw new InvalidOperationException(Unknown);
-        }
-        catch (JsonException e)
-        {
-            throw new InvalidOperationException(Unknown, e);
-        }
-    }
+    /// <inheritdoc cref="KeptRecord.Find"/>
+    public static PhysicalRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
+        KeptRecord.Find(files, Path, Json.Default.PhysicalRecord, record => record.Format == CurrentFormat);
 
     /// <summary>The file's contents.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json.Default.PhysicalRecord);

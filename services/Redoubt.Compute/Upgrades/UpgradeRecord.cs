@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Compute.Records;
 using Redoubt.Control.Upgrades;
 using Redoubt.Wal;
 
@@ -24,23 +25,9 @@ internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
     /// <summary>Tables from this OID on were created after the upgrade.</summary>
     public uint NextOid { get; init; }
 
-    /// <summary>Reads it from the small files of a volume; null when there is none.</summary>
-    /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
-    public static UpgradeRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
-    {
-        const string Unknown = $"The volume's {Path} has a format that this release does not know; use the release that wrote it.";
-        try
-        {
-            return files.FirstOrDefault(file => file.Path == Path).Contents is not { IsEmpty: false } contents ? null
-                : JsonSerializer.Deserialize(contents.Span, UpgradeJson.Default.UpgradeRecord)
-                    is { Format: CurrentFormat } record ? record
-                : throw new InvalidOperationException(Unknown);
-        }
-        catch (JsonException e)
-        {
-            throw new InvalidOperationException(Unknown, e);
-        }
-    }
+    /// <inheritdoc cref="KeptRecord.Find"/>
+    public static UpgradeRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
+        KeptRecord.Find(files, Path, UpgradeJson.Default.UpgradeRecord, record => record.Format == CurrentFormat);
 
     /// <summary>The file's contents.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, UpgradeJson.Default.UpgradeRecord);
