@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Microsoft.AspNetCore.Connections;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Prometheus;
@@ -84,16 +83,11 @@ const int SigUrg = 23;
 using var prepare = PosixSignalRegistration.Create((PosixSignal)SigUrg, _ => status.Agent?.PrepareAsync());
 var metrics = new AgentMetrics(status, options.DataDir);
 
-// Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.
-var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-builder.WebHost.UseKestrelCore();
-builder.Services.AddRoutingCore();
-builder.Logging.AddEventLines(options.JsonLogs);
+var builder = StatusServer.CreateBuilder(options.HttpListen, options.JsonLogs);
 
 // What PostgreSQL says is chosen by its own parameters.
 const string Server = "PostgreSQL";
 builder.Logging.AddFilter(Server, LogLevel.Trace);
-builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
 if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
 {
     builder.Configuration.AddOpenTelemetryVariables();
@@ -102,8 +96,6 @@ if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP
         .WithTracing(t => t.AddSource(Tracing.SourceName).AddOtlpExporter());
 }
 
-builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
-builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, options.HttpListen));
 await using var app = builder.Build();
 app.MapMetrics("/metrics", metrics.Registry);
 app.MapStatus(options.Name, status, metrics);
@@ -118,11 +110,11 @@ if (options.Tls is { } identity)
 
 try
 {
-    await app.StartAsync();
+    await StatusServer.StartAsync(app, $"{Variables.HttpListen}={options.HttpListen}");
 }
 catch (IOException e)
 {
-    ClosingWords.Say("redoubt-compute", $"Cannot listen on REDOUBT_HTTP_LISTEN={options.HttpListen}: {e.Message}");
+    ClosingWords.Say("redoubt-compute", e.Message);
     return 1;
 }
 

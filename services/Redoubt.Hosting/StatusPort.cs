@@ -14,9 +14,7 @@ public static class StatusPort
     private const int MaxBodyBytes = 4 << 10;
 
     /// <summary>Listens with limits. When all places are taken, the connection that has been there longest gives way.</summary>
-    public static void Configure(KestrelServerOptions kestrel, IPEndPoint at) => Configure(kestrel, at, MaxConnections);
-
-    internal static void Configure(KestrelServerOptions kestrel, IPEndPoint at, int maxConnections)
+    public static void Configure(KestrelServerOptions kestrel, IPEndPoint at, int maxConnections = MaxConnections)
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;

@@ -13,10 +13,22 @@ namespace Redoubt.Hosting;
 public static class StatusServer
 {
     /// <summary>A host with logging and routing, and no routes yet.</summary>
-    public static WebApplication Create(IPEndPoint at, bool jsonLogs) => Create(at, jsonLogs, StatusPort.MaxConnections);
+    public static WebApplicationBuilder CreateBuilder(IPEndPoint at, bool jsonLogs, int maxConnections = StatusPort.MaxConnections)
+    {
+        // The usual builders read appsettings.json, and watch the working directory with all below it.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at, maxConnections));
+        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
+
+        // The host would log a port in use with its stack trace.
+        builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        return builder;
+    }
 
     /// <summary>Begins to listen.</summary>
-    /// <param name="app">From <see cref="Create"/>.</param>
     /// <param name="setting">The variable and its value, for the error.</param>
     /// <exception cref="IOException">The port cannot be had.</exception>
     public static async Task StartAsync(WebApplication app, string setting)
@@ -29,19 +41,5 @@ public static class StatusServer
         {
             throw new IOException($"Cannot listen on {setting}: {e.GetBaseException().Message}", e);
         }
-    }
-
-    internal static WebApplication Create(IPEndPoint at, bool jsonLogs, int maxConnections)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at, maxConnections));
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
-
-        // The host would log a port in use with its stack trace.
-        builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        return builder.Build();
     }
 }

@@ -39,21 +39,10 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
         Preload.AllowSpaces(start.Environment);
         start.Environment.Remove("LC_ALL");
         start.Environment["LC_MESSAGES"] = "C";
-        var done = new TaskCompletionSource<(int, string, string)>(TaskCreationOptions.RunContinuationsAsynchronously);
+
         // The child dies with the thread that started it: one of its own, that waits for it.
-        new Thread(() =>
-        {
-            try
-            {
-                done.SetResult(Run(start, input, cancellationToken));
-            }
-            catch (Exception e)
-            {
-                done.SetException(e);
-            }
-        })
-        { Name = program, IsBackground = true }.Start();
-        var result = await done.Task.ConfigureAwait(false);
+        var result = await Task.Factory.StartNew(
+            () => Run(start, input, cancellationToken), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return result;
     }
