@@ -7,13 +7,10 @@ namespace Redoubt.Processes;
 /// <summary>Files as .NET has no cheap or no way to make and read them: sparse, as pipes, for another account.</summary>
 public static partial class NativeFile
 {
-    private const int SeekToData = 3;
     private const int SeekToHole = 4;
-    private const int NoSuchOffset = 6; // ENXIO
     private const int NoSuchFile = 2, NotAFolder = 20; // ENOENT, ENOTDIR
     private const int KeepSize = 1;
     private const int Punch = 2;
-    private const uint WriteAndWait = 7; // SYNC_FILE_RANGE_WRITE_AND_WAIT
     private const int WorkingDirectory = -100; // AT_FDCWD
     private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
     private const uint InodeAndBirth = 0x900; // STATX_INO | STATX_BTIME
@@ -75,13 +72,6 @@ public static partial class NativeFile
         }
     }
 
-    /// <summary>Offset of the first data at or after an offset (<c>SEEK_DATA</c>); null when there is only a hole up to the end.</summary>
-    public static long? SeekData(SafeFileHandle file, long offset)
-    {
-        long at = Seek(file, offset, SeekToData);
-        return at >= 0 ? at : Marshal.GetLastPInvokeError() == NoSuchOffset ? null : throw new IOException($"cannot search a sparse file for holes: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
-    }
-
     /// <summary>Offset of the first hole at or after an offset before the end (<c>SEEK_HOLE</c>); the end of the file is one.</summary>
     public static long SeekHole(SafeFileHandle file, long offset) => Seek(file, offset, SeekToHole);
 
@@ -89,7 +79,7 @@ public static partial class NativeFile
     public static bool PunchHole(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, KeepSize | Punch, offset, length) == 0;
 
     /// <summary>Writes the dirty pages of a range to the disk and waits for them. It makes nothing durable.</summary>
-    public static void WriteBack(SafeFileHandle file, long offset, long length) => _ = SyncFileRange(file, offset, length, WriteAndWait);
+    public static void WriteBack(SafeFileHandle file, long offset, long length) => _ = NativeIo.SyncFileRange(file, offset, length, 7 /* SYNC_FILE_RANGE_WRITE_AND_WAIT */);
 
     /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
     public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;
@@ -179,9 +169,6 @@ public static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "fallocate64", SetLastError = true)]
     private static partial int FAllocateHandle(SafeFileHandle file, int mode, long offset, long length);
-
-    [LibraryImport("libc", EntryPoint = "sync_file_range")]
-    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "lseek64", SetLastError = true)]
     private static partial long Seek(SafeFileHandle file, long offset, int whence);

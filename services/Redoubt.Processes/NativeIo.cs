@@ -85,5 +85,5 @@ public static partial class NativeIo
     private static partial int GetThreadId();
 
     [LibraryImport("libc", EntryPoint = "sync_file_range")]
-    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
+    internal static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -70,7 +71,7 @@ internal sealed class ReadSpread
         }
 
         // Without the database, so that a branch or a copied database has the same holders.
-        ulong range = Mix(((ulong)key.Rel.RelNumber << 32) | ((ulong)(key.Block / RangeBlocks) << 4) | (byte)key.Fork);
+        ulong range = SplitMix.Step(((ulong)key.Rel.RelNumber << 32) | ((ulong)(key.Block / RangeBlocks) << 4) | (byte)key.Fork);
         int ticket = (int)(range % Whole), shard = Partitions.Shards[0].Holds(key) ? 0 : 1;
         if (ticket < _amongAll)
         {
@@ -116,7 +117,7 @@ internal sealed class ReadSpread
         for (ulong most = 0; copies != 0; copies &= copies - 1)
         {
             int copy = BitOperations.TrailingZeroCount(copies);
-            ulong weight = Mix(range + (ulong)copy);
+            ulong weight = SplitMix.Step(range + (ulong)copy);
             if (weight >= most)
             {
                 most = weight;
@@ -125,15 +126,6 @@ internal sealed class ReadSpread
         }
 
         return heaviest;
-    }
-
-    /// <summary>SplitMix64.</summary>
-    private static ulong Mix(ulong x)
-    {
-        x += 0x9E3779B97F4A7C15;
-        x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9;
-        x = (x ^ (x >> 27)) * 0x94D049BB133111EB;
-        return x ^ (x >> 31);
     }
 
     private void NoteHolders(ReadOnlySpan<ReadTarget> copies)

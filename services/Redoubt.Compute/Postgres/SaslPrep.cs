@@ -1,33 +1,22 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>SASLprep (RFC 4013) as PostgreSQL applies it to passwords (common/saslprep.c), all but the normalization, which PostgreSQL itself is asked for.</summary>
 public static class SaslPrep
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>What is to be normalized (NFKC); null when the password counts as it is: plain ASCII, no valid UTF-8, or nothing that SASLprep allows.</summary>
     /// <remarks>As in PostgreSQL, what must not occur is looked for before the normalization.</remarks>
     public static string? Map(ReadOnlySpan<byte> password)
     {
-        if (Ascii.IsValid(password))
-        {
-            return null;
-        }
-
-        string text;
-        try
-        {
-            text = Strict.GetString(password);
-        }
-        catch (DecoderFallbackException)
+        if (Ascii.IsValid(password) || !Utf8.IsValid(password))
         {
             return null;
         }
 
         var mapped = new List<Rune>();
-        foreach (var rune in text.EnumerateRunes())
+        foreach (var rune in Encoding.UTF8.GetString(password).EnumerateRunes())
         {
             if (IsIn(SaslPrepTables.Spaces, rune))
             {

@@ -8,7 +8,7 @@ internal readonly record struct TailEntry(LogEntryKind Kind, Lsn PrevEnd, Lsn St
 {
     /// <summary>When the transaction committed that it ends; null: it commits none.</summary>
     public DateTimeOffset? CommittedAt =>
-        Kind == LogEntryKind.WalRecord && new WalRecord(Start, End, Body).CommitTime is { } time ? PostgresTime.Of(time) : null;
+        Kind == LogEntryKind.WalRecord && new WalRecord(Start, End, Body).CommitTime is { } time ? TransactionTime.ToMoment(time) : null;
 
     /// <summary>True when it goes on with a record whose first bytes came before.</summary>
     public bool ContinuesRecord => Kind.IsPart() && PrevEnd > Start;

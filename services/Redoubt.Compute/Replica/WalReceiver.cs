@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using Redoubt.Control.Values;
 using Redoubt.Postgres.Wire;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Wal;
@@ -83,7 +84,7 @@ internal sealed class WalReceiver(StreamChannel channel)
     {
         BinaryPrimitives.WriteUInt64BigEndian(_out.AsSpan(6), start.Value);
         BinaryPrimitives.WriteUInt64BigEndian(_out.AsSpan(14), end.Value);
-        BinaryPrimitives.WriteInt64BigEndian(_out.AsSpan(22), PostgresTime.Now);
+        BinaryPrimitives.WriteInt64BigEndian(_out.AsSpan(22), PostgresClock.Now);
         bytes.CopyTo(_out.AsSpan(LogHeaderLength));
         SendCopyData('w', LogHeaderLength + bytes.Length);
     }
@@ -92,7 +93,7 @@ internal sealed class WalReceiver(StreamChannel channel)
     public void Ask(Lsn end)
     {
         BinaryPrimitives.WriteUInt64BigEndian(_out.AsSpan(6), end.Value);
-        BinaryPrimitives.WriteInt64BigEndian(_out.AsSpan(14), PostgresTime.Now);
+        BinaryPrimitives.WriteInt64BigEndian(_out.AsSpan(14), PostgresClock.Now);
         _out[22] = 1;
         SendCopyData('k', 23);
     }

@@ -197,7 +197,7 @@ internal sealed partial class WalSenderSession(
             if (body.Length >= 34 && body[0] == 'r')
             {
                 long saidAt = BinaryPrimitives.ReadInt64BigEndian(body[25..]);
-                progress.Replayed(new Lsn(BinaryPrimitives.ReadUInt64BigEndian(body[17..])), PostgresTime.Of(saidAt));
+                progress.Replayed(new Lsn(BinaryPrimitives.ReadUInt64BigEndian(body[17..])), TransactionTime.ToMoment(saidAt));
             }
             else if (body.Length >= 25 && body[0] == 'h')
             {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Grpc.Core;
 using Npgsql;
 using Redoubt.Control.History;
+using Redoubt.Control.Values;
 using Redoubt.History.Servers;
 using Redoubt.Protocol;
 
@@ -24,7 +25,8 @@ internal static class HistoryProgram
         }
         catch (JsonException e)
         {
-            notes.WriteLine(OneLine($"The request cannot be read ({e.Message.TrimEnd('.')}); use a client of the cluster's release."));
+            notes.WriteLine(
+                UserText.Escape($"The request cannot be read ({e.Message.TrimEnd('.')}); use a client of the cluster's release."));
             return null;
         }
     }
@@ -49,7 +51,7 @@ internal static class HistoryProgram
                 HistoryException refusal => await Rehearsals.AdviseAsync(refusal, host, cancellation),
                 _ => Sentence(e, request),
             };
-            terminal.Notes.WriteLine(OneLine(sentence));
+            terminal.Notes.WriteLine(UserText.Escape(sentence));
             return Failed;
         }
     }
@@ -88,8 +90,4 @@ internal static class HistoryProgram
         IOException or UnauthorizedAccessException => $"{error.Message.TrimEnd('.')}.",
         _ => $"The command has failed unexpectedly ({error.GetType().Name}: {error.Message.TrimEnd('.')}); please report it.",
     };
-
-    /// <summary>A message may quote a user's name or value.</summary>
-    private static string OneLine(string text) =>
-        string.Concat(text.Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()));
 }

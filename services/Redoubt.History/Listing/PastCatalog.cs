@@ -1,5 +1,6 @@
 using Redoubt.Control.Values;
 using Redoubt.Wal;
+using static Redoubt.Processes.SplitMix;
 
 namespace Redoubt.History.Listing;
 
@@ -60,12 +61,4 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
     /// <summary>Whether a table has a name. Without a schema, it may be in any.</summary>
     public bool IsNamed(PastTable table, (string? Schema, string Name) name) => SqlNames.Decode(table.Row.Name, Encoding) == name.Name
         && (name.Schema is null || (table.Schema is { } schema && SqlNames.Decode(schema.Name, Encoding) == name.Schema));
-
-    /// <summary>The finalizer of SplitMix64.</summary>
-    private static ulong Mix(ulong x)
-    {
-        x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9;
-        x = (x ^ (x >> 27)) * 0x94D049BB133111EB;
-        return x ^ (x >> 31);
-    }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Redoubt.Load.Samples;
+using static Redoubt.Processes.SplitMix;
 
 namespace Redoubt.Load.Files;
 
@@ -63,14 +64,6 @@ public sealed record LoadHeader(
         return new LoadHeader(
             first.HasSeconds, primary is not null, first.HasSeconds ? (byte)first.Progress : (byte)0, minutes.Min(m => m.Number),
             minutes.Max(m => m.Number), primary?.Run.RetentionMinutes ?? 0, first.HasSeconds ? first.Run.Id : 0, digest);
-    }
-
-    /// <summary>The finalizer of SplitMix64.</summary>
-    private static ulong Mix(ulong x)
-    {
-        x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9;
-        x = (x ^ (x >> 27)) * 0x94D049BB133111EB;
-        return x ^ (x >> 31);
     }
 
     private static uint Number(ReadOnlySpan<byte> file, int at) => BinaryPrimitives.ReadUInt32LittleEndian(file[at..]);

@@ -120,10 +120,7 @@ public sealed class TlsCredentials
 
     /// <summary>A gateway's handshake with an agent of its cluster or of a branch, also after a major upgrade.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAgentAsync(SslStream stream, CancellationToken cancellation) =>
-        AuthenticateAgentByNameAsync(stream, _ => this, cancellation);
-
-    /// <summary>The same with the credentials for the agent's server name, which is its gateway volume.</summary>
+    /// <param name="select">Gives the credentials for the agent's server name, which is its gateway volume.</param>
     internal static Task AuthenticateAgentByNameAsync(SslStream stream, Func<string, TlsCredentials> select, CancellationToken cancellation)
     {
         string? why = null;
@@ -135,7 +132,7 @@ public sealed class TlsCredentials
             own.ForServer(w => why = w, peer => IsSame(peer.GatewayVolume ?? peer.Root, own.Identity.Root));
     }
 
-    /// <summary>The agent's side of <see cref="AuthenticateAgentAsync"/>.</summary>
+    /// <summary>The agent's side of <see cref="AuthenticateAgentByNameAsync"/>.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
     public Task AuthenticateGatewayAsync(SslStream stream, CancellationToken cancellation) =>
         AuthenticateAsClientAsync(stream, null, Identity.GatewayVolume ?? Identity.Root, cancellation);

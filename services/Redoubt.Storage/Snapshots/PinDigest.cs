@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Snapshots;
@@ -81,12 +82,5 @@ internal sealed class PinDigest
         return hash;
     }
 
-    /// <summary>SplitMix64's step.</summary>
-    private static ulong Mix(ulong hash, ulong value)
-    {
-        ulong mixed = (hash ^ value) + 0x9E3779B97F4A7C15;
-        mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
-        mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
-        return mixed ^ (mixed >> 31);
-    }
+    private static ulong Mix(ulong hash, ulong value) => SplitMix.Step(hash ^ value);
 }

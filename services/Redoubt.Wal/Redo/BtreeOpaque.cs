@@ -10,7 +10,6 @@ internal static class BtreeOpaque
     public const int Deleted = 1 << 2;
     public const int Meta = 1 << 3;
     public const int HalfDead = 1 << 4;
-    public const int SplitEnd = 1 << 5;
     public const int HasGarbage = 1 << 6;
     public const int IncompleteSplit = 1 << 7;
     public const int HasFullXid = 1 << 8;

@@ -33,9 +33,6 @@ internal static partial class BufPage
     /// <summary><c>PD_HAS_FREE_LINES</c>.</summary>
     public const ushort HasFreeLines = 0x0001;
 
-    /// <summary><c>PD_PAGE_FULL</c>.</summary>
-    public const ushort PageFull = 0x0002;
-
     /// <summary><c>PD_ALL_VISIBLE</c>.</summary>
     public const ushort AllVisible = 0x0004;
 

@@ -26,7 +26,6 @@ internal static class HeapRecord
     public const byte Visible = 0x40;
     public const byte MultiInsert = 0x50;
     public const byte LockUpdated = 0x60;
-    public const byte NewCid = 0x70;
 
     public const byte InsertAllVisibleCleared = 1 << 0;
     public const byte InsertAllFrozenSet = 1 << 5;
@@ -41,7 +40,6 @@ internal static class HeapRecord
 
     // xl_heap_prune.flags
     public const byte PruneCleanupLock = 1 << 2;
-    public const byte PruneHasConflictHorizon = 1 << 3;
     public const byte PruneHasFreezePlans = 1 << 4;
     public const byte PruneHasRedirections = 1 << 5;
     public const byte PruneHasDeadItems = 1 << 6;

@@ -27,7 +27,6 @@ internal readonly record struct ItemId(uint Raw)
 
     public bool IsUnused => Flags == Unused;
     public bool IsNormal => Flags == Normal;
-    public bool IsRedirected => Flags == Redirect;
     public bool IsDead => Flags == Dead;
     public bool HasStorage => Length != 0;
 
