@@ -6,8 +6,8 @@ namespace Redoubt;
 /// A failure that ends a command, on either platform. People get <see cref="Exception.Message"/>, one sentence that says what to do.
 /// Code reads <see cref="Code"/>, <see cref="Cause"/> and <see cref="Advice"/>, never the message.
 /// </summary>
-public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed)
-    : Exception(advice is null ? cause : $"{cause}; {advice}")
+public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed, Exception? inner = null)
+    : Exception(advice is null ? cause : $"{cause}; {advice}", inner)
 {
     /// <summary>Exit status of a command that failed.</summary>
     public const int Failed = 1;

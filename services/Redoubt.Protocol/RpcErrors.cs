@@ -7,8 +7,10 @@ namespace Redoubt.Protocol;
 /// <summary>Failed gRPC calls in words for a status or an error message.</summary>
 public static partial class RpcErrors
 {
-    /// <summary>The reason when no process listens at the address, as during every start.</summary>
-    public const string NotListening = "it is not listening";
+    /// <summary>Whether a call has failed because no process listens at the address, as during every start.</summary>
+    public static bool IsNotListening(Exception? error) =>
+        (error as RpcException)?.Status.DebugException?.GetBaseException()
+            is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
     /// <summary>The server's own sentence, or what kept the call from reaching it, without the names of exception types.</summary>
     public static string Reason(this RpcException error)
@@ -20,7 +22,7 @@ public static partial class RpcErrors
 
         return cause.GetBaseException() switch
         {
-            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => NotListening,
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "it is not listening",
 
             // HttpClient's message for a failed connect is the socket's, with the host and port.
             SocketException socket => cause.InnerException == socket ? cause.Message : socket.Message,

@@ -65,7 +65,7 @@ internal sealed partial class ImportHost(
         }
         catch (UpgradeFailedException e)
         {
-            throw new MigrationException(e.Message, e);
+            throw new CliException(e.Message, advice: null, inner: e);
         }
         finally
         {

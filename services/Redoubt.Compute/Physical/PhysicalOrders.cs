@@ -120,7 +120,7 @@ internal sealed class PhysicalOrders(
     }
 
     /// <summary>The source as the URI names it now.</summary>
-    /// <exception cref="MigrationException">There is no URI.</exception>
+    /// <exception cref="CliException">There is no URI.</exception>
     /// <exception cref="FormatException">The file holds something else.</exception>
     public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
@@ -149,7 +149,7 @@ internal sealed class PhysicalOrders(
             bool isResumed = isStart && Check.HasBegun;
             Refusal = !isResumed && Check.Findings is [{ Blocks: true } first, ..] ? $"{first.Problem} {first.Fix}" : null;
         }
-        catch (Exception e) when (e is MigrationException or FormatException or Postgres.PostgresException)
+        catch (Exception e) when (e is CliException or FormatException or Postgres.PostgresException)
         {
             (Check, Refusal) = (null, e.Message);
             _loginFailedAt = isStart ? Stopwatch.GetTimestamp() : null;
@@ -249,7 +249,7 @@ internal sealed class PhysicalOrders(
 
     private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
 
-    private static MigrationException NoUri() => new("The source's URI is missing; provide it.");
+    private static CliException NoUri() => new("The source's URI is missing", "provide it.");
 
     /// <summary>A time stands for the last commit up to it, and the source's last one is before the cutover.</summary>
     private async Task CommitNothingAsync(AgentLogin login, CancellationToken cancellation)

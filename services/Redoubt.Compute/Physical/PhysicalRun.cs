@@ -225,7 +225,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
                 (orders.Refusal, orders.Pause) = (refusal, null);
             }
         }
-        catch (Exception e) when (e is NpgsqlException or MigrationException && prepared is null)
+        catch (Exception e) when (e is NpgsqlException or CliException && prepared is null)
         {
             (orders.Refusal, orders.Pause) = ($"The source could not be closed ({e.Message.TrimEnd('.')}); cut over again.", null);
         }
@@ -273,7 +273,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         {
             await orders.Source().DropSlotAsync(timeout.Token);
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or FormatException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
             string drop = PhysicalSource.DropSlotSql(options.Volume);
@@ -290,7 +290,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         {
             await orders.Source().DropSlotAsync(cancellation);
         }
-        catch (Exception e) when (e is MigrationException or FormatException && !orders.HasBegun)
+        catch (Exception e) when (e is CliException or FormatException && !orders.HasBegun)
         {
             // A start that could never log in has left nothing.
         }

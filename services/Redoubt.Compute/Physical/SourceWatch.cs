@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Physical;
-using Redoubt.Migration.Servers;
 
 namespace Redoubt.Compute.Physical;
 
@@ -28,7 +27,7 @@ internal sealed class SourceWatch(Func<PhysicalSource> source)
         {
             Warnings = [.. Warnings.Union(await ClosedSource.TendAsync(source(), limit.Token))];
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or FormatException or OperationCanceledException)
         {
             // A source that does not answer may be retired.
             cancellation.ThrowIfCancellationRequested();

@@ -331,7 +331,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 events.NoAnswer(e.Message);
 
                 // That a process does not listen is part of every start, and adds nothing to its being silent.
-                _silence = e is SegmentUnavailableException && !e.Message.EndsWith(RpcErrors.NotListening, StringComparison.Ordinal) ? e.Message : _silence;
+                _silence = e is SegmentUnavailableException && !RpcErrors.IsNotListening(e.InnerException) ? e.Message : _silence;
             }
         }
 

@@ -1,7 +1,7 @@
 namespace Redoubt.History.Servers;
 
-/// <summary>A command is refused or has failed. The message is one sentence for the user, which says what to do.</summary>
-internal sealed class HistoryException(string message, Exception? cause = null) : Exception(message, cause)
+/// <summary>A history command is refused or has failed. It carries what the program needs to choose further advice.</summary>
+internal sealed class HistoryException(string message, Exception? cause = null) : CliException(message, advice: null, inner: cause)
 {
     /// <summary>The history may not reach back far enough. The program adds where it begins, and what reaches further.</summary>
     public bool IsTooOld { get; init; }

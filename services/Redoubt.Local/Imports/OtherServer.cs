@@ -12,15 +12,8 @@ internal static class OtherServer
     public static async Task<int> MajorAsync(string uri, ImportDirection direction, CancellationToken cancellation)
     {
         var other = Conninfo.Parse(uri);
-        try
-        {
-            var server = new Server(direction == ImportDirection.Import ? "source" : "target", other.ToConnectionString());
-            await using var connection = await server.OpenAsync(other.Database, cancellation);
-            return connection.PostgreSqlVersion.Major;
-        }
-        catch (MigrationException e)
-        {
-            throw new CliException(e.Message);
-        }
+        var server = new Server(direction == ImportDirection.Import ? "source" : "target", other.ToConnectionString());
+        await using var connection = await server.OpenAsync(other.Database, cancellation);
+        return connection.PostgreSqlVersion.Major;
     }
 }

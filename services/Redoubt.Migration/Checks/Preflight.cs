@@ -21,7 +21,7 @@ public static class Preflight
           SELECT unnest(ARRAY[oid, reltoastrelid]) FROM tables UNION SELECT indexrelid FROM pg_index JOIN tables ON oid = indrelid)
         """;
 
-    /// <exception cref="MigrationException">A server cannot be reached, or refuses the login.</exception>
+    /// <exception cref="CliException">A server cannot be reached, or refuses the login.</exception>
     public static async Task<CheckResult> RunAsync(CheckRequest request, CancellationToken cancellation)
     {
         Task<ServerFacts> FactsAsync(Server server, bool isRedoubt) => server.InSessionAsync(

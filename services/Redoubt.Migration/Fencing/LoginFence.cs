@@ -25,7 +25,7 @@ internal static class LoginFence
 
     public static bool IsRaisedBy(Hold hold) => hold.Apply.EndsWith($"'{Library}'", StringComparison.Ordinal);
 
-    /// <exception cref="MigrationException">The server admits a client, as one might that ignores the parameter.</exception>
+    /// <exception cref="CliException">The server admits a client, as one might that ignores the parameter.</exception>
     public static async Task ProveAsync(Endpoint source, string database, CancellationToken cancellation)
     {
         try
@@ -37,7 +37,7 @@ internal static class LoginFence
             return;
         }
 
-        throw new MigrationException($"Database \"{database}\" of the source cannot be fenced, because it still admits a login; "
-            + $"remove {Parameter} from the options of the URI, and repeat the cutover.");
+        throw new CliException($"Database \"{database}\" of the source cannot be fenced, because it still admits a login",
+            $"remove {Parameter} from the options of the URI, and repeat the cutover.");
     }
 }

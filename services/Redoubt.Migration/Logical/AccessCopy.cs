@@ -23,7 +23,7 @@ internal sealed class AccessCopy(ImportRun run)
     /// <param name="databases">They have their whole schema on the target.</param>
     /// <param name="isFinal">A cutover follows, so the roles that the cluster had before are changed too.</param>
     /// <param name="fresh">A database that was just created on the target, and gets all its settings.</param>
-    /// <exception cref="MigrationException">Something cannot be carried over.</exception>
+    /// <exception cref="CliException">Something cannot be carried over.</exception>
     public async Task RunAsync(
         IReadOnlyList<DatabaseRecord> databases, bool isFinal, CancellationToken cancellation, DatabaseRecord? fresh = null)
     {

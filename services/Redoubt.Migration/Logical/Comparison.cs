@@ -37,7 +37,7 @@ internal sealed class Comparison(ImportRun run)
             result = difference is null ? Describe(await CompareAsync(aligns: false, only: null, cancellation))
                 : new ImportVerification { Differences = [$"The schema differs. {difference}"] };
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException)
+        catch (Exception e) when (e is CliException or NpgsqlException)
         {
             result = new ImportVerification { Problem = Failures.Describe(e, run.Message) };
         }
@@ -46,7 +46,7 @@ internal sealed class Comparison(ImportRun run)
         await run.SaveAsync(cancellation);
     }
 
-    /// <exception cref="MigrationException">It is not the same.</exception>
+    /// <exception cref="CliException">It is not the same.</exception>
     public async Task RequireSameSchemaAsync(CancellationToken cancellation)
     {
         foreach (var database in run.Record.Databases)
@@ -59,7 +59,7 @@ internal sealed class Comparison(ImportRun run)
 
     /// <summary>Takes up a migration that was run on both servers, and with <paramref name="waits"/> the rows of its tables.</summary>
     /// <returns>Whether there was one.</returns>
-    /// <exception cref="MigrationException">The servers differ.</exception>
+    /// <exception cref="CliException">The servers differ.</exception>
     public async Task<bool> FollowSchemaAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool waits, CancellationToken cancellation)
     {
@@ -78,7 +78,7 @@ internal sealed class Comparison(ImportRun run)
 
     /// <summary>A worker skips the update of a row that it does not find, and says nothing.</summary>
     /// <remarks>The tables that cannot be proved equal now are left for <see cref="RequireSameRestAsync"/>.</remarks>
-    /// <exception cref="MigrationException">They are not the same.</exception>
+    /// <exception cref="CliException">They are not the same.</exception>
     public async Task RequireSameRowsAsync(CancellationToken cancellation)
     {
         var only = _costlyAndEqual is var (of, at, changing) && of == Subject && Stopwatch.GetElapsedTime(at) < ValidFor ? changing : null;
@@ -89,7 +89,7 @@ internal sealed class Comparison(ImportRun run)
     }
 
     /// <summary>The source is locked, and the target has all its commits.</summary>
-    /// <exception cref="MigrationException">They are not the same.</exception>
+    /// <exception cref="CliException">They are not the same.</exception>
     public async Task RequireSameRestAsync(CancellationToken cancellation)
     {
         var tables = run.Record.Databases.SelectMany(database => (database.UnprovedTables ?? []).Select(table => (database.Name, table)));
@@ -97,19 +97,19 @@ internal sealed class Comparison(ImportRun run)
         RequireEqual(result);
         if (result.Changing is [var (database, table), ..])
         {
-            throw new MigrationException($"Table {table} of database \"{database}\" was written during the pause; repeat the cutover.");
+            throw new CliException($"Table {table} of database \"{database}\" was written during the pause", "repeat the cutover.");
         }
     }
 
     /// <summary>Returns when the target shows all that the source has committed so far.</summary>
-    /// <exception cref="MigrationException">It never will.</exception>
+    /// <exception cref="CliException">It never will.</exception>
     public async Task CatchUpAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
         if (!await Publisher.HasSlotAsync(source, database, cancellation))
         {
-            throw new MigrationException(Lost(run, database));
+            throw new CliException(Lost(run, database));
         }
 
         await Subscriber.AwaitAsync(run, target, database, await Publisher.MarkAsync(source, cancellation), cancellation);
@@ -119,7 +119,7 @@ internal sealed class Comparison(ImportRun run)
     {
         if (result.Differences is [var first, ..])
         {
-            throw new MigrationException($"The target differs from the source; run verify, then fix the rows or start again. {first}");
+            throw new CliException($"The target differs from the source", $"run verify, then fix the rows or start again. {first}");
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class Comparison(ImportRun run)
             await RequireSameSchemaAsync(cancellation);
             return null;
         }
-        catch (MigrationException e) when (e.InnerException is null)
+        catch (CliException e) when (e.InnerException is null)
         {
             return e.Message;
         }

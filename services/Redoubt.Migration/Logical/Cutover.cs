@@ -265,8 +265,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
     public static string ReverseName(DatabaseRecord database) => database.Prefix + "back";
 
-    private static MigrationException StillWrites(string who) =>
-        new($"{who} goes on writing to the locked source, by passing its fence; stop it, and repeat the cutover.");
+    private static CliException StillWrites(string who) =>
+        new($"{who} goes on writing to the locked source, by passing its fence", "stop it, and repeat the cutover.");
 
     private static async Task<bool> HasLateWritesAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation) =>
         await SourceWrites.CountUnreplicatedAsync(source, cancellation) > database.UnreplicatedWrites
@@ -292,7 +292,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new MigrationException(
+            throw new CliException(
                 late ?? "The last transactions did not reach the target in time; repeat the cutover when the source is quieter.");
         }
     }
@@ -358,8 +358,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await unreplicated.CopyLastAsync(database, source, target, withJobs: true, cancellation);
         if ((ofTarget ?? await run.SchemaChangeAsync(database, source, cancellation)) is { } change)
         {
-            throw new MigrationException(
-                $"A schema has changed during the cutover: in database \"{database.Name}\", {change}; repeat the cutover.");
+            throw new CliException(
+                $"A schema has changed during the cutover: in database \"{database.Name}\", {change}", "repeat the cutover.");
         }
 
         await NoteRightsAsync(database, source, cancellation);

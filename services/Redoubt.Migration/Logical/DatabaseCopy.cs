@@ -48,12 +48,12 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         {
             if (target is null && await IsClosedAsync(database, cancellation))
             {
-                throw new MigrationException($"Database \"{database.Name}\" of the target takes no connections; drop it, or cancel.");
+                throw new CliException($"Database \"{database.Name}\" of the target takes no connections", "drop it, or cancel.");
             }
 
             if (target is not null && await Emptiness.FirstObjectAsync(target, cancellation) is { } content)
             {
-                throw new MigrationException($"Database \"{database.Name}\" of the target is no longer empty; drop {content}, or cancel.");
+                throw new CliException($"Database \"{database.Name}\" of the target is no longer empty", $"drop {content}, or cancel.");
             }
 
             database.Original = target is null ? null : await target.ScalarAsync<string>(Definition, cancellation);
@@ -286,8 +286,8 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
     {
         if (await IsInUseAsync(database, cancellation))
         {
-            throw new MigrationException(
-                $"Database \"{database.Name}\" of the target takes writes, and may have commits of its own; drop it, or cancel.");
+            throw new CliException(
+                $"Database \"{database.Name}\" of the target takes writes, and may have commits of its own", "drop it, or cancel.");
         }
 
         await using var target = await run.Target.OpenBesideAsync(database.Name, cancellation);

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Npgsql;
-using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Logical;
 
@@ -10,7 +9,7 @@ internal static class Failures
     /// <summary>Whether a server was away, so that the same step may succeed in a moment.</summary>
     public static bool IsOutage(Exception error) => error switch
     {
-        MigrationException { InnerException: { } cause } => IsOutage(cause),
+        CliException { InnerException: { } cause } => IsOutage(cause),
         PostgresException refused => refused.SqlState is ['0', '8', ..] or ['5', '7', 'P', ..] or PostgresErrorCodes.TooManyConnections,
         _ => error is NpgsqlException or IOException or SocketException or TimeoutException,
     };
@@ -19,6 +18,6 @@ internal static class Failures
     public static bool IsOfLogin(Exception error) => error.GetBaseException() is PostgresException { SqlState: ['2', '8', ..] };
 
     /// <param name="doing">What the step was doing, as a sentence.</param>
-    public static string Describe(Exception error, string? doing) => error is MigrationException ? error.Message
+    public static string Describe(Exception error, string? doing) => error is CliException ? error.Message
         : $"{doing?.TrimEnd('.') ?? "A step"} failed: {(error as PostgresException)?.MessageText ?? error.Message.TrimEnd('.')}.";
 }

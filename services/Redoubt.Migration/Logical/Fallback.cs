@@ -33,7 +33,7 @@ internal static class Fallback
     }
 
     /// <summary>Looks for late writes before the old server's large objects are replaced, which would count as such.</summary>
-    /// <exception cref="MigrationException">That would erase one.</exception>
+    /// <exception cref="CliException">That would erase one.</exception>
     public static async Task EndWatchAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation)
     {
         if (run.Record.IsReversed)
@@ -86,12 +86,12 @@ internal static class Fallback
             await unreplicated.CopyLastAsync(database, source, target, withJobs: false, limit);
             return null;
         }
-        catch (Exception e) when (hasCaughtUp && e is MigrationException or NpgsqlException or OperationCanceledException)
+        catch (Exception e) when (hasCaughtUp && e is CliException or NpgsqlException or OperationCanceledException)
         {
             return limit.IsCancellationRequested ? "its new tables, large objects and unlogged tables were not copied in time"
                 : $"not all could be copied ({Failures.Describe(e, "A statement").Split(". ")[0].TrimEnd('.')})";
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or OperationCanceledException)
         {
             return limit.IsCancellationRequested ? FormattableString.Invariant($"it did not catch up within {Limit.TotalSeconds} s")
                 : Failures.IsOutage(e) ? "a server could not be reached"

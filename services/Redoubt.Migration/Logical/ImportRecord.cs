@@ -67,7 +67,7 @@ internal sealed partial class ImportRecord
     public ImportMilestone Milestone => MilestoneOf(Stage, IsReversed, HasReverse);
 
     /// <summary>Null when the cluster has none.</summary>
-    /// <exception cref="MigrationException">It is of a newer release.</exception>
+    /// <exception cref="CliException">It is of a newer release.</exception>
     public static async Task<ImportRecord?> LoadAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
         await ReadAsync(cluster, "pg_global", cancellation) is { } json
             ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
@@ -106,7 +106,7 @@ internal sealed partial class ImportRecord
             "SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
         return text?.StartsWith(Mark, StringComparison.Ordinal) != true ? null
             : text[..Math.Min(text.Length, Format.Length)] is FirstFormat or Format ? text[Format.Length..]
-            : throw new MigrationException("The cluster's import was recorded by a newer release; go on with that release.");
+            : throw new CliException("The cluster's import was recorded by a newer release", "go on with that release.");
     }
 
     // The JSON is ASCII, so it reads the same from a database of any encoding.

@@ -181,13 +181,13 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     }
 
     /// <summary>Warns of those that block nothing.</summary>
-    /// <exception cref="MigrationException">There are others.</exception>
+    /// <exception cref="CliException">There are others.</exception>
     public void Require(List<Obstacle> obstacles)
     {
         obstacles.FindAll(obstacle => obstacle.Severity == Severity.Warning).ForEach(obstacle => Warn(obstacle.Sentence));
         if (obstacles.FindAll(obstacle => obstacle.Severity != Severity.Warning) is [var first, .. var others])
         {
-            throw new MigrationException(
+            throw new CliException(
                 $"{first.Sentence} {(others is [] ? "" : $"There are {others.Count + 1} obstacles in all. ")}{first.Advice}");
         }
     }
@@ -208,5 +208,5 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 
     private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null, Skips)
         : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri, Skips)
-        : throw new MigrationException(UriProblem ?? $"The URI of the {role} has not arrived; check the file or Secret that holds it.");
+        : throw new CliException(UriProblem ?? $"The URI of the {role} has not arrived; check the file or Secret that holds it.");
 }

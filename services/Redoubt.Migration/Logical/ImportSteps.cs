@@ -175,7 +175,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     {
         if (findings.Where(finding => finding.Blocks).ToList() is [var first, ..] all)
         {
-            throw new MigrationException(
+            throw new CliException(
                 $"{first.Problem} {first.Fix}{(all.Count > 1 ? $" The check names {Plural.Of(all.Count - 1, "other obstacle")}." : "")}");
         }
     }
@@ -205,7 +205,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         (_run.Message, _run.Findings) = ("Checking the source and the target.", null);
         if ((await _run.Host.DumpAsync(["--version"], null, cancellation)).Status != 0)
         {
-            throw new MigrationException("This cluster's PostgreSQL has no pg_dump; run it on a build that has the client programs.");
+            throw new CliException("This cluster's PostgreSQL has no pg_dump", "run it on a build that has the client programs.");
         }
 
         _check = await RunCheckAsync(_order.Databases ?? [], _order.Reverse, cancellation);

@@ -84,9 +84,9 @@ internal sealed class LargeObjects
         {
             if (await target.TryAsync(statement, cancellation) is { } error)
             {
-                throw new MigrationException(
-                    $"Large object {item.Oid} of database \"{target.Database}\" cannot get its owner or grants on the target ({error}); "
-                    + $"make user \"{target.UserName}\" a member of its owner there.");
+                throw new CliException(
+                    $"Large object {item.Oid} of database \"{target.Database}\" cannot get its owner or grants on the target ({error})",
+                    $"make user \"{target.UserName}\" a member of its owner there.");
             }
         }
     }

@@ -66,7 +66,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
             await work();
             return null;
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
             return e is OperationCanceledException ? new TimeoutException() : e;

@@ -25,7 +25,7 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
 
     /// <summary>A table that is empty on the target is copied, and one with the same rows only follows. No row is ever deleted.</summary>
     /// <returns>Whether there were any.</returns>
-    /// <exception cref="MigrationException">A table is neither, or cannot be published.</exception>
+    /// <exception cref="CliException">A table is neither, or cannot be published.</exception>
     public async Task<bool> AddAsync(CancellationToken cancellation)
     {
         var published = (await source.TableAsync(Tables, cancellation, database.Slot)).ToDictionary(row => row[0], row => row[1] == "true");
@@ -63,7 +63,7 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
     }
 
     /// <summary>Waits until the target has copied them.</summary>
-    /// <exception cref="MigrationException">It keeps failing.</exception>
+    /// <exception cref="CliException">It keeps failing.</exception>
     public async Task AwaitAsync(CancellationToken cancellation)
     {
         const int MostAttempts = 3;
@@ -74,8 +74,8 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
             idle = all.Exists(row => row[1] is not "") ? Stopwatch.StartNew() : idle;
             if (idle.Elapsed > Subscriber.WorkerTimeout || attempts.CountBy(attempt => attempt.Table).Any(one => one.Value > MostAttempts))
             {
-                throw new MigrationException($"The target does not copy the new table {first[0]} of database \"{database.Name}\"; "
-                    + "its server log says why. It needs one more worker and origin, and the source one more slot.");
+                throw new CliException($"The target does not copy the new table {first[0]} of database \"{database.Name}\"",
+                    "its server log says why. It needs one more worker and origin, and the source one more slot.");
             }
 
             await Task.Delay(20, cancellation);

@@ -58,7 +58,7 @@ internal static class OldServer
     }
 
     /// <summary>Before its large objects and unlogged tables are replaced, which no comparison of rows covers.</summary>
-    /// <exception cref="MigrationException">That would erase a late write, and the user has not consented.</exception>
+    /// <exception cref="CliException">That would erase a late write, and the user has not consented.</exception>
     public static async Task RequireUnwrittenAsync(
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, CancellationToken cancellation)
     {

@@ -24,14 +24,14 @@ internal static class Publisher
     private const string ExactText = " -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
 
     /// <summary>Lists the tables, because only a superuser may publish all, and a table that is created later may have no key.</summary>
-    /// <exception cref="MigrationException">A table has no replica identity, so its UPDATE would fail from now on.</exception>
+    /// <exception cref="CliException">A table has no replica identity, so its UPDATE would fail from now on.</exception>
     public static async Task PublishAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
         var tables = await publisher.TextsAsync($"{Tables} ORDER BY c.oid", cancellation);
         if (await KeylessAsync(publisher, cancellation) is [var keyless, ..])
         {
-            throw new MigrationException(
-                $"Table {keyless} of database \"{publisher.Database}\" has no replica identity; run the check, which names the fix.");
+            throw new CliException(
+                $"Table {keyless} of database \"{publisher.Database}\" has no replica identity", "run the check, which names the fix.");
         }
 
         await publisher.RunAsync($"CREATE PUBLICATION {name}", cancellation);
@@ -89,7 +89,7 @@ internal static class Publisher
         database.Copy >= LogicalImport.Copy.Filled
         && !await run.Source.Server.InSessionAsync(null, source => HasSlotAsync(source, database, cancellation), cancellation);
 
-    /// <exception cref="MigrationException">The publication lacks a table or a kind of change.</exception>
+    /// <exception cref="CliException">The publication lacks a table or a kind of change.</exception>
     public static async Task RequireCompleteAsync(NpgsqlConnection publisher, string name, CancellationToken cancellation)
     {
         const string Missing = $"""
@@ -100,8 +100,8 @@ internal static class Publisher
             """;
         if (await publisher.ScalarAsync<string>(Missing, cancellation, name) is { } table)
         {
-            throw new MigrationException(
-                $"Table {table} of database \"{publisher.Database}\" is new, or no longer published in full; try again.");
+            throw new CliException(
+                $"Table {table} of database \"{publisher.Database}\" is new, or no longer published in full", "try again.");
         }
     }
 
@@ -130,8 +130,8 @@ internal static class Publisher
         ]);
     }
 
-    public static MigrationException NoAddress() =>
-        new("The other server must connect to this cluster; give the host and port at which it reaches the primary.");
+    public static CliException NoAddress() =>
+        new("The other server must connect to this cluster", "give the host and port at which it reaches the primary.");
 
     /// <summary>Commits a message, and returns its LSN. A subscriber that has received that LSN shows all earlier commits.</summary>
     public static async Task<string> MarkAsync(NpgsqlConnection publisher, CancellationToken cancellation) =>

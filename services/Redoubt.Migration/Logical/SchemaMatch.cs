@@ -19,7 +19,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
     public int Generation { get; private set; }
 
     /// <summary>Also keeps the target's holds in step with its schema.</summary>
-    /// <exception cref="MigrationException">The schemas differ.</exception>
+    /// <exception cref="CliException">The schemas differ.</exception>
     public async Task RequireAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
     {
@@ -44,8 +44,8 @@ internal sealed partial class SchemaMatch(ImportRun run)
         var (cluster, other) = run.Record.ClusterIsSource ? (source, target) : (target, source);
         if (other.PostgreSqlVersion.Major > cluster.PostgreSqlVersion.Major)
         {
-            throw new MigrationException($"{changed} in database \"{database.Name}\", and the cluster's pg_dump is too old to compare "
-                + "the two servers; undo that, or cancel and start again.");
+            throw new CliException($"{changed} in database \"{database.Name}\", and the cluster's pg_dump is too old to compare "
+                + "the two servers", "undo that, or cancel and start again.");
         }
 
         if (await DifferenceAsync(database, source, target, cancellation) is { } name)

@@ -42,12 +42,12 @@ internal static class Sessions
         LIMIT 1
         """;
 
-    /// <exception cref="MigrationException">Something on the source could write after it is locked.</exception>
+    /// <exception cref="CliException">Something on the source could write after it is locked.</exception>
     public static async Task RequireLockableAsync(NpgsqlConnection source, string[] databases, CancellationToken cancellation)
     {
         if (await source.ScalarAsync<string>(Obstacles, cancellation, [databases]) is { } obstacle)
         {
-            throw new MigrationException($"{obstacle}, and repeat the cutover.");
+            throw new CliException($"{obstacle}, and repeat the cutover.");
         }
     }
 

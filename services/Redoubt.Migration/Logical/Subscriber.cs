@@ -59,7 +59,7 @@ internal static class Subscriber
     }
 
     /// <summary>Waits until the subscriber shows all commits before a marker.</summary>
-    /// <exception cref="MigrationException">Its worker does not stay up.</exception>
+    /// <exception cref="CliException">Its worker does not stay up.</exception>
     public static async Task AwaitAsync(
         ImportRun run, NpgsqlConnection subscriber, DatabaseRecord database, string marker, CancellationToken cancellation)
     {
@@ -83,7 +83,7 @@ internal static class Subscriber
 
             if (worker == 0 && (changes > 6 || Stopwatch.GetElapsedTime(workerSince) > WorkerTimeout))
             {
-                throw new MigrationException(Stalled(run, database));
+                throw new CliException(Stalled(run, database));
             }
 
             await Task.Delay(Stopwatch.GetElapsedTime(began).TotalSeconds < 1 ? 5 : 50, cancellation);

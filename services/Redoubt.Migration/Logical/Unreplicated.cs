@@ -71,7 +71,7 @@ internal sealed class Unreplicated(ImportRun run)
             if (refusal is not null && await target.ScalarAsync<bool>(
                 $"SELECT true FROM pg_trigger WHERE tgrelid = $1::regclass AND tgname <> '{Scope.OwnSchema}'", cancellation, table.Name))
             {
-                throw new MigrationException(
+                throw new CliException(
                     $"Table {table.Name} has triggers or foreign keys, which cannot be held on the target: {refusal}.");
             }
 

@@ -25,7 +25,7 @@ internal static class ClosedSource
 
     /// <summary>Looks for writes. It does nothing once the user has reopened the source.</summary>
     /// <returns>What the user must know.</returns>
-    /// <exception cref="MigrationException">The source cannot be reached.</exception>
+    /// <exception cref="CliException">The source cannot be reached.</exception>
     /// <exception cref="NpgsqlException">A statement fails.</exception>
     public static async Task<List<string>> TendAsync(PhysicalSource source, CancellationToken cancellation)
     {

@@ -79,7 +79,7 @@ public sealed class PhysicalCheck
     /// <summary>Whether the import's slot exists, because an earlier agent has begun the copy.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <exception cref="MigrationException">The source cannot be reached, or refuses the login.</exception>
+    /// <exception cref="CliException">The source cannot be reached, or refuses the login.</exception>
     public static async Task<PhysicalCheck> RunAsync(PhysicalSource source, PhysicalTarget target, CancellationToken cancellation)
     {
         var check = new PhysicalCheck();

@@ -32,14 +32,14 @@ public sealed class PhysicalSource
     public static string DropSlotSql(string volume) => $"SELECT pg_drop_replication_slot('{NameOf(volume)}');";
 
     /// <summary>A session in <c>postgres</c>; a long one in <c>template1</c> would make <c>CREATE DATABASE</c> fail.</summary>
-    /// <exception cref="MigrationException">The server cannot be reached, or refuses the login.</exception>
+    /// <exception cref="CliException">The server cannot be reached, or refuses the login.</exception>
     public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation)
     {
         try
         {
             return await Server.OpenAsync("postgres", cancellation);
         }
-        catch (MigrationException e) when (e.InnerException is PostgresException
+        catch (CliException e) when (e.InnerException is PostgresException
         {
             SqlState: PostgresErrorCodes.ObjectNotInPrerequisiteState or PostgresErrorCodes.InvalidCatalogName,
         })
@@ -57,7 +57,7 @@ public sealed class PhysicalSource
     }
 
     /// <summary>Ends all other sessions of this import, so that no earlier agent holds the slot or commits a cutover.</summary>
-    /// <exception cref="MigrationException">One does not end.</exception>
+    /// <exception cref="CliException">One does not end.</exception>
     public async Task EndOtherSessionsAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         const string Others = "FROM pg_stat_activity WHERE split_part(application_name, ' ', 1) = $1 AND pid <> pg_backend_pid()";
@@ -65,7 +65,7 @@ public sealed class PhysicalSource
         for (int looks = 0; await session.ScalarAsync<bool>($"SELECT EXISTS (SELECT {Others})", cancellation, Name); looks++)
         {
             await (looks < 1000 ? Task.Delay(5, cancellation)
-                : throw new MigrationException($"An earlier session of the import does not end on {Server}; look at pg_stat_activity."));
+                : throw new CliException($"An earlier session of the import does not end on {Server}", "look at pg_stat_activity."));
         }
     }
 
@@ -92,13 +92,13 @@ public sealed class PhysicalSource
     public static async Task<Lsn> FlushedAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         Lsn.Parse(await session.ScalarAsync<string>("SELECT pg_current_wal_flush_lsn()::text", cancellation));
 
-    /// <exception cref="MigrationException">The session is on another database system, or on a standby.</exception>
+    /// <exception cref="CliException">The session is on another database system, or on a standby.</exception>
     public async Task RequireSystemAsync(NpgsqlConnection session, ulong system, CancellationToken cancellation)
     {
         const string Same = "SELECT system_identifier = $1 AND NOT pg_is_in_recovery() FROM pg_control_system()";
         if (!await session.ScalarAsync<bool>(Same, cancellation, (long)system))
         {
-            throw new MigrationException($"The import's primary is not {Server} any more; make the URI lead to that primary.");
+            throw new CliException($"The import's primary is not {Server} any more", "make the URI lead to that primary.");
         }
     }
 

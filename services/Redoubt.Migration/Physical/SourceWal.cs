@@ -74,7 +74,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
         var system = await connection.IdentifySystem(cancellation);
         if (system.SystemId != control.SystemIdentifier.ToString(CultureInfo.InvariantCulture))
         {
-            throw new MigrationException($"Replication connections to {source.Server} reach another server; connect without a proxy.");
+            throw new CliException($"Replication connections to {source.Server} reach another server", "connect without a proxy.");
         }
 
         uint mine = control.ForeignTimeline!.Value;
@@ -116,7 +116,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
             flush();
         }
 
-        throw new MigrationException($"The WAL stream from {source.Server} has ended; the import connects again.");
+        throw new CliException($"The WAL stream from {source.Server} has ended", "the import connects again.");
     }
 
     private async Task<string> HistoryAsync(uint timeline, CancellationToken cancellation)

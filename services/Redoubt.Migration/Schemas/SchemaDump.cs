@@ -88,7 +88,7 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
         {
             var (status, error, output) = await pgDump([.. section, .. common], server.Uri?.Password, cancellation);
             string cause = error[Math.Max(0, error.IndexOf("error: ", StringComparison.Ordinal))..].Trim().ReplaceLineEndings(" ");
-            return status == 0 ? DumpEntry.Parse(output) : throw new MigrationException(
+            return status == 0 ? DumpEntry.Parse(output) : throw new CliException(
                 $"pg_dump fails for database \"{database}\" of {server.Server}: {cause[..Math.Min(cause.Length, 500)]}");
         }
     }

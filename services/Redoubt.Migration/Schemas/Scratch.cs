@@ -35,7 +35,7 @@ internal sealed class Scratch(Endpoint server, string? mark) : IAsyncDisposable
                 cancellation);
             if (await session.TryAsync(dump.CreateDatabase(_database, session.PostgreSqlVersion.Major), cancellation) is { } error)
             {
-                throw new MigrationException($"Database \"{dump.Database}\" cannot be created on the target: {error}.");
+                throw new CliException($"Database \"{dump.Database}\" cannot be created on the target: {error}.");
             }
         }
 

@@ -76,7 +76,7 @@ internal sealed class Endpoint
         {
             return await OpenAsync(database, cancellation);
         }
-        catch (MigrationException e) when (e.InnerException is PostgresException
+        catch (CliException e) when (e.InnerException is PostgresException
         {
             SqlState: PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.ObjectNotInPrerequisiteState,
         })

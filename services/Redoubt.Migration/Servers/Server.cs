@@ -40,7 +40,7 @@ public sealed class Server(string role, string connectionString)
 
     /// <summary>Opens a session without timeouts. Every name outside <c>pg_catalog</c> needs its schema there.</summary>
     /// <param name="database">Null: that of the connection string.</param>
-    /// <exception cref="MigrationException">The server cannot be reached, or refuses the login.</exception>
+    /// <exception cref="CliException">The server cannot be reached, or refuses the login.</exception>
     public async Task<NpgsqlConnection> OpenAsync(string? database, CancellationToken cancellation)
     {
         bool isRecent = KnowsTransactionTimeout.GetValueOrDefault((_settings.Host, _settings.Port));
@@ -58,12 +58,13 @@ public sealed class Server(string role, string connectionString)
         catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException or IOException or AuthenticationException
             or CryptographicException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new MigrationException(Refusal(e, database ?? _settings.Database ?? _settings.Username), e);
+            var (cause, advice) = Refusal(e, database ?? _settings.Database ?? _settings.Username);
+            throw new CliException(cause, advice, inner: e);
         }
     }
 
     /// <summary>Runs work in a session of its own.</summary>
-    /// <exception cref="MigrationException">The session cannot be opened, is lost, or a statement fails.</exception>
+    /// <exception cref="CliException">The session cannot be opened, is lost, or a statement fails.</exception>
     public async Task<T> InSessionAsync<T>(string? database, Func<NpgsqlConnection, Task<T>> work, CancellationToken cancellation)
     {
         await using var connection = await OpenAsync(database, cancellation);
@@ -78,11 +79,9 @@ public sealed class Server(string role, string connectionString)
     }
 
     /// <summary>The sentence for a statement that failed in one of this server's databases.</summary>
-    public MigrationException Failure(NpgsqlException error, string database) => new(
-        error is PostgresException refused
-            ? $"A statement failed in database \"{database}\" of {this}: {refused.MessageText}."
-            : $"The connection to {this} was lost; check the server and the network, and try again.",
-        error);
+    public CliException Failure(NpgsqlException error, string database) => error is PostgresException refused
+        ? new($"A statement failed in database \"{database}\" of {this}: {refused.MessageText}.", advice: null, inner: error)
+        : new($"The connection to {this} was lost", "check the server and the network, and try again.", inner: error);
 
     /// <summary>Such as <c>the source at db.example.com:5432</c>.</summary>
     public override string ToString() => _settings.Host is ['/' or '@', ..] ? $"the {role}"
@@ -120,28 +119,29 @@ public sealed class Server(string role, string connectionString)
         });
     }
 
-    private string Refusal(Exception error, string? database)
+    private (string Cause, string Advice) Refusal(Exception error, string? database)
     {
         string user = _settings.Username ?? "", subject = "T" + ToString()[1..];
         return error switch
         {
             PostgresException { SqlState: PostgresErrorCodes.InvalidPassword } =>
-                $"{subject} refused the password of user \"{user}\"; correct the user name or the password in the URI.",
+                ($"{subject} refused the password of user \"{user}\"", "correct the user name or the password in the URI."),
             PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } =>
-                $"{subject} has no database \"{database}\"; name one that exists.",
+                ($"{subject} has no database \"{database}\"", "name one that exists."),
             PostgresException { SqlState: PostgresErrorCodes.InvalidAuthorizationSpecification } e =>
-                $"{subject} refused the login ({e.MessageText}); check the role, the server's pg_hba.conf and the URI's sslmode.",
+                ($"{subject} refused the login ({e.MessageText})", "check the role, the server's pg_hba.conf and the URI's sslmode."),
             PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } e =>
-                $"{subject} refused the session ({e.MessageText}); grant user \"{user}\" CONNECT on database \"{database}\".",
-            PostgresException e => $"{subject} refused the session ({e.MessageText}); fix that and try again.",
+                ($"{subject} refused the session ({e.MessageText})", $"grant user \"{user}\" CONNECT on database \"{database}\"."),
+            PostgresException e => ($"{subject} refused the session ({e.MessageText})", "fix that and try again."),
             _ when error.Message.StartsWith("No password has been provided", StringComparison.Ordinal) =>
-                $"{subject} asks for the password of user \"{user}\"; put it into the URI.",
+                ($"{subject} asks for the password of user \"{user}\"", "put it into the URI."),
             _ when error.GetBaseException() is CryptographicException or FileNotFoundException or UnauthorizedAccessException
-                or ArgumentException => $"A file for TLS to {this} cannot be used ({Cause(error)}); check sslrootcert, sslcert and sslkey.",
+                or ArgumentException =>
+                ($"A file for TLS to {this} cannot be used ({Cause(error)})", "check sslrootcert, sslcert and sslkey."),
             _ when error is AuthenticationException || error.InnerException is AuthenticationException
                 || error.Message.Contains("SSL", StringComparison.Ordinal) =>
-                $"TLS to {this} failed ({Cause(error)}); check sslmode and sslrootcert, also in PG* variables.",
-            _ => $"{subject} cannot be reached ({Cause(error)}); check the URI's host and port, listen_addresses and the firewall.",
+                ($"TLS to {this} failed ({Cause(error)})", "check sslmode and sslrootcert, also in PG* variables."),
+            _ => ($"{subject} cannot be reached ({Cause(error)})", "check the URI's host and port, listen_addresses and the firewall."),
         };
     }
 

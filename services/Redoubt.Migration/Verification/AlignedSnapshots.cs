@@ -50,7 +50,7 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
             await catchUp(timeout.Token);
             return true;
         }
-        catch (Exception e) when (e is OperationCanceledException or MigrationException && timeout.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or CliException && timeout.IsCancellationRequested)
         {
             cancellation.ThrowIfCancellationRequested();
             return false;

@@ -25,7 +25,7 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
     /// <summary>Null: all tables.</summary>
     internal IReadOnlyCollection<(string Database, string Table)>? Only { get; init; }
 
-    /// <exception cref="MigrationException">A server is lost, or refuses to show all rows.</exception>
+    /// <exception cref="CliException">A server is lost, or refuses to show all rows.</exception>
     public async Task<VerifyResult> RunAsync(IReadOnlyList<string> databases, CancellationToken cancellation)
     {
         List<RowDifference> differences = [];

@@ -126,9 +126,9 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            throw new MigrationException(
+            throw new CliException(
                 $"User \"{connection.UserName}\" cannot read all rows in database \"{connection.Database}\" of {server} "
-                + $"({e.MessageText}); it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
+                + $"({e.MessageText})", "it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
                 e);
         }
         catch (NpgsqlException e)

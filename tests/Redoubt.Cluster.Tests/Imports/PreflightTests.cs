@@ -179,7 +179,7 @@ public sealed class PreflightTests
         string at = $"The source at 127.0.0.1:{source.Port}";
         async Task RefusedAsync(string connectionString, string start)
         {
-            var refusal = await Assert.ThrowsAsync<MigrationException>(
+            var refusal = await Assert.ThrowsAsync<CliException>(
                 () => Preflight.RunAsync(new CheckRequest(new Server("source", connectionString), null), default));
             Assert.StartsWith(start, refusal.Message, StringComparison.Ordinal);
             Assert.DoesNotMatch(@"\. |\n", refusal.Message);

@@ -210,7 +210,7 @@ public sealed class RowVerifierTests
             Names(await pair.VerifyAsync(() => Task.CompletedTask)));
 
         await pair.Source.ExecuteAsync("ALTER ROLE admin NOBYPASSRLS");
-        var refusal = await Assert.ThrowsAsync<MigrationException>(() => pair.VerifyAsync(() => Task.CompletedTask));
+        var refusal = await Assert.ThrowsAsync<CliException>(() => pair.VerifyAsync(() => Task.CompletedTask));
         Assert.Matches("secrets.*BYPASSRLS", refusal.Message);
     }
 
