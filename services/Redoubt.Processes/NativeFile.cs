@@ -79,7 +79,8 @@ public static partial class NativeFile
     public static bool PunchHole(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, KeepSize | Punch, offset, length) == 0;
 
     /// <summary>Writes the dirty pages of a range to the disk and waits for them. It makes nothing durable.</summary>
-    public static void WriteBack(SafeFileHandle file, long offset, long length) => _ = NativeIo.SyncFileRange(file, offset, length, 7 /* SYNC_FILE_RANGE_WRITE_AND_WAIT */);
+    public static void WriteBack(SafeFileHandle file, long offset, long length) =>
+        _ = NativeIo.SyncFileRange(file, offset, length, 7 /* SYNC_FILE_RANGE_WRITE_AND_WAIT */);
 
     /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
     public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;

@@ -1,19 +1,13 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Compute.Inspection;
 
 /// <summary>A pipe whose reader may never read. A write that blocks cannot be cancelled, so a stop leaves it behind.</summary>
 /// <param name="pipe">Unbuffered.</param>
 /// <param name="stop">Ends this write and all later ones.</param>
-internal sealed class StoppableOutput(Stream pipe, CancellationToken stop) : Stream
+internal sealed class StoppableOutput(Stream pipe, CancellationToken stop) : SequentialStream
 {
     public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override void Write(byte[] buffer, int offset, int count) =>
         WriteAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
@@ -28,13 +22,5 @@ internal sealed class StoppableOutput(Stream pipe, CancellationToken stop) : Str
         return new ValueTask(Task.Run(() => pipe.Write(copy), stop).WaitAsync(stop));
     }
 
-    public override void Flush()
-    {
-    }
-
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

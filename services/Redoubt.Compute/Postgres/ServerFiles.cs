@@ -96,7 +96,8 @@ public sealed class ServerFiles
     public Lsn DecodedLocallyFrom { get; set; }
 
     /// <summary>True when the postmaster says in its lock file that it accepts connections (line 8, <c>PM_STATUS_READY</c>, utils/pidfile.h).</summary>
-    public bool SaysReady => TextFile.TryRead(Path.Combine(_options.PgData, "postmaster.pid"))?.Contains("\nready", StringComparison.Ordinal) == true;
+    public bool SaysReady =>
+        TextFile.TryRead(Path.Combine(_options.PgData, "postmaster.pid"))?.Contains("\nready", StringComparison.Ordinal) == true;
 
     /// <summary>Folder of the files that are memory: PostgreSQL's own, and what is shared with the shim; not on a disk, whose journal would make writers of the log wait,
     /// and which may be full.</summary>

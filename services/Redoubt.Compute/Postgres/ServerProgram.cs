@@ -41,8 +41,10 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
         start.Environment["LC_MESSAGES"] = "C";
 
         // The child dies with the thread that started it: one of its own, that waits for it.
-        var result = await Task.Factory.StartNew(
-            () => Run(start, input, cancellationToken), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        const TaskCreationOptions OwnThread = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+        var result = await Task.Factory
+            .StartNew(() => Run(start, input, cancellationToken), CancellationToken.None, OwnThread, TaskScheduler.Default)
+            .ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return result;
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Redoubt.Processes;
 
 namespace Redoubt.Gateway.Relay;
 
@@ -7,7 +8,7 @@ namespace Redoubt.Gateway.Relay;
 /// A TCP stream that stays out of .NET's socket engine. That engine never lets go of a socket, and its thread would wake for every packet
 /// that the relay handles later. One read and one write may be pending at a time.
 /// </summary>
-internal sealed class WireStream : Stream
+internal sealed class WireStream : SequentialStream
 {
     private readonly Lock _closing = new();
     private TaskCompletionSource? _reader;
@@ -31,22 +32,12 @@ internal sealed class WireStream : Stream
     /// <summary>Is told of all bytes that are read; null before TLS begins.</summary>
     public TlsFraming? Framing { get; set; }
 
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
     /// <exception cref="SocketException">Nobody accepts the connection.</exception>
     public static async Task<WireStream> ConnectAsync(IPEndPoint endPoint, CancellationToken cancellation)
     {
         var address = endPoint.Address.IsIPv4MappedToIPv6 ? endPoint.Address.MapToIPv4() : endPoint.Address;
         var stream = new WireStream(new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false });
-        return await stream.SetUpAsync(async () =>
+        try
         {
             try
             {
@@ -60,7 +51,14 @@ internal sealed class WireStream : Stream
                     throw new SocketException(error);
                 }
             }
-        }).ConfigureAwait(false);
+
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>Ends the stream's own use of the socket: from now on reads and writes go to the tap.</summary>
@@ -119,16 +117,6 @@ internal sealed class WireStream : Stream
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("use ReadAsync");
-
-    public override void Flush()
-    {
-    }
-
-    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

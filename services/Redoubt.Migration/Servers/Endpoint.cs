@@ -48,10 +48,7 @@ internal sealed class Endpoint
     {
         const string Quiet = "SELECT set_config('session_replication_role', 'replica', false) FROM pg_event_trigger LIMIT 1";
         var connection = await Server.OpenAsync(database, cancellation);
-        return await connection.SetUpAsync(async () =>
-        {
-            _ = Uri is null ? null : await connection.TryAsync(Quiet, cancellation);
-        });
+        return await connection.SetUpAsync(() => Uri is null ? Task.CompletedTask : connection.TryAsync(Quiet, cancellation));
     }
 
     /// <summary>A session that has the server's own defaults, except for timeouts.</summary>

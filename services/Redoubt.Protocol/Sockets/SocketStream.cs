@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
+using Redoubt.Processes;
 
 namespace Redoubt.Protocol.Sockets;
 
@@ -8,7 +9,7 @@ namespace Redoubt.Protocol.Sockets;
 /// somebody who polls says that the socket is readable (<see cref="Readable"/>), and goes on on that thread. Writes wait or do not
 /// (<see cref="WritesWait"/>); what the socket did not take is kept, because a TLS record cannot be left out once it is made.
 /// </summary>
-internal sealed class SocketStream(Socket socket) : Stream, IValueTaskSource<int>
+internal sealed class SocketStream(Socket socket) : SequentialStream, IValueTaskSource<int>
 {
     private ManualResetValueTaskSourceCore<int> _read;
     private Memory<byte> _wanted;
@@ -25,16 +26,6 @@ internal sealed class SocketStream(Socket socket) : Stream, IValueTaskSource<int
 
     /// <summary>Something that was written is not in the socket yet.</summary>
     public bool HasUnsent => _keptEnd > _keptStart;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Gives what has come to the read that waits for it; the read's continuation runs here.</summary>
     public void Readable()
@@ -136,16 +127,6 @@ internal sealed class SocketStream(Socket socket) : Stream, IValueTaskSource<int
         Write(buffer.AsSpan(offset, count));
         return Task.CompletedTask;
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     int IValueTaskSource<int>.GetResult(short token) => _read.GetResult(token);
 

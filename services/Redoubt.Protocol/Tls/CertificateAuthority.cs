@@ -60,11 +60,8 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="serves">True: others may connect to it too.</param>
     /// <param name="now">The time.</param>
     /// <param name="lifetime">From now on, but not longer than the authority's.</param>
-    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime) =>
-        Issue(name, volume, serves, now, lifetime, gatewayVolume: null);
-
-    /// <summary>The same, with a <see cref="CertifiedIdentity.GatewayVolume"/> unless that is null.</summary>
-    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume) =>
+    /// <param name="gatewayVolume">Its <see cref="CertifiedIdentity.GatewayVolume"/>; null: it has none.</param>
+    public IssuedCertificate Issue(string name, string volume, bool serves, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume = null) =>
         Issue(name, Names(VolumeUri.Of(volume), gatewayVolume), serves ? [ClientUsage, ServerUsage] : [ClientUsage], now, lifetime);
 
     /// <summary>Makes the certificate of a branch's compute. It is for a client only, and opens nothing but that branch.</summary>
@@ -74,11 +71,8 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="now">The time.</param>
     /// <param name="lifetime">From now on, but not longer than the authority's.</param>
     /// <exception cref="ArgumentException">The two are not different UUIDs.</exception>
-    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime) =>
-        IssueForBranch(name, branch, root, now, lifetime, gatewayVolume: null);
-
-    /// <summary>The same, with a <see cref="CertifiedIdentity.GatewayVolume"/> unless that is null.</summary>
-    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume) =>
+    /// <param name="gatewayVolume">Its <see cref="CertifiedIdentity.GatewayVolume"/>; null: it has none.</param>
+    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime, string? gatewayVolume = null) =>
         Issue(name, Names(BranchUri.Of(branch, root), gatewayVolume), [ClientUsage], now, lifetime);
 
     /// <summary>Makes the certificate of a process that is only connected to, such as a gateway. Storage does not admit it as a caller.</summary>

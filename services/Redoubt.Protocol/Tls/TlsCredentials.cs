@@ -35,12 +35,9 @@ public sealed class TlsCredentials
     /// <param name="certificate">The process's, and those of authorities between it and a trusted one.</param>
     /// <param name="key">Of that certificate.</param>
     /// <param name="authorities">Trusted ones.</param>
+    /// <param name="orItsRoot">Any cluster's certificate is taken for that of the volume's root.</param>
     /// <exception cref="TlsFilesException">They do not fit together, or are for another volume.</exception>
-    public static TlsCredentials FromPem(string volume, string certificate, string key, string authorities) =>
-        FromPem(volume, certificate, key, authorities, orItsRoot: false);
-
-    /// <summary>As the public one; with <paramref name="orItsRoot"/>, any cluster's certificate is taken for that of the volume's root.</summary>
-    internal static TlsCredentials FromPem(string volume, string certificate, string key, string authorities, bool orItsRoot)
+    public static TlsCredentials FromPem(string volume, string certificate, string key, string authorities, bool orItsRoot = false)
     {
         try
         {
@@ -76,12 +73,8 @@ public sealed class TlsCredentials
 
     /// <summary>For the side that was connected to.</summary>
     /// <param name="refused">Gets why a peer is refused, for people.</param>
-    public SslServerAuthenticationOptions ForServer(Action<string> refused) => ForServer(refused, admitsBranches: false);
-
-    /// <summary>For the side that was connected to.</summary>
-    /// <param name="refused">Gets why a peer is refused, for people.</param>
     /// <param name="admitsBranches">True: also the cluster's branches. Check each request against the peer's <see cref="CertifiedIdentity"/>.</param>
-    public SslServerAuthenticationOptions ForServer(Action<string> refused, bool admitsBranches) =>
+    public SslServerAuthenticationOptions ForServer(Action<string> refused, bool admitsBranches = false) =>
         ForServer(refused, peer => IsOfRoot(peer) && (peer.Branch is null || admitsBranches));
 
     private SslServerAuthenticationOptions ForServer(Action<string> refused, Func<CertifiedIdentity, bool> admits) => new()
@@ -95,14 +88,9 @@ public sealed class TlsCredentials
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admits, refused),
     };
 
-    /// <summary>The handshake of the side that was connected to.</summary>
-    /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAsServerAsync(SslStream stream, CancellationToken cancellation = default) =>
-        AuthenticateAsServerAsync(stream, admitsBranches: false, cancellation);
-
     /// <summary>The handshake of the side that was connected to; see <see cref="ForServer(Action{string}, bool)"/>.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAsServerAsync(SslStream stream, bool admitsBranches, CancellationToken cancellation = default)
+    public Task AuthenticateAsServerAsync(SslStream stream, bool admitsBranches = false, CancellationToken cancellation = default)
     {
         string? why = null;
         return Explain(stream.AuthenticateAsServerAsync(ForServer(w => why = w, admitsBranches), cancellation), () => why);

@@ -19,7 +19,6 @@ internal static class HeapRecord
     public const byte Inplace = 0x70;
 
     // RM_HEAP2_ID
-    public const byte Rewrite = 0x00;
     public const byte PruneOnAccess = 0x10;
     public const byte PruneVacuumScan = 0x20;
     public const byte PruneVacuumCleanup = 0x30;
