@@ -1,6 +1,6 @@
 namespace Redoubt;
 
-/// <summary>Two patterns of asynchronous code for which .NET has no single call.</summary>
+/// <summary>Patterns of asynchronous code for which .NET has no single call.</summary>
 public static class AsyncExtensions
 {
     /// <summary>A source that is cancelled with the token, or after the timeout. The caller disposes of it.</summary>
@@ -25,5 +25,17 @@ public static class AsyncExtensions
             await resource.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Waits for the semaphore. Disposing of the result releases it.</summary>
+    public static async Task<IDisposable> EnterAsync(this SemaphoreSlim semaphore, CancellationToken cancellation)
+    {
+        await semaphore.WaitAsync(cancellation).ConfigureAwait(false);
+        return new Turn(semaphore);
+    }
+
+    private sealed class Turn(SemaphoreSlim semaphore) : IDisposable
+    {
+        public void Dispose() => semaphore.Release();
     }
 }

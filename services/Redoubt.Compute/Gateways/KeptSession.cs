@@ -29,15 +29,8 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
         using var timeout = cancellation.WithTimeout(QueryTimeout);
         try
         {
-            await _turn.WaitAsync(timeout.Token).ConfigureAwait(false);
-            try
-            {
-                return await AskAsync(sql, timeout.Token).ConfigureAwait(false);
-            }
-            finally
-            {
-                _turn.Release();
-            }
+            using var turn = await _turn.EnterAsync(timeout.Token).ConfigureAwait(false);
+            return await AskAsync(sql, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

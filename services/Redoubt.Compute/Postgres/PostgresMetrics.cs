@@ -154,53 +154,46 @@ public sealed class PostgresMetrics
     /// <param name="cancellationToken">Gives up.</param>
     public async Task CollectAsync(AgentLogin? login, CancellationToken cancellationToken)
     {
-        await _oneAtATime.WaitAsync(cancellationToken).ConfigureAwait(false);
+        using var turn = await _oneAtATime.EnterAsync(cancellationToken).ConfigureAwait(false);
+        if (login is not null && _lookedAt != 0 && Stopwatch.GetElapsedTime(_lookedAt) < Freshness)
+        {
+            return;
+        }
+
+        using var limited = cancellationToken.WithTimeout(Patience);
+        bool isUp = false;
         try
         {
-            if (login is not null && _lookedAt != 0 && Stopwatch.GetElapsedTime(_lookedAt) < Freshness)
+            if (login is not null)
             {
-                return;
-            }
-
-            using var limited = cancellationToken.WithTimeout(Patience);
-            bool isUp = false;
-            try
-            {
-                if (login is not null)
+                await using var connection = await login.OpenAsync(limited.Token).ConfigureAwait(false);
+                await ReadAsync(connection, limited.Token).ConfigureAwait(false);
+                isUp = true;
+                await _sizesQuestion.AskIfDueAsync(_activity, () => ReadSizesAsync(connection, limited.Token)).ConfigureAwait(false);
+                if (_lookedCloselyAt == 0 || Stopwatch.GetElapsedTime(_lookedCloselyAt) >= DetailFreshness)
                 {
-                    await using var connection = await login.OpenAsync(limited.Token).ConfigureAwait(false);
-                    await ReadAsync(connection, limited.Token).ConfigureAwait(false);
-                    isUp = true;
-                    await _sizesQuestion.AskIfDueAsync(_activity, () => ReadSizesAsync(connection, limited.Token)).ConfigureAwait(false);
-                    if (_lookedCloselyAt == 0 || Stopwatch.GetElapsedTime(_lookedCloselyAt) >= DetailFreshness)
-                    {
-                        await ReadStatementsAsync(connection, limited.Token).ConfigureAwait(false);
-                        await _tablesQuestion.AskIfDueAsync(_activity, () => ReadTablesAsync(login, connection, limited.Token))
-                            .ConfigureAwait(false);
-                        _lookedCloselyAt = Stopwatch.GetTimestamp();
-                    }
+                    await ReadStatementsAsync(connection, limited.Token).ConfigureAwait(false);
+                    await _tablesQuestion.AskIfDueAsync(_activity, () => ReadTablesAsync(login, connection, limited.Token))
+                        .ConfigureAwait(false);
+                    _lookedCloselyAt = Stopwatch.GetTimestamp();
                 }
             }
-            catch (Exception e) when (e is NpgsqlException or LockedOutException or IOException or TimeoutException or OperationCanceledException or System.Net.Sockets.SocketException)
-            {
-                // It says so itself: pg_up is 0.
-            }
-
-            if (login is null)
-            {
-                Show([_sessions, _longest, _locks, _waiting], []); // they have ended with PostgreSQL, and must fire no alert
-                _active.Set(0);
-                _sizesQuestion.Reset();
-                _tablesQuestion.Reset();
-            }
-
-            _up.Set(isUp ? 1 : 0);
-            _lookedAt = login is null ? 0 : Stopwatch.GetTimestamp();
         }
-        finally
+        catch (Exception e) when (e is NpgsqlException or LockedOutException or IOException or TimeoutException or OperationCanceledException or System.Net.Sockets.SocketException)
         {
-            _oneAtATime.Release();
+            // It says so itself: pg_up is 0.
         }
+
+        if (login is null)
+        {
+            Show([_sessions, _longest, _locks, _waiting], []); // they have ended with PostgreSQL, and must fire no alert
+            _active.Set(0);
+            _sizesQuestion.Reset();
+            _tablesQuestion.Reset();
+        }
+
+        _up.Set(isUp ? 1 : 0);
+        _lookedAt = login is null ? 0 : Stopwatch.GetTimestamp();
     }
 
     private async Task ReadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)

@@ -21,27 +21,20 @@ internal sealed class PastPages(StorageClient storage, string root, string volum
     /// <exception cref="PastGoneException">No branch can be made there.</exception>
     public async Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
+        using var turn = await _turn.EnterAsync(cancellation);
         try
         {
-            try
+            if (_states.Where(state => state.Lsn >= request.Lsn).MinBy(state => state.Lsn) is { } next)
             {
-                if (_states.Where(state => state.Lsn >= request.Lsn).MinBy(state => state.Lsn) is { } next)
-                {
-                    return await next.ReadAsync(request, cancellation);
-                }
+                return await next.ReadAsync(request, cancellation);
             }
-            catch (PastGoneException)
-            {
-                // It starts later.
-            }
-
-            return await (await AddAsync(request.Lsn, cancellation)).ReadAsync(request, cancellation);
         }
-        finally
+        catch (PastGoneException)
         {
-            _turn.Release();
+            // It starts later.
         }
+
+        return await (await AddAsync(request.Lsn, cancellation)).ReadAsync(request, cancellation);
     }
 
     /// <summary>Hands over the branch that was made for an LSN, which saves applying its WAL again; null: there is none.</summary>

@@ -76,14 +76,7 @@ internal sealed class Downloads<T>(int mostKept = 6, TimeProvider? time = null)
 
     private async Task<T> InSlotAsync(Func<Task<T>> download)
     {
-        await _slots.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            return await download().ConfigureAwait(false);
-        }
-        finally
-        {
-            _slots.Release();
-        }
+        using var turn = await _slots.EnterAsync(CancellationToken.None).ConfigureAwait(false);
+        return await download().ConfigureAwait(false);
     }
 }

@@ -20,19 +20,12 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
 
     public async Task FollowAsync(NpgsqlConnection decoder, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
-        try
+        using var turn = await _turn.EnterAsync(cancellation);
+        if (await Layouts.StampAsync(decoder, cancellation) is var stamp && stamp != _stamp)
         {
-            if (await Layouts.StampAsync(decoder, cancellation) is var stamp && stamp != _stamp)
-            {
-                var layouts = await Layouts.ReadAsync(decoder, stream, cancellation);
-                await CompareAsync(layouts, await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation), cancellation);
-                _stamp = stamp;
-            }
-        }
-        finally
-        {
-            _turn.Release();
+            var layouts = await Layouts.ReadAsync(decoder, stream, cancellation);
+            await CompareAsync(layouts, await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation), cancellation);
+            _stamp = stamp;
         }
     }
 

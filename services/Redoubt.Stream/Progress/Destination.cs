@@ -63,19 +63,12 @@ internal sealed class Destination : IDisposable
     /// <summary>Why one of the topics cannot take the snapshot of its table; null: nothing is known against them.</summary>
     public async Task<StreamException?> ObstacleAsync(IEnumerable<string> topics, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
-        try
-        {
-            _failure?.Throw();
-            var unfinished = _state.Live.Where(table => table.Ranges.Count > 0).Select(table => table.Topic).ToHashSet();
-            var uses = topics.Select(topic => (topic, unfinished.Contains(topic) ? TopicUse.ResumedSnapshot
-                : _state.Tables.ContainsKey(topic) ? TopicUse.NewSnapshot : TopicUse.FirstSnapshot)).ToList();
-            return uses.Count == 0 ? null : await _sink.ObstacleAsync(uses, cancellation);
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        using var turn = await _turn.EnterAsync(cancellation);
+        _failure?.Throw();
+        var unfinished = _state.Live.Where(table => table.Ranges.Count > 0).Select(table => table.Topic).ToHashSet();
+        var uses = topics.Select(topic => (topic, unfinished.Contains(topic) ? TopicUse.ResumedSnapshot
+            : _state.Tables.ContainsKey(topic) ? TopicUse.NewSnapshot : TopicUse.FirstSnapshot)).ToList();
+        return uses.Count == 0 ? null : await _sink.ObstacleAsync(uses, cancellation);
     }
 
     /// <summary>Fails if a later process has taken over, by writing the position again. It precedes what could disturb that one.</summary>
