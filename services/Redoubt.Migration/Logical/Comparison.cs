@@ -119,7 +119,7 @@ internal sealed class Comparison(ImportRun run)
     {
         if (result.Differences is [var first, ..])
         {
-            throw new CliException($"The target differs from the source", $"run verify, then fix the rows or start again. {first}");
+            throw new CliException("The target differs from the source", $"run verify, then fix the rows or start again. {first}");
         }
     }
 

@@ -129,7 +129,7 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
             throw new CliException(
                 $"User \"{connection.UserName}\" cannot read all rows in database \"{connection.Database}\" of {server} "
                 + $"({e.MessageText})", "it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
-                e);
+                inner: e);
         }
         catch (NpgsqlException e)
         {
