@@ -5,7 +5,6 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Upgrades;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Logical;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 

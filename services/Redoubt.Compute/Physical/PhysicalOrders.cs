@@ -8,7 +8,6 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Physical;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.PhysicalImport;

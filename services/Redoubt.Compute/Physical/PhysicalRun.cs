@@ -5,7 +5,6 @@ using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Physical;
-using Redoubt.Migration.Servers;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Imports;
 using Redoubt.Protocol.Recovery;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Fencing;
-using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using Redoubt.Processes;
 using static Redoubt.Orchestration.Imports.LogicalImport;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
-using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;

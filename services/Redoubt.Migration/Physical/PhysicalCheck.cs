@@ -1,6 +1,5 @@
 using Npgsql;
 using Redoubt.Control.Imports;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Physical;

@@ -3,7 +3,6 @@ using System.Text;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 

@@ -1,4 +1,3 @@
-using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Verification;
 

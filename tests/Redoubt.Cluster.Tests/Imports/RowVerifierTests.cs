@@ -1,4 +1,3 @@
-using Redoubt.Migration.Servers;
 using Redoubt.Migration.Verification;
 using Redoubt.Postgres.Queries;
 
