@@ -21,25 +21,16 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
     private volatile bool _isDisposed;
 
     /// <summary>Whether an exception means that PostgreSQL cannot be asked now.</summary>
-    public static bool IsFailure(Exception e) => e is NpgsqlException or IOException or SocketException or TimeoutException
-        or UnauthorizedAccessException or LockedOutException or Postgres.PostgresException or Pages.PageUnavailableException;
+    public static bool IsFailure(Exception e) => AgentLogin.IsFailure(e) || e is UnauthorizedAccessException;
 
     /// <summary>Runs statements that change nothing; see <see cref="SimpleSession.QueryAsync"/> and <see cref="IsFailure"/>.</summary>
     public async Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(QueryTimeout);
+        using var timeout = cancellation.WithTimeout(QueryTimeout);
         try
         {
-            await _turn.WaitAsync(timeout.Token).ConfigureAwait(false);
-            try
-            {
-                return await AskAsync(sql, timeout.Token).ConfigureAwait(false);
-            }
-            finally
-            {
-                _turn.Release();
-            }
+            using var turn = await _turn.EnterAsync(timeout.Token).ConfigureAwait(false);
+            return await AskAsync(sql, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

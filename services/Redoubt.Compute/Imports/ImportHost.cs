@@ -5,7 +5,6 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Upgrades;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Logical;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Libpq;
 using Redoubt.Processes;
 
@@ -65,7 +64,7 @@ internal sealed partial class ImportHost(
         }
         catch (UpgradeFailedException e)
         {
-            throw new MigrationException(e.Message, e);
+            throw new CliException(e.Message, advice: null, inner: e);
         }
         finally
         {

@@ -31,8 +31,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
             return;
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(EstablishTimeout);
+        using var timeout = stop.WithTimeout(EstablishTimeout);
         try
         {
             await feedback.TellAsync(atStart, timeout.Token).ConfigureAwait(false);
@@ -43,8 +42,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
                 await Task.Delay(1, timeout.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is Postgres.PostgresException or NpgsqlException or IOException or SocketException or TimeoutException
-            or LockedOutException or Pages.PageUnavailableException || (e is OperationCanceledException && !stop.IsCancellationRequested))
+        catch (Exception e) when (AgentLogin.IsFailure(e) || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
             logger.NoFeedback(e is OperationCanceledException ? "PostgreSQL has not accepted the replicas' xmin in time" : e.Message);
         }
@@ -94,8 +92,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
             return feedback.IsOpen ? null : 0;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(CallTimeout);
+        using var patience = stop.WithTimeout(CallTimeout);
         try
         {
             return (await asked.Segment.GetStateAsync(patience.Token).ConfigureAwait(false)).ReplicasXmin;

@@ -5,7 +5,6 @@ using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Physical;
-using Redoubt.Migration.Servers;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Imports;
 using Redoubt.Protocol.Recovery;
@@ -225,7 +224,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
                 (orders.Refusal, orders.Pause) = (refusal, null);
             }
         }
-        catch (Exception e) when (e is NpgsqlException or MigrationException && prepared is null)
+        catch (Exception e) when (e is NpgsqlException or CliException && prepared is null)
         {
             (orders.Refusal, orders.Pause) = ($"The source could not be closed ({e.Message.TrimEnd('.')}); cut over again.", null);
         }
@@ -268,13 +267,12 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     {
         await DisconnectAsync();
         List<string> warnings = [.. _volume.Record!.Warnings ?? []];
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(DropTimeout);
+        using var timeout = cancellation.WithTimeout(DropTimeout);
         try
         {
             await orders.Source().DropSlotAsync(timeout.Token);
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or FormatException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or FormatException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
             string drop = PhysicalSource.DropSlotSql(options.Volume);
@@ -291,7 +289,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         {
             await orders.Source().DropSlotAsync(cancellation);
         }
-        catch (Exception e) when (e is MigrationException or FormatException && !orders.HasBegun)
+        catch (Exception e) when (e is CliException or FormatException && !orders.HasBegun)
         {
             // A start that could never log in has left nothing.
         }

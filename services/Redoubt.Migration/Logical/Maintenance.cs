@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
-using Redoubt.Migration.Servers;
 using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
@@ -66,7 +65,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
             await work();
             return null;
         }
-        catch (Exception e) when (e is MigrationException or NpgsqlException or OperationCanceledException)
+        catch (Exception e) when (e is CliException or NpgsqlException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
             return e is OperationCanceledException ? new TimeoutException() : e;
@@ -86,8 +85,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         }
         else if (run.Record.Stage == Stage.Released && database.Writes is not null)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            limit.CancelAfter(LookLimit);
+            using var limit = cancellation.WithTimeout(LookLimit);
             await using var old = await run.Source.OpenAsync(database.Name, limit.Token);
             await SaveIfAsync(await OldServer.LookAsync(run, database, old, follows: false, limit.Token), cancellation);
         }

@@ -3,7 +3,6 @@ using System.Text;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
@@ -74,7 +73,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
         var system = await connection.IdentifySystem(cancellation);
         if (system.SystemId != control.SystemIdentifier.ToString(CultureInfo.InvariantCulture))
         {
-            throw new MigrationException($"Replication connections to {source.Server} reach another server; connect without a proxy.");
+            throw new CliException($"Replication connections to {source.Server} reach another server", "connect without a proxy.");
         }
 
         uint mine = control.ForeignTimeline!.Value;
@@ -116,7 +115,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
             flush();
         }
 
-        throw new MigrationException($"The WAL stream from {source.Server} has ended; the import connects again.");
+        throw new CliException($"The WAL stream from {source.Server} has ended", "the import connects again.");
     }
 
     private async Task<string> HistoryAsync(uint timeline, CancellationToken cancellation)

@@ -48,16 +48,7 @@ internal sealed class Endpoint
     {
         const string Quiet = "SELECT set_config('session_replication_role', 'replica', false) FROM pg_event_trigger LIMIT 1";
         var connection = await Server.OpenAsync(database, cancellation);
-        try
-        {
-            _ = Uri is null ? null : await connection.TryAsync(Quiet, cancellation);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        return await connection.SetUpAsync(() => Uri is null ? Task.CompletedTask : connection.TryAsync(Quiet, cancellation));
     }
 
     /// <summary>A session that has the server's own defaults, except for timeouts.</summary>
@@ -82,7 +73,7 @@ internal sealed class Endpoint
         {
             return await OpenAsync(database, cancellation);
         }
-        catch (MigrationException e) when (e.InnerException is PostgresException
+        catch (CliException e) when (e.InnerException is PostgresException
         {
             SqlState: PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.ObjectNotInPrerequisiteState,
         })

@@ -1,4 +1,3 @@
-using Redoubt.Migration.Servers;
 
 namespace Redoubt.Migration.Verification;
 
@@ -44,14 +43,13 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
 
     private async Task<bool> TryCatchUpAsync()
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(LongestCatchUp);
+        using var timeout = cancellation.WithTimeout(LongestCatchUp);
         try
         {
             await catchUp(timeout.Token);
             return true;
         }
-        catch (Exception e) when (e is OperationCanceledException or MigrationException && timeout.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or CliException && timeout.IsCancellationRequested)
         {
             cancellation.ThrowIfCancellationRequested();
             return false;

@@ -33,16 +33,7 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
     public static async Task<Side> OpenAsync(Server server, string database, CancellationToken cancellation)
     {
         var side = new Side(server, await server.OpenAsync(database, cancellation));
-        try
-        {
-            await side.RunAsync(Settings, cancellation);
-            return side;
-        }
-        catch
-        {
-            await side.DisposeAsync();
-            throw;
-        }
+        return await side.SetUpAsync(() => side.RunAsync(Settings, cancellation));
     }
 
     public int Major => connection.PostgreSqlVersion.Major;
@@ -135,10 +126,10 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            throw new MigrationException(
+            throw new CliException(
                 $"User \"{connection.UserName}\" cannot read all rows in database \"{connection.Database}\" of {server} "
-                + $"({e.MessageText}); it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
-                e);
+                + $"({e.MessageText})", "it needs SELECT on every table, and BYPASSRLS where policies apply to it.",
+                inner: e);
         }
         catch (NpgsqlException e)
         {
