@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Redoubt.Operator.Reconcile.Adoption;
 using Redoubt.Operator.Reconcile.Branches;
+using Redoubt.Operator.Reconcile.Dependents;
 using Redoubt.Operator.Reconcile.Pools;
 using Redoubt.Operator.Reconcile.Snapshots;
 using Redoubt.Operator.Reconcile.Streams;
@@ -65,10 +66,9 @@ public sealed class ClusterController(
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
-            var branches = new BranchServices(options, api, caches, http, monitor, events, metrics, time, log);
-            tasks.Add(branches.RunAsync(storage, stop.Token));
-            var streams = new StreamObserver(options, api, caches, monitor, http, time);
-            tasks.Add(new StreamController(api, caches, streams, orders, events, metrics, time, log).RunAsync(stop.Token));
+            var services = new OperatorServices(options, api, caches, http, monitor, events, metrics, time, log);
+            tasks.Add(BranchController.RunAsync(services, storage, stop.Token));
+            tasks.Add(new StreamController(services, orders).RunAsync(stop.Token));
             var pools = new PoolObserver(options, api, caches, monitor, time);
             tasks.Add(new PoolController(api, caches, pools, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));

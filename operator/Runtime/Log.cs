@@ -65,11 +65,11 @@ internal static partial class Log
     [LoggerMessage(20, LogLevel.Warning, "No membership configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
     public static partial void MembershipFailed(ILogger log, string cluster, string error, int times);
 
-    [LoggerMessage(70, LogLevel.Information, "Branch {Branch}: {Message}")]
-    public static partial void BranchPhase(ILogger log, ObjectKey branch, string? message);
+    [LoggerMessage(70, LogLevel.Information, "{Kind} {Name}: {Message}")]
+    public static partial void ObjectPhase(ILogger log, string kind, ObjectKey name, string? message);
 
-    [LoggerMessage(71, LogLevel.Warning, "Branch {Branch} could not be reconciled and is retried: {Error} (times: {Times})")]
-    public static partial void BranchFailed(ILogger log, string branch, string error, int times);
+    [LoggerMessage(71, LogLevel.Warning, "{Kind} {Name} could not be reconciled and is retried: {Error} (times: {Times})")]
+    public static partial void ObjectFailed(ILogger log, string kind, string name, string error, int times);
 
     [LoggerMessage(72, LogLevel.Warning, "The branches of cluster {Cluster} cannot be compared with storage: {Error} (times: {Times})")]
     public static partial void BranchesFailed(ILogger log, string cluster, string error, int times);

@@ -34,28 +34,13 @@ public static class BranchBuilder
 
     public static V1ObjectMeta Metadata(DatabaseBranch branch, string name, string? volume = null)
     {
-        var labels = new Dictionary<string, string>
-        {
-            ["app.kubernetes.io/name"] = "redoubt",
-            ["app.kubernetes.io/instance"] = branch.Metadata.Name,
-            [Names.ManagedByLabel] = Names.ManagedBy,
-            [Names.ComponentLabel] = Names.Branch,
-            [Names.RoleLabel] = Names.Branch,
-            [BranchNames.BranchLabel] = branch.Metadata.Name,
-            [BranchNames.ClusterLabel] = branch.Spec.Cluster,
-        };
+        var metadata = Owners.OfDependent(branch, branch.Spec.Cluster, name, Names.Branch);
         if (volume is not null)
         {
-            labels[Names.VolumeLabel] = volume;
+            metadata.Labels[Names.VolumeLabel] = volume;
         }
 
-        return new V1ObjectMeta
-        {
-            Name = name,
-            NamespaceProperty = branch.Metadata.NamespaceProperty,
-            Labels = labels,
-            OwnerReferences = [Owners.Reference(branch)],
-        };
+        return metadata;
     }
 
     /// <summary>Makes a Secret the branch's. Its key <c>options</c> selects the branch for a role whose user name does not.</summary>

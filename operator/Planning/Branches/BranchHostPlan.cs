@@ -33,13 +33,15 @@ public static class BranchHostPlan
         var gateways = Names.Selector(draft.Name, Names.Gateway);
         draft.Apply(new V1ServiceAccount { Metadata = Owners.Owned(draft.Cluster, name), AutomountServiceAccountToken = false });
         var serving = draft.Sharing.Pool is { } pool ? PoolNames.Peer(pool, Names.Gateway) : Pods(gateways);
+        var manager = PolicyBuilder.Operator(draft.Snapshot.Options.Namespace);
+        Admit(name, branches, PolicyBuilder.From(Ports.Postgres, serving), PolicyBuilder.From(Ports.ComputeHttp, manager));
+        Admit($"{name}-storage", Names.Selector(draft.Name, Names.Storage), PolicyBuilder.From(Ports.StorageGrpc, Pods(branches)));
         Admit(
-            draft, name, branches, From(serving, Ports.Postgres),
-            From(PolicyBuilder.Operator(draft.Snapshot.Options.Namespace), Ports.ComputeHttp));
-        Admit(draft, $"{name}-storage", Names.Selector(draft.Name, Names.Storage), From(Pods(branches), Ports.StorageGrpc));
-        Admit(
-            draft, $"{name}-gateway", gateways, From(Pods(branches), Ports.GatewayLink),
+            $"{name}-gateway", gateways, PolicyBuilder.From(Ports.GatewayLink, Pods(branches)),
             new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.GatewayBranches)] });
+
+        void Admit(string policy, Dictionary<string, string> pods, params V1NetworkPolicyIngressRule[] rules) =>
+            draft.Apply(PolicyBuilder.Ingress(Owners.Owned(draft.Cluster, policy), new() { MatchLabels = pods }, rules));
     }
 
     /// <summary>Further names in the cluster's own certificate: the branches' Service, and the server names that select a branch.</summary>
@@ -93,14 +95,4 @@ public static class BranchHostPlan
     }
 
     private static V1NetworkPolicyPeer Pods(Dictionary<string, string> labels) => new() { PodSelector = new() { MatchLabels = labels } };
-
-    private static V1NetworkPolicyIngressRule From(V1NetworkPolicyPeer peer, int port) =>
-        new() { FromProperty = [peer], Ports = [PolicyBuilder.Port(port)] };
-
-    private static void Admit(PlanDraft draft, string name, Dictionary<string, string> pods, params V1NetworkPolicyIngressRule[] rules) =>
-        draft.Apply(new V1NetworkPolicy
-        {
-            Metadata = Owners.Owned(draft.Cluster, name),
-            Spec = new V1NetworkPolicySpec { PodSelector = new() { MatchLabels = pods }, PolicyTypes = ["Ingress"], Ingress = rules },
-        });
 }

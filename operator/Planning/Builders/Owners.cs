@@ -29,6 +29,24 @@ public static class Owners
         return metadata;
     }
 
+    /// <summary>Metadata of an object of a branch or a stream. It lacks the cluster's label, so no selector of the cluster finds it.</summary>
+    public static V1ObjectMeta OfDependent(IKubernetesObject<V1ObjectMeta> owner, string cluster, string name, string role) => new()
+    {
+        Name = name,
+        NamespaceProperty = owner.Namespace(),
+        OwnerReferences = [Reference(owner)],
+        Labels = new Dictionary<string, string>
+        {
+            ["app.kubernetes.io/name"] = "redoubt",
+            ["app.kubernetes.io/instance"] = owner.Name(),
+            [Names.ManagedByLabel] = Names.ManagedBy,
+            [Names.ComponentLabel] = role,
+            [Names.RoleLabel] = role,
+            [$"redoubt.dev/{role}"] = owner.Name(),
+            [$"redoubt.dev/{role}-of"] = cluster,
+        },
+    };
+
     public static V1OwnerReference Reference(IKubernetesObject<V1ObjectMeta> owner) => new()
     {
         ApiVersion = owner.ApiVersion,

@@ -110,17 +110,14 @@ public static class PolicyBuilder
             status.FromProperty.Add(new V1NetworkPolicyPeer { NamespaceSelector = new V1LabelSelector() });
         }
 
-        return new V1NetworkPolicy
-        {
-            Metadata = Owners.Owned(cluster, $"{cluster.Metadata.Name}-{role}", role),
-            Spec = new V1NetworkPolicySpec
-            {
-                PodSelector = new V1LabelSelector { MatchLabels = pods },
-                PolicyTypes = ["Ingress"],
-                Ingress = [service, status],
-            },
-        };
+        return Ingress(Owners.Owned(cluster, $"{cluster.Metadata.Name}-{role}", role), new() { MatchLabels = pods }, service, status);
     }
+
+    internal static V1NetworkPolicy Ingress(V1ObjectMeta metadata, V1LabelSelector pods, params V1NetworkPolicyIngressRule[] rules) =>
+        new() { Metadata = metadata, Spec = new V1NetworkPolicySpec { PodSelector = pods, PolicyTypes = ["Ingress"], Ingress = rules } };
+
+    internal static V1NetworkPolicyIngressRule From(int port, params V1NetworkPolicyPeer[] peers) =>
+        new() { FromProperty = peers, Ports = [Port(port)] };
 
     internal static V1NetworkPolicyPeer Operator(string operatorNamespace) => new()
     {

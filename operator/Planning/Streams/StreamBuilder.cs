@@ -240,20 +240,5 @@ internal sealed class StreamBuilder
         }
     }
 
-    private V1ObjectMeta Metadata(string name) => new()
-    {
-        Name = name,
-        NamespaceProperty = _stream.Namespace(),
-        OwnerReferences = [Owners.Reference(_stream)],
-        Labels = new Dictionary<string, string>
-        {
-            ["app.kubernetes.io/name"] = "redoubt",
-            ["app.kubernetes.io/instance"] = _stream.Name(),
-            [Names.ManagedByLabel] = Names.ManagedBy,
-            [Names.ComponentLabel] = Names.Stream,
-            [Names.RoleLabel] = Names.Stream,
-            [StreamNames.StreamLabel] = _stream.Name(),
-            [StreamNames.ClusterLabel] = _stream.Spec.Cluster,
-        },
-    };
+    private V1ObjectMeta Metadata(string name) => Owners.OfDependent(_stream, _stream.Spec.Cluster, name, Names.Stream);
 }

@@ -69,14 +69,5 @@ internal static class StreamHostPlan
     }
 
     private static void Admit(PlanDraft draft, string name, V1LabelSelector pods, int port, V1NetworkPolicyPeer[] peers) =>
-        draft.Apply(new V1NetworkPolicy
-        {
-            Metadata = Owners.Owned(draft.Cluster, name),
-            Spec = new V1NetworkPolicySpec
-            {
-                PodSelector = pods,
-                PolicyTypes = ["Ingress"],
-                Ingress = [new V1NetworkPolicyIngressRule { FromProperty = peers, Ports = [PolicyBuilder.Port(port)] }],
-            },
-        });
+        draft.Apply(PolicyBuilder.Ingress(Owners.Owned(draft.Cluster, name), pods, PolicyBuilder.From(port, peers)));
 }

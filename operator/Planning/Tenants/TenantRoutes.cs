@@ -80,16 +80,8 @@ internal static class TenantRoutes
         var pods = PoolNames.In(Names.ClusterLabel, [draft.Name, draft.OldStatus.Restore?.Cluster ?? draft.Name]);
         pods.MatchLabels = new Dictionary<string, string> { [Names.ComponentLabel] = Names.Storage };
         var nodes = claims.Select(claim => claim.Pool()).Distinct().Select(pool => PoolNames.Peer(pool, PoolNames.Role));
-        return new V1NetworkPolicy
-        {
-            Metadata = Owners.Owned(draft.Cluster, name, Names.Storage),
-            Spec = new()
-            {
-                PodSelector = pods,
-                PolicyTypes = ["Ingress"],
-                Ingress = [new() { FromProperty = [.. nodes], Ports = [PolicyBuilder.Port(Ports.StorageGrpc)] }],
-            },
-        };
+        var metadata = Owners.Owned(draft.Cluster, name, Names.Storage);
+        return PolicyBuilder.Ingress(metadata, pods, PolicyBuilder.From(Ports.StorageGrpc, [.. nodes]));
     }
 
     private static PodMonitor Monitor(PlanDraft draft, string name, List<PoolClaim> claims)

@@ -7,6 +7,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Reconcile.Adoption;
+using Redoubt.Operator.Reconcile.Dependents;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -14,7 +15,7 @@ namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>Gathers what the plan of a branch depends on.</summary>
 internal sealed class BranchObserver(
-    BranchServices services, DataPlaneMonitor monitor, RouteKeeper routes, BranchCatalogs catalogs, StorageCalls calls)
+    OperatorServices services, DataPlaneMonitor monitor, RouteKeeper routes, BranchCatalogs catalogs, StorageCalls calls)
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -30,12 +31,9 @@ internal sealed class BranchObserver(
         return new BranchView
         {
             Branch = branch,
-
-            // With the protection groups and the version that its volume has, whatever the spec asks for.
-            Cluster = cluster is null ? null
-                : VolumeView.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), services.Options),
+            Cluster = services.WithVolume(cluster),
             Options = services.Options,
-            Now = DateTime.UnixEpoch.AddSeconds(now.ToUnixTimeSeconds()),
+            Now = services.Now,
             NewId = () => Guid.NewGuid().ToString("D"),
             NewPassword = () => RandomNumberGenerator.GetString("abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789", 32),
             NewCertificate = (authority, volume, root) =>

@@ -5,6 +5,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Reconcile.Adoption;
+using Redoubt.Operator.Reconcile.Dependents;
 using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 
@@ -14,7 +15,7 @@ namespace Redoubt.Operator.Reconcile.Branches;
 /// Lists the branches in the storage of each cluster that has any, once a minute. It deletes those that an order on the claims
 /// names, and reports those without an object as orphans. A cluster without branches is never asked.
 /// </summary>
-internal sealed class CatalogController(BranchServices services, IBranchStorage storage, BranchCatalogs catalogs)
+internal sealed class CatalogController(OperatorServices services, IBranchStorage storage, BranchCatalogs catalogs)
 {
     private const int Workers = 2;
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);

@@ -1,12 +1,13 @@
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Reconcile.Dependents;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>Derives each cluster's routes and metrics from its branches' objects, so an outage of storage ends no session.</summary>
-internal sealed class RouteController(BranchServices services, RouteKeeper routes)
+internal sealed class RouteController(OperatorServices services, RouteKeeper routes)
 {
     private readonly WorkQueue<ObjectKey> _queue = new(services.Time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
     private readonly ObjectCaches _caches = services.Caches;

@@ -7,41 +7,30 @@ using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Streams;
+using Redoubt.Operator.Reconcile.Dependents;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Streams;
 
 /// <summary>Gathers what the plan of a change stream depends on.</summary>
-internal sealed class StreamObserver(
-    OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, HttpClient http, TimeProvider time)
+internal sealed class StreamObserver(OperatorServices services)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>By stream: the uid of its pod, and since when that does not answer.</summary>
     private readonly ConcurrentDictionary<ObjectKey, (string Pod, DateTime Since)> _silent = new();
 
-    /// <summary>Whether another operator has its cluster. With a selector, the cache cannot tell that from one that is gone.</summary>
-    public async Task<bool> IsForeignAsync(ChangeStream stream, CancellationToken cancel)
-    {
-        var key = ObjectCaches.ClusterOf(stream);
-        return options.ExcludeNamespaces.Contains(key.Namespace) || (caches.Clusters.Get(key) is { } cluster
-            ? OperatorClaim.OfAnother(cluster, options.Name, time.GetUtcNow().UtcDateTime) is not null
-            : options.ClusterSelector is not null && await api.GetMetadataAsync(ResourceType.DatabaseClusters, key, cancel) is not null);
-    }
-
     /// <summary>From the caches and the stream's process; the API server is not asked.</summary>
-    public async Task<StreamView> ObserveAsync(ChangeStream stream, CancellationToken cancel)
+    public async Task<StreamView> ObserveAsync(ChangeStream stream, DatabaseCluster? cluster, CancellationToken cancel)
     {
         var (key, host) = (ObjectKey.Of(stream), ObjectCaches.ClusterOf(stream));
+        var caches = services.Caches;
         var view = new StreamView
         {
             Stream = stream,
-
-            // With the protection groups that its volume has, whatever the spec asks for.
-            Cluster = caches.Clusters.Get(host) is { } cluster
-                ? VolumeView.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host), options) : null,
-            Options = options,
-            Now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds()),
+            Cluster = services.WithVolume(cluster),
+            Options = services.Options,
+            Now = services.Now,
             Neighbours = [.. caches.Streams.All.Where(s => s.Namespace() == key.Namespace).OrderBy(s => s.Name(), StringComparer.Ordinal)],
             Pods = caches.Pods.OwnedBy(ObjectCaches.StreamPartsKey(key)),
             ClusterSecrets = caches.Secrets.OwnedBy(host),
@@ -56,7 +45,7 @@ internal sealed class StreamObserver(
         {
             Forget(key);
             var slots = report.DestinationOwner is null ? null
-                : monitor.Reports(host).GetValueOrDefault(view.Cluster?.Status?.Primary ?? "")?.Compute?.Slots;
+                : services.Clusters.Reports(host).GetValueOrDefault(view.Cluster?.Status?.Primary ?? "")?.Compute?.Slots;
             return view with { Report = report, FreeSlots = [.. slots?.Except(caches.Streams.All.Select(StreamIdentity.Slot)) ?? []] };
         }
 
@@ -68,13 +57,13 @@ internal sealed class StreamObserver(
     public async Task<StreamView> WithReferencesAsync(StreamView view, CancellationToken cancel)
     {
         var (key, spec) = (ObjectKey.Of(view.Stream), view.Stream.Spec);
-        var secrets = await Task.WhenAll(
-            KafkaSecret.Of(spec).Select(s => s.Name).Distinct().Select(name => api.GetAsync<V1Secret>(key with { Name = name }, cancel)));
+        var names = KafkaSecret.Of(spec).Select(s => s.Name).Distinct();
+        var secrets = await Task.WhenAll(names.Select(name => services.Api.GetAsync<V1Secret>(key with { Name = name }, cancel)));
         return view with
         {
             KafkaSecrets = [.. secrets.OfType<V1Secret>()],
             Claim = spec.Folder is not { ClaimName: var claim } ? null
-                : await api.GetAsync<V1PersistentVolumeClaim>(key with { Name = claim }, cancel),
+                : await services.Api.GetAsync<V1PersistentVolumeClaim>(key with { Name = claim }, cancel),
         };
     }
 
@@ -87,7 +76,7 @@ internal sealed class StreamObserver(
         try
         {
             var address = new Uri($"http://{pod.Host()}:{Ports.StreamHttp}/status");
-            return await http.GetFromJsonAsync(address, StreamJson.Default.ChangeStreamReport, limit.Token);
+            return await services.Http.GetFromJsonAsync(address, StreamJson.Default.ChangeStreamReport, limit.Token);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))

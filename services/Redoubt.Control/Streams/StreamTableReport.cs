@@ -1,17 +1,19 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Streams;
 
 /// <summary>A table of a change stream.</summary>
 public sealed record StreamTableReport
 {
     /// <summary>Schema and name, as in SQL.</summary>
-    public required string Name { get; init; }
+    [JsonPropertyName("name")] public required string Name { get; init; }
 
     /// <summary>Where its events go; null when it is held or excluded.</summary>
-    public string? Topic { get; init; }
+    [JsonPropertyName("topic")] public string? Topic { get; init; }
 
     /// <summary><c>Pending</c>, <c>Snapshotting</c>, <c>Streaming</c>, <c>Held</c> or <c>Excluded</c>.</summary>
-    public required string State { get; init; }
+    [JsonPropertyName("state")] public required string State { get; init; }
 
     /// <summary>The snapshot's progress, or why it is held or excluded.</summary>
-    public string? Message { get; init; }
+    [JsonPropertyName("message")] public string? Message { get; init; }
 }

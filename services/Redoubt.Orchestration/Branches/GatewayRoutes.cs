@@ -66,9 +66,8 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
             try
             {
-                report = (_isSending = report is { Version: not null } && report.RoutesHash != routes.Hash)
-                    ? await PutAsync(routes, report!.RoutesNonce ?? "", limit)
-                    : await AskAsync(report, changed, time, limit);
+                _isSending = report is not null && report.RoutesHash != routes.Hash;
+                report = _isSending ? await PutAsync(routes, report!.RoutesNonce ?? "", limit) : await AskAsync(report, changed, limit);
                 Note(report, routes, problem: null);
                 pause = _inForce == routes ? ShortestPause : pause;
             }
@@ -92,21 +91,16 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
     }
 
     /// <summary>Waits for news of the gateway, or for another list.</summary>
-    private async Task<GatewayReport?> AskAsync(GatewayReport? last, Task changed, TimeProvider time, CancellationTokenSource limit)
+    private async Task<GatewayReport?> AskAsync(GatewayReport? last, Task changed, CancellationTokenSource limit)
     {
-        var wait = TimeSpan.FromSeconds(WaitSeconds);
-        if (last is { Version: null })
-        {
-            // A gateway of a release without branches.
-            await Task.Delay(wait, time, limit.Token);
-        }
-
-        limit.CancelAfter(last?.Version is null ? Timeout : wait + Timeout);
+        limit.CancelAfter(last is null ? Timeout : TimeSpan.FromSeconds(WaitSeconds) + Timeout);
         string query = last?.Version is { } seen ? $"?wait={WaitSeconds}&seen={Uri.EscapeDataString(seen)}" : "";
         var asking = http.GetFromJsonAsync($"{address}/status{query}", StatusJson.Gateway, limit.Token);
         if (last is null || await Task.WhenAny(asking, changed) == asking)
         {
-            return await asking ?? throw new JsonException("The status is empty.");
+            var report = await asking;
+            _ = report?.Version ?? throw new JsonException("The status has no version.");
+            return report;
         }
 
         await limit.CancelAsync();
