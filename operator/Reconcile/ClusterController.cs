@@ -46,7 +46,7 @@ public sealed class ClusterController(
         var refusals = new Refusals(time);
         var events = new EventRecorder(api, options.Identity, time, repeats, log);
         var orders = new AgentOrders(http, caches, monitor, repeats, log);
-        var storage = branchStorage ?? new BranchStorage(caches);
+        var storage = branchStorage ?? new ClusterStorage(caches);
         var upgrades = new UpgradeCalls(storage, time, stop.Token);
         var dns = new DnsCheck(api, lookUp, time, stop.Token);
         var reconciler = new ClusterReconciler(
@@ -73,7 +73,7 @@ public sealed class ClusterController(
             tasks.Add(new PoolController(api, caches, pools, orders, events, metrics.Pools, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
-            var snapshots = snapshotStorage ?? new SnapshotStorage(caches);
+            var snapshots = snapshotStorage ?? new ClusterStorage(caches);
             tasks.Add(new SnapshotController(options, api, caches, snapshots, events, metrics, time, log).RunAsync(stop.Token));
             tasks.Add(new VerifyController(options, api, caches, events, metrics.Verify, time, log).RunAsync(stop.Token));
             tasks.AddRange(Enumerable.Range(0, Workers).Select(_ => WorkAsync(reconciler, caches, stop.Token)));

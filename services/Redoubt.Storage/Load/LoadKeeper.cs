@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Load;
 /// <summary>Tidies the load histories, and fetches what other copies have and this one lacks. That also fills a rebuilt copy.</summary>
 /// <param name="budget">Says when the process is idle, or short of space.</param>
 internal sealed partial class LoadKeeper(
-    LoadStore store, IBranchCatalog catalog, PeerSet peers, WorkBudget budget, TimeProvider time, ILogger logger)
+    LoadStore store, BranchCatalog catalog, PeerSet peers, WorkBudget budget, TimeProvider time, ILogger logger)
 {
     private const int RoundsPerScrub = 24;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), Every = TimeSpan.FromMinutes(10), Idle = TimeSpan.FromHours(1);

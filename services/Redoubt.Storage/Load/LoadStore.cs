@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Load;
 /// This copy's load histories, in <c>load/VOLUME</c>. A branch's is outside its folder, so that reading it does not open the branch.
 /// Thread-safe.
 /// </summary>
-internal sealed class LoadStore(VolumeOptions options, IBranchCatalog catalog)
+internal sealed class LoadStore(VolumeOptions options, BranchCatalog catalog)
 {
     private readonly string _parent = Path.Combine(options.DataDir, "load");
     private readonly ConcurrentDictionary<string, LoadFolder> _folders = [];

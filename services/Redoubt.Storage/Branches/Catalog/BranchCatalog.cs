@@ -4,11 +4,11 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>The branches that this process knows: the pins of the root's group 0 that are entries. Thread-safe.</summary>
-internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger, CatalogQuorum quorum) : IBranchCatalog
+internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger, CatalogQuorum quorum)
 {
     private CatalogView? _view;
 
-    /// <inheritdoc/>
+    /// <summary>Raised after a change is durable, outside the ledger's locks.</summary>
     public event Action? Changed;
 
     /// <summary>All of it, at one moment.</summary>
@@ -23,16 +23,16 @@ internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>All that are in force, hidden ones included; parents before their children.</summary>
     public IReadOnlyList<BranchEntry> Entries => View.Entries;
 
-    /// <inheritdoc/>
+    /// <summary>Null: it is unknown here, or gone.</summary>
     public BranchEntry? Find(string volume) => View.Find(volume);
 
-    /// <inheritdoc/>
+    /// <summary>True when the branch is gone for good, so that its folder can be removed. Being unknown here is not enough.</summary>
     public bool IsGone(string volume) => ledger.FindPin(volume) is { DeletedUnixMs: not 0, Branch.IsEntry: true };
 
-    /// <inheritdoc/>
+    /// <summary>As <see cref="Find"/>, but asks the other copies for a branch that is unknown here.</summary>
     public async Task<BranchEntry?> LearnAsync(string volume, CancellationToken cancellation)
     {
         if (Find(volume) is null && !IsGone(volume))

@@ -54,13 +54,13 @@ internal sealed class CatalogView
     /// <summary>The pins that are entries, in every stage, oldest first.</summary>
     public IReadOnlyList<SnapshotPin> InForce { get; }
 
-    /// <inheritdoc cref="IBranchCatalog.Entries"/>
+    /// <inheritdoc cref="BranchCatalog.Entries"/>
     public IReadOnlyList<BranchEntry> Entries { get; }
 
     /// <summary>The name of the branch whose pin this is.</summary>
     public static string NameOf(SnapshotPin pin) => pin.Name[SnapshotPin.BranchPrefix.Length..];
 
-    /// <inheritdoc cref="IBranchCatalog.Find"/>
+    /// <inheritdoc cref="BranchCatalog.Find"/>
     public BranchEntry? Find(string volume) => _entries.GetValueOrDefault(volume);
 
     /// <summary>The entry of a volume in any stage, or its tombstone.</summary>

@@ -16,7 +16,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// </summary>
 /// <param name="members">Knows the WAL of closed ones.</param>
 /// <param name="open">The open ones.</param>
-internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open)
+internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open)
 {
     /// <summary>So many closed branches are opened at a time. Those whose archives fail do not count.</summary>
     private const int VisitsAtOnce = 4;

@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Holds each lasting branch from the archive open until this copy has all of its pages. Nothing of it is stored: a new process opens
 /// each such branch once.
 /// </summary>
-internal sealed class BranchFilling(VolumeHost root, IBranchCatalog catalog, OpenBranches open)
+internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, OpenBranches open)
 {
     private const int AtOnce = 4;
 

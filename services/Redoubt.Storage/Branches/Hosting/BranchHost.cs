@@ -42,7 +42,7 @@ internal sealed class BranchHost : IDisposable
     /// <summary>Creates, lists and deletes them.</summary>
     public RootBranches Service { get; }
 
-    public IBranchCatalog Catalog => Service.Catalog;
+    public BranchCatalog Catalog => Service.Catalog;
 
     public BranchMembers Members { get; }
 

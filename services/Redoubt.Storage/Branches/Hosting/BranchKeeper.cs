@@ -13,7 +13,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// </summary>
 /// <param name="members">This disk's membership in them.</param>
 /// <param name="open">The open ones.</param>
-internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
+internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is its garbage freed.</summary>
     private const int LingersAfterWriter = 4;

@@ -10,7 +10,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// of those that are due for a scrub and a garbage collection. A branch without a folder is never visited.
 /// </summary>
 /// <param name="open">The open ones.</param>
-internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
+internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     private const int RepairsAtOnce = 4;
 

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// lease, and opens again only after that. Thread-safe; no disk or peer is waited for under its lock.
 /// </summary>
 /// <param name="root">Always open.</param>
-internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, BranchOpener opener, BranchFolders folders)
+internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, BranchOpener opener, BranchFolders folders)
 {
     /// <summary>A branch that has failed to open is refused for so long without another attempt.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);

@@ -10,12 +10,12 @@ namespace Redoubt.Storage.Branches.Members;
 /// <summary>This process's membership in the branches of its root (docs/decisions/0143). It opens none of them. Thread-safe.</summary>
 internal sealed class BranchMembers
 {
-    private readonly IBranchCatalog _catalog;
+    private readonly BranchCatalog _catalog;
     private readonly GroupBranches[] _groups;
     private readonly BranchSync[] _syncs;
 
     /// <param name="roots">The root's segments, by group.</param>
-    public BranchMembers(IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> roots, IBranchCatalog catalog, PeerSet peers)
+    public BranchMembers(IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> roots, BranchCatalog catalog, PeerSet peers)
     {
         _catalog = catalog;
         _groups = [.. roots.Select(root => new GroupBranches(root.Context, root.Ledger, catalog))];

@@ -13,7 +13,7 @@ namespace Redoubt.Storage.Branches.Members;
 /// that have to be opened to join or to catch up.
 /// </summary>
 /// <param name="looked">Called after each round.</param>
-internal sealed class BranchSync(SegmentContext context, GroupBranches group, IBranchCatalog catalog, PeerSet peers, Action looked)
+internal sealed class BranchSync(SegmentContext context, GroupBranches group, BranchCatalog catalog, PeerSet peers, Action looked)
 {
     /// <summary>Rounds are so many of the root's gossip rounds apart, and as many times more while the process is idle.</summary>
     private const int Slowdown = 5, IdleSlowdown = 20;

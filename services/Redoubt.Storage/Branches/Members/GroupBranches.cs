@@ -15,7 +15,7 @@ internal sealed class GroupBranches
 {
     private static readonly BranchState Unopened = new() { Sound = true };
     private readonly SegmentContext _context;
-    private readonly IBranchCatalog _catalog;
+    private readonly BranchCatalog _catalog;
 
     /// <summary>Held while a branch opens or closes, and while the folder of a closed one is judged.</summary>
     private readonly Lock _doors = new();
@@ -25,7 +25,7 @@ internal sealed class GroupBranches
     /// <summary>Closed branches that have something to get from a peer.</summary>
     private readonly ConcurrentDictionary<string, bool> _behind = [];
 
-    public GroupBranches(SegmentContext context, SegmentLedger root, IBranchCatalog catalog)
+    public GroupBranches(SegmentContext context, SegmentLedger root, BranchCatalog catalog)
     {
         (_context, Root, _catalog) = (context, root, catalog);
         root.Members.SeatChanged += () =>

@@ -10,7 +10,7 @@ namespace Redoubt.Storage.Branches.Members;
 /// <summary>This copy's part of the inventory: what it has of each snapshot and branch (docs/decisions/0227). It opens none.</summary>
 internal static class HoldingReports
 {
-    public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, IBranchCatalog catalog)
+    public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, BranchCatalog catalog)
     {
         foreach (var pin in groups[0].Root.Pins.All.Where(pin => pin.HoldsData()))
         {
