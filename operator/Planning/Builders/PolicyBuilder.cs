@@ -114,10 +114,10 @@ public static class PolicyBuilder
     }
 
     internal static V1NetworkPolicy Ingress(V1ObjectMeta metadata, V1LabelSelector pods, params V1NetworkPolicyIngressRule[] rules) =>
-        new() { Metadata = metadata, Spec = new V1NetworkPolicySpec { PodSelector = pods, PolicyTypes = ["Ingress"], Ingress = rules } };
+        new() { Metadata = metadata, Spec = new V1NetworkPolicySpec { PodSelector = pods, PolicyTypes = ["Ingress"], Ingress = [.. rules] } };
 
     internal static V1NetworkPolicyIngressRule From(int port, params V1NetworkPolicyPeer[] peers) =>
-        new() { FromProperty = peers, Ports = [Port(port)] };
+        new() { FromProperty = [.. peers], Ports = [Port(port)] };
 
     internal static V1NetworkPolicyPeer Operator(string operatorNamespace) => new()
     {
