@@ -298,6 +298,7 @@ spec:
                 volumeId: {description: UUID of the branch's volume. A reset changes it., type: string}
                 rootVolumeId: {description: UUID of the cluster's volume., type: string}
                 lsn: {description: LSN at which the branch left its parent., type: string}
+                earliestLsn: {description: "The earliest LSN that storage had, if the point was refused as too old.", type: string}
                 createdAt: {description: Time of the creation or the last reset., type: string, format: date-time}
                 expiresAt: {description: When the branch expires., type: string, format: date-time}
                 size: {description: What the branch adds to one copy. It is refreshed every minute., type: string}

@@ -187,6 +187,9 @@ public sealed class PlanDraft
     /// <summary>The one of <see cref="Activities"/> that tells how far an upgrade of storage or of PostgreSQL is.</summary>
     public string? UpgradeActivity { get; set; }
 
+    /// <summary>A copy is kept from a restart until the others have all branches.</summary>
+    public bool AwaitsBranches { get; set; }
+
     /// <summary>How many storage pods are up to date; null: all are.</summary>
     public int? UpgradedCopies { get; set; }
 

@@ -85,10 +85,10 @@ public static class BranchHostPlan
             return false;
         }
 
-        const string Waiting = "Waiting until all branches are complete";
-        if (!draft.Activities.Exists(a => a.StartsWith(Waiting, StringComparison.Ordinal)))
+        if (!draft.AwaitsBranches)
         {
-            draft.Activities.Add($"{Waiting} on {lacking.Name}");
+            draft.AwaitsBranches = true;
+            draft.Activities.Add($"Waiting until all branches are complete on {lacking.Name}");
         }
 
         return true;

@@ -101,6 +101,7 @@ internal static class NextVolumePlan
                     break;
                 default:
                     string failed = draft.Status.CreatedAt is null ? "CreateFailed" : "ResetFailed";
+                    draft.Status.EarliestLsn = result.Earliest is { } earliest ? new Lsn(earliest).ToString() : null;
                     draft.Fail(BranchPhases.Failed, failed, $"Storage refuses the branch{Outcome(draft)}: {result.Error}");
                     break;
             }

@@ -40,7 +40,10 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             }
 
             await api.DeleteAsync(DatabaseBranch.Plural, branch.Metadata);
-            throw new CliException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
+            throw new CliException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.")
+            {
+                EarliestLsn = branch.Status.EarliestLsn,
+            };
         }
 
         Console.WriteLine($"{name} is ready, as {spec.Parent ?? spec.Cluster} was at {branch.Status!.Lsn}");

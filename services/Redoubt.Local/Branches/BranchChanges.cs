@@ -18,7 +18,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     private static readonly TimeSpan TrialLifetime = TimeSpan.FromDays(1);
 
     /// <summary>The role in the URI of a branch with a script.</summary>
-    private string OrdinaryRole => host.Stored.AppUser is { } app and not ClusterLogins.Superuser ? app : AppRole.OfMaskedBranch;
+    private string OrdinaryRole => host.Cluster.Stored.AppUser is { } app and not ClusterLogins.Superuser ? app : AppRole.OfMaskedBranch;
 
     public async Task<Branch> CreateAsync(BranchRequest request)
     {
@@ -34,7 +34,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             ? null
             : await catalog.RequireAsync(from);
         var inherited = parent is null ? null : host.Folder.Require(parent);
-        string database = request.ScriptDatabase ?? host.Stored.AppDatabase ?? "postgres";
+        string database = request.ScriptDatabase ?? host.Cluster.Stored.AppDatabase ?? "postgres";
         var wanted = new CreateBranchRequest { Name = name, MaxBytes = (ulong)(request.MaxBytes ?? 0), Backup = request.Backup == true };
         wanted.PgVersion = (uint)(request.Postgres ?? 0);
         return await MakeAsync(wanted, parent, request.At, volume => BranchRecord.New(name, volume) with

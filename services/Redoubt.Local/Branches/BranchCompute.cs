@@ -123,7 +123,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
     public async Task<BranchDemand.View> ObserveAsync(CancellationToken cancellation)
     {
         var process = _stop.IsCancellationRequested ? null : _process;
-        _report = process is null ? null : await host.Status.ProbeAsync(process);
+        _report = process is null ? null : await host.Cluster.Status.ProbeAsync(process);
         string? said = _report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
         Upgrade = _report?.Upgrade ?? Upgrade;
         said = Upgrade is { Stage: UpgradeStages.Failed, Failure: { } why } ? why : said;
@@ -144,7 +144,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
                 {
                     var record = host.Folder.Require(branch);
                     _sleepAfterMs = record.SleepAfterMs;
-                    _process = new ManagedProcess(_files.Prepare(record, newer), host.Spawner, _log!);
+                    _process = new ManagedProcess(_files.Prepare(record, newer), host.Cluster.Spawner, _log!);
                 }
 
                 _certified.Start();

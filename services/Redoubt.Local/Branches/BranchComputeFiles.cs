@@ -30,7 +30,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
         _ = UserFolders.CreateInside(Folder);
-        _ownRoles = [ClusterLogins.Superuser, .. (record.Role ?? host.Stored.AppUser) is { } app ? [app] : (string[])[]];
+        _ownRoles = [ClusterLogins.Superuser, .. (record.Role ?? host.Cluster.Stored.AppUser) is { } app ? [app] : (string[])[]];
         IssueCertificates();
         WriteSettings(record.SleepAfterMs);
         string passwordFile = host.Folder.PasswordFile(branch.Volume);
@@ -38,7 +38,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         WholeFile.Replace(passwordFile + ClusterLogins.PassFileExtension, ClusterLogins.PassLine(_ownRoles[0], record.Password));
         WholeFile.Replace(In("app-password"), record.AppPassword);
         WholeFile.Replace(In("scripts.json"), new BranchScripts(record.Scripts).ToJson());
-        var primary = host.Processes()[^1].Is;
+        var primary = host.Cluster.Primary.Is;
         int[] ports = FreePorts.Take(2);
         string name = BranchCompute.NameOf(branch.Name), http = $"127.0.0.1:{ports[0]}";
         var environment = new Dictionary<string, string>(primary.Environment)
@@ -86,9 +86,9 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     {
         string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
         WholeFile.Replace(In("parameters.conf"), parameters);
-        var stored = host.Stored;
+        var stored = host.Cluster.Stored;
         WholeFile.Replace(In("pg_hba.conf"), stored.Hba + LocalAuth.Rules(stored, _ownRoles));
-        var gateway = host.Gateway()?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
+        var gateway = host.Cluster.Gateway.Process?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
 
         // A branch pools as its cluster does, and has no replicas.
         var cluster = File.Exists(host.Paths.Gateway) ? GatewaySettings.Parse(File.ReadAllText(host.Paths.Gateway)) : null;

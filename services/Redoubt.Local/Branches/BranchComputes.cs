@@ -87,7 +87,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
                 continue;
             }
 
-            if (await host.Status.SaysAsync(process) is (_, ProcessStates.Ready or ProcessStates.Sleeping))
+            if (await host.Cluster.Status.SaysAsync(process) is (_, ProcessStates.Ready or ProcessStates.Sleeping))
             {
                 await WakeAsync(process);
                 return process;
@@ -150,7 +150,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     }
 
     private Task WakeAsync(ManagedProcess process) =>
-        new PrimarySleep(process.Is.Name, () => process, host.Status).WakeAsync(host.Stopping);
+        new PrimarySleep(process.Is.Name, () => process, host.Cluster.Status).WakeAsync(host.Stopping);
 
     private void Forget(BranchCompute compute)
     {

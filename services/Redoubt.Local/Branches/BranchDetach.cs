@@ -28,7 +28,7 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
     {
         var branch = changes.RequireOpen(
             Branch ?? throw new CliException("The branch has just been reset or deleted", "run the command again."));
-        var (paths, of) = (new ClusterPaths(target.Folder), host.Stored);
+        var (paths, of) = (new ClusterPaths(target.Folder), host.Cluster.Stored);
         SnapshotRestore.RequireNew(target.Name, paths);
         SnapshotRestore.RequireUnusedName(host.Paths, of, target.Name);
         var like = SnapshotRestore.Like(of, target.Name, target.Port, groups: null);
@@ -81,7 +81,7 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
 
     private async Task WriteCopyAsync(ClusterSpec spec, ClusterPaths paths)
     {
-        var (branch, of) = (Branch ?? throw new CliException("The branch has just expired."), host.Stored);
+        var (branch, of) = (Branch ?? throw new CliException("The branch has just expired."), host.Cluster.Stored);
         string name = SnapshotPrefix + Guid.NewGuid().ToString("N")[..8];
         var take = new StorageCall.TakeSnapshot(volume, name, $"cluster {spec.Name}, until all is copied");
         var pin = (await host.AskAsync(host.Client.CallAsync(host.Root, take, host.Stopping))).Snapshot!;
@@ -98,7 +98,7 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         _ = UserFolders.CreatePrivate(paths.Folder);
         Directory.CreateDirectory(paths.Logs);
         RestoreFiles.IssueCertificate(host.Paths, host.Spec, paths, branch: volume);
-        RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Storage.Select(p => p.Is.Endpoint!));
+        RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Cluster.Storage.Select(p => p.Is.Endpoint!));
         new ClusterLogins(host.Paths).PassTo(paths, host.Folder.Require(branch).Password);
         RestoreFiles.Register(host.Paths, spec.Name, paths);
         host.Folder.MarkDetaching(volume, spec.Name);

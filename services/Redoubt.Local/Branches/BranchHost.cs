@@ -1,39 +1,30 @@
-using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>What the branches use of their cluster's supervisor.</summary>
-/// <param name="Spec">The cluster as it was started.</param>
-/// <param name="Processes">Storage in index order, then the primary, as they are now.</param>
-/// <param name="Gateway">The gateway, if there is one now.</param>
-/// <param name="StartGateway">Starts one beside the running primary.</param>
-/// <param name="Stopping">Cancelled when the cluster stops.</param>
-internal sealed record BranchHost(
-    ClusterSpec Spec,
-    ClusterPaths Paths,
-    Spawner Spawner,
-    StatusReader Status,
-    StorageClient Client,
-    Func<IReadOnlyList<ManagedProcess>> Processes,
-    Func<ManagedProcess?> Gateway,
-    Func<ClusterSpec, Task> StartGateway,
-    CancellationToken Stopping)
+/// <summary>A cluster as the branches of one volume see it. It keeps that volume's spec and storage after a major upgrade.</summary>
+internal sealed class BranchHost(ClusterHost cluster, CancellationToken stopping)
 {
-    public string Root { get; } = Spec.Volume.ToString("D");
+    public ClusterHost Cluster => cluster;
 
-    public BranchFolder Folder { get; } = new(Paths);
+    public ClusterSpec Spec { get; } = cluster.Spec;
 
-    /// <summary>What names the cluster on the command line.</summary>
-    public string Options => Paths.Options(Spec.Name);
+    public StorageClient Client { get; } = cluster.Client;
 
-    public IEnumerable<ManagedProcess> Storage => Processes().SkipLast(1);
+    public string Root { get; } = cluster.Spec.Volume.ToString("D");
 
-    /// <summary>The cluster as its file has it now: <c>up</c> changes it while the cluster runs.</summary>
-    public ClusterSpec Stored => ClusterSpec.Load(Paths.Spec) ?? Spec;
+    public BranchFolder Folder { get; } = new(cluster.Paths);
+
+    public ClusterPaths Paths => cluster.Paths;
+
+    public string Options => cluster.Options;
+
+    /// <summary>Cancelled when the cluster stops, or leaves the volume.</summary>
+    public CancellationToken Stopping => stopping;
 
     /// <summary>The major version of a branch.</summary>
     public int VersionOf(Branch branch) => branch.PgVersion == 0 ? Spec.Postgres : (int)branch.PgVersion;
@@ -44,7 +35,7 @@ internal sealed record BranchHost(
     /// <summary>Refuses a change at once, with nothing stored, while too few storage processes run.</summary>
     public void RequireQuorum()
     {
-        var down = Storage.Where(p => p.Pid is null).Select(p => p.Is.Name).ToList();
+        var down = cluster.Storage.Where(p => p.Pid is null).Select(p => p.Is.Name).ToList();
         if (Spec.Copies - down.Count < Spec.WriteQuorum)
         {
             throw new CliException($"Branches need {Plural.Of(Spec.WriteQuorum, "copy", "copies")}, and "

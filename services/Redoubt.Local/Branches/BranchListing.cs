@@ -16,9 +16,9 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
 
     public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches, string? user = null)
     {
-        var stored = host.Stored;
+        var stored = host.Cluster.Stored;
         var listed = await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, user, stored)));
-        var inventory = await host.Status.InventoryAsync(host.Storage, host.Spec.WriteQuorum, InventoryTimeout);
+        var inventory = await host.Cluster.Status.InventoryAsync(host.Cluster.Storage, host.Spec.WriteQuorum, InventoryTimeout);
         return Array.ConvertAll(listed, branch => inventory.Find(branch.Volume) switch
         {
             { IsLost: true } lost => branch with { State = ListedBranch.Lost, Copies = 0, Message = lost.Message },
@@ -33,7 +33,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
         int count = catalog.IsKnown ? catalog.Live.Count : host.Folder.Volumes.Count();
         var processes = computes.All.Select(c => (c.Process, Version: host.VersionOf(c.Branch))).Where(c => c.Process is not null);
         return count == 0 ? null : new BranchesStatus(count, await Task.WhenAll(processes.Select(async c =>
-            await host.Status.DescribeAsync(c.Process!) with { Postgres = c.Version == host.Spec.Postgres ? null : c.Version })));
+            await host.Cluster.Status.DescribeAsync(c.Process!) with { Postgres = c.Version == host.Spec.Postgres ? null : c.Version })));
     }
 
     private static string Time(long unixMs) =>
@@ -87,7 +87,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             return (ProcessStates.Failed, failure);
         }
 
-        var member = computes.Of(branch.Volume)?.Process is { } process ? await host.Status.DescribeAsync(process) : null;
+        var member = computes.Of(branch.Volume)?.Process is { } process ? await host.Cluster.Status.DescribeAsync(process) : null;
         return (member?.State ?? ProcessStates.Sleeping, member?.Message);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     /// <returns>Why it does not; null: it does, or there is nothing to send.</returns>
     public async Task<string?> SendAsync(CancellationToken cancellation)
     {
-        for (var clock = Stopwatch.StartNew(); catalog.IsKnown && host.Gateway() is { } gateway;)
+        for (var clock = Stopwatch.StartNew(); catalog.IsKnown && host.Cluster.Gateway.Process is { } gateway;)
         {
             var heard = _heard.Next;
             var routes = Track(gateway, await StatusReader.IsListeningAsync(gateway));

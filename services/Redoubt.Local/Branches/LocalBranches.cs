@@ -2,6 +2,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
@@ -27,10 +28,10 @@ internal sealed class LocalBranches : IAsyncDisposable
     private readonly SemaphoreSlim _addingGateway = new(1);
     private Task _running = Task.CompletedTask;
 
-    public LocalBranches(BranchHost host)
+    public LocalBranches(ClusterHost host)
     {
         _stop = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping);
-        _host = host with { Stopping = _stop.Token };
+        _host = new BranchHost(host, _stop.Token);
         _catalog = new BranchCatalog(_host);
         Computes = new BranchComputes(_host, _catalog);
         _routing = new BranchRouting(_host, _catalog, Computes);
@@ -42,7 +43,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         Computes.Changed += _routing.StartWanted;
 
         // It may be a gateway, which has no list yet.
-        host.Spawner.Started += _changed.Raise;
+        host.Cluster.Spawner.Started += _changed.Raise;
     }
 
     public BranchComputes Computes { get; }
@@ -111,7 +112,7 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     private Task<BranchAnswer> CreateAsync(BranchRequest request)
     {
-        _host.Stored.RequireFitsGateway();
+        _host.Cluster.Stored.RequireFitsGateway();
         return ChangeAsync(() => _changes.CreateAsync(request));
     }
 
@@ -137,7 +138,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         var branch = _changes.RequireOpen(await FindAsync(request));
         _ = await AnswerAsync([branch]);
         var process = await Computes.ReadyAsync(branch);
-        var compute = await _host.Status.DescribeAsync(process) with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
+        var compute = await _host.Cluster.Status.DescribeAsync(process) with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
         return await AnswerAsync([branch], request.User) with { Compute = compute };
     }
 
@@ -195,7 +196,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         await _addingGateway.WaitAsync(_host.Stopping);
         try
         {
-            if (_host.Gateway() is not null)
+            if (_host.Cluster.Gateway.Process is not null)
             {
                 return null;
             }
@@ -204,11 +205,11 @@ internal sealed class LocalBranches : IAsyncDisposable
             ClusterSpec wanted;
             lock (ClusterSpec.Updating)
             {
-                wanted = _host.Stored.WithGateway();
+                wanted = _host.Cluster.Stored.WithGateway();
                 wanted.Save(_host.Paths.Spec);
             }
 
-            await _host.StartGateway(wanted);
+            await _host.Cluster.SetGatewayAsync(wanted);
             return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.GatewayPort}. "
                 + "The primary's address and sessions are unchanged.";
         }
@@ -244,7 +245,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         {
             var next = _changed.Next;
             long? expiry = _catalog.NextExpiry;
-            bool isSent = await _routing.SendAsync(_host.Stopping) is null || _host.Gateway()?.Pid is null;
+            bool isSent = await _routing.SendAsync(_host.Stopping) is null || _host.Cluster.Gateway.Process?.Pid is null;
             await Computes.StopGoneAsync();
             double untilExpiry = Math.Clamp(
                 (expiry ?? 0) - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1, 1, LongestWaitForExpiry.TotalMilliseconds);

@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
+using Redoubt.Local.Supervision;
 using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Local.Imports;
@@ -13,7 +14,7 @@ namespace Redoubt.Local.Imports;
 /// The supervisor's side of an import or export. The primary's agent does the work: this keeps its order in the
 /// <see cref="ImportFolder"/>, prepares the computes for it, and records what the agent reports.
 /// </summary>
-internal sealed class LocalImport(StreamHost host, CancellationToken stop)
+internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
 {
     private static readonly TimeSpan WatchPeriod = TimeSpan.FromSeconds(1);
 
@@ -63,12 +64,12 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     /// <param name="wakes">Whether a sleeping primary is woken when it owes an answer.</param>
     public async Task<ImportAnswer> ObserveAsync(bool wakes = false)
     {
-        var primary = File.Exists(_folder.OrderFile) ? await host.Status.ProbeAsync(host.Primary()) : null;
+        var primary = File.Exists(_folder.OrderFile) ? await host.Status.ProbeAsync(host.Primary) : null;
         var answer = Record(primary?.Import);
         bool isOwed = answer is { Order.VerifyRequest: not null } or { Status.IsAnswered: false };
         if (wakes && isOwed && primary?.State == ProcessStates.Sleeping)
         {
-            await host.Wake();
+            await host.WakeAsync();
         }
 
         return answer;
@@ -137,12 +138,12 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
 
     private async Task BeginAsync(ImportOrder wanted, string uri)
     {
-        if (host.Spec() is { Follows: not null } standby)
+        if (host.Spec is { Follows: not null } standby)
         {
             throw new CliException($"{standby.Name} is a standby cluster", $"run ./redoubt promote {host.Options} first.");
         }
 
-        if (host.Spec() is { CopyId: not null } copy && wanted.Direction == ImportDirection.Import)
+        if (host.Spec is { CopyId: not null } copy && wanted.Direction == ImportDirection.Import)
         {
             throw new CliException($"{copy.Name} is a restored copy, which connects to no other server", "import into a new cluster.");
         }
@@ -156,7 +157,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
                 var present = _folder.Uri is { } text ? Conninfo.Parse(text) : server;
                 if (!IsSame(order, wanted) || (present.Host, present.Port) != (server.Host, server.Port))
                 {
-                    throw new CliException($"{host.Spec().Name} has an unfinished {status.Title()}; "
+                    throw new CliException($"{host.Spec.Name} has an unfinished {status.Title()}; "
                         + $"finish it, or run ./redoubt import cancel {host.Options}");
                 }
 
@@ -175,7 +176,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
         if (wanted is { Goal: not ImportGoal.Check, Method: ImportMethod.Logical })
         {
             _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths, imports: true);
-            await WalLevel.RaiseAsync(host, "postgres", stop, ImportParameters.Names(host.Spec().Postgres));
+            await WalLevel.RaiseAsync(host, "postgres", stop, ImportParameters.Names(host.Spec.Postgres));
         }
 
         lock (_files)
@@ -207,7 +208,7 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     {
         lock (_files)
         {
-            var order = change(_folder.Order ?? throw ImportClient.None(host.Spec().Name, host.Paths));
+            var order = change(_folder.Order ?? throw ImportClient.None(host.Spec.Name, host.Paths));
             _folder.Save(order, _folder.Uri, (_folder.Status ?? ImportStatus.Of(order)) with { Request = order.Request });
         }
     }
@@ -228,9 +229,9 @@ internal sealed class LocalImport(StreamHost host, CancellationToken stop)
     /// <summary>The cluster listens on the loopback interface only, so another machine needs a tunnel.</summary>
     private string Address(ImportOrder wanted, Conninfo server)
     {
-        string own = $"127.0.0.1:{host.Primary().Is.Environment[Variables.Port]}";
+        string own = $"127.0.0.1:{host.Primary.Is.Environment[Variables.Port]}";
         return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw new CliException(
-            $"{server.Host} must connect to {host.Spec().Name}, which listens only on {own}; "
+            $"{server.Host} must connect to {host.Spec.Name}, which listens only on {own}; "
             + "forward a port to it, and name that with --address HOST:PORT.",
             CliException.WrongUsage));
     }

@@ -4,13 +4,14 @@ using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Streams;
 
 /// <summary>The change streams of a running cluster. Every change is stored first, so that the next supervisor completes it.</summary>
-internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
+internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
 {
     private static readonly TimeSpan DropInterval = TimeSpan.FromMilliseconds(100);
     private readonly SemaphoreSlim _gate = new(1);
@@ -24,8 +25,8 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     /// <summary>Starts the stored streams. One whose file cannot be read is listed as stopped.</summary>
     public Task StartAsync() => AloneAsync(async () =>
     {
-        host.Folder.DeleteLeftovers();
-        foreach (var record in host.Folder.Names().Select(host.Folder.TryRead).OfType<StreamRecord>())
+        host.StreamFolder.DeleteLeftovers();
+        foreach (var record in host.StreamFolder.Names().Select(host.StreamFolder.TryRead).OfType<StreamRecord>())
         {
             await RunAsync(record);
         }
@@ -71,7 +72,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new CliException($"{host.Spec().Name} is stopping; start it again, and see ./redoubt stream list {host.Options}");
+            throw new CliException($"{host.Spec.Name} is stopping; start it again, and see ./redoubt stream list {host.Options}");
         }
     }
 
@@ -117,11 +118,11 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     private List<StreamListing> WithUnreadable(IEnumerable<StreamListing> running)
     {
         var all = running.ToList();
-        foreach (string name in host.Folder.Names().Except(all.Select(stream => stream.Name)).ToList())
+        foreach (string name in host.StreamFolder.Names().Except(all.Select(stream => stream.Name)).ToList())
         {
             try
             {
-                all.Add(host.Folder.Describe(name, "Its processes have not been started."));
+                all.Add(host.StreamFolder.Describe(name, "Its processes have not been started."));
             }
             catch (IOException)
             {
@@ -136,7 +137,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     private async Task<string?> CheckAsync(StreamDefinition stream)
     {
         var spec = host.Stored;
-        if (host.Spec().Follows is { } followed)
+        if (host.Spec.Follows is { } followed)
         {
             throw new CliException($"{spec.Name} follows {followed.Place}, and only a primary has streams; "
                 + $"./redoubt promote {host.Options} gives it one.");
@@ -149,7 +150,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         }
 
         const string suffix = StreamProcesses.ReaderSuffix;
-        var names = host.Folder.Names();
+        var names = host.StreamFolder.Names();
         if (names.Find(name => name == stream.Name || name + suffix == stream.Name || name == stream.Name + suffix) is { } taken)
         {
             throw taken == stream.Name
@@ -172,7 +173,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
 
         var below = await WalLevel.BelowAsync(host, stream.Database, _stop.Token);
         return below.Count == 0 ? null
-            : await host.Status.AskComputeAsync(host.Primary()) is { ParametersRejected: [var rejected, ..] }
+            : await host.Status.AskComputeAsync(host.Primary) is { ParametersRejected: [var rejected, ..] }
                 ? throw new CliException($"A stream needs a restart of PostgreSQL, which refuses the parameter {rejected.Name}; "
                     + "fix the manifest, and run ./redoubt up -f again.")
             : $"A stream needs wal_level = logical, so PostgreSQL restarts once ({string.Join(", ", below.Select(p => p.Is.Name))}).";
@@ -201,8 +202,8 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         var (stream, secrets) = change.ApplyTo(wanted, new Dictionary<string, string>());
         _ = await CheckAsync(stream);
         var record = new StreamRecord(StreamRecord.CurrentFormat, stream);
-        host.Folder.DeleteLeftovers();
-        host.Folder.Add(record, secrets);
+        host.StreamFolder.DeleteLeftovers();
+        host.StreamFolder.Add(record, secrets);
         try
         {
             _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths);
@@ -222,7 +223,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     {
         var running = Find(name) ?? throw Missing(name);
         var before = running.Record.IsDeleting ? throw new CliException($"Stream {name} is being deleted.") : running.Record;
-        var (stream, secrets) = change.ApplyTo(before.Definition, host.Folder.ReadSecrets(name));
+        var (stream, secrets) = change.ApplyTo(before.Definition, host.StreamFolder.ReadSecrets(name));
         if (change.Brokers is not null)
         {
             await RequireDestinationAsync(stream);
@@ -246,7 +247,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         }
 
         var record = before with { Definition = stream };
-        host.Folder.Write(record, secrets);
+        host.StreamFolder.Write(record, secrets);
         await running.UpdateAsync(record);
         return null;
     }
@@ -261,26 +262,26 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
 
         if (running is null)
         {
-            if (!host.Folder.Names().Contains(name) || host.Folder.FormatOf(name) > StreamRecord.CurrentFormat)
+            if (!host.StreamFolder.Names().Contains(name) || host.StreamFolder.FormatOf(name) > StreamRecord.CurrentFormat)
             {
                 throw Missing(name);
             }
 
-            if (host.Folder.TryRead(name) is not { } repaired)
+            if (host.StreamFolder.TryRead(name) is not { } repaired)
             {
                 Forget(name);
                 return $"The file of stream {name} was damaged, so its replication slot and its publication stay. Their name begins with "
                     + $"{StreamDefinition.SlotPrefix}; drop those that ./redoubt stream list -o json does not show.";
             }
 
-            host.Folder.Write(repaired with { IsDeleting = true });
+            host.StreamFolder.Write(repaired with { IsDeleting = true });
             await RunAsync(repaired with { IsDeleting = true });
             return null;
         }
 
         if (!running.Record.IsDeleting)
         {
-            host.Folder.Write(running.Record with { IsDeleting = true });
+            host.StreamFolder.Write(running.Record with { IsDeleting = true });
             await running.UpdateAsync(running.Record with { IsDeleting = true });
             _deletions.Add(RemoveWhenDroppedAsync(running));
         }
@@ -334,13 +335,13 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
 
     private void Forget(string name)
     {
-        host.Folder.Remove(name);
+        host.StreamFolder.Remove(name);
         _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths);
     }
 
     private StreamProcesses? Find(string name) => _streams.FirstOrDefault(stream => stream.Name == name);
 
-    private CliException Missing(string name) => host.Folder.Names().Contains(name)
-        ? new CliException(host.Folder.Describe(name, $"Stream {name} does not run; start the cluster again.").Message!)
-        : StreamClient.NoSuchStream(host.Paths, host.Spec().Name, name);
+    private CliException Missing(string name) => host.StreamFolder.Names().Contains(name)
+        ? new CliException(host.StreamFolder.Describe(name, $"Stream {name} does not run; start the cluster again.").Message!)
+        : StreamClient.NoSuchStream(host.Paths, host.Spec.Name, name);
 }

@@ -3,6 +3,7 @@ using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Streams;
@@ -23,7 +24,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     /// <summary>The variables that change with the cluster.</summary>
     private static readonly string[] Followed =
         [Variables.StreamGateway, Variables.Segments, Variables.ServerTlsDir, Variables.SuperuserPasswordFile];
-    private readonly StreamHost _host;
+    private readonly ClusterHost _host;
     private readonly int[] _ports = FreePorts.Take(2);
     private readonly LogFile _streamLog, _readerLog;
     private volatile StreamRecord _record;
@@ -38,7 +39,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     private volatile bool _isChanging = true;
 
     /// <exception cref="CliException">The stream's program is not built.</exception>
-    public StreamProcesses(StreamHost host, StreamRecord record)
+    public StreamProcesses(ClusterHost host, StreamRecord record)
     {
         (_host, _record) = (host, record);
         var (stream, reader) = (DefineStream(record), DefineReader());
@@ -56,7 +57,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 
     public ManagedProcess Reader { get; }
 
-    private string ReaderFolder => Path.Combine(_host.Folder.Of(Name), ReaderRole);
+    private string ReaderFolder => Path.Combine(_host.StreamFolder.Of(Name), ReaderRole);
 
     private string ReaderSocket => ReaderSocketPath.For(ReaderFolder, SharedMemory.FolderOrTemp());
 
@@ -220,18 +221,18 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         var settings = new StreamEnvironment
         {
             Definition = record.Definition,
-            Primary = $"127.0.0.1:{_host.Primary().Is.Environment[Variables.Port]}",
-            Gateway = _host.Gateway()?.Is.Environment[Variables.Listen] ?? "",
+            Primary = $"127.0.0.1:{_host.Primary.Is.Environment[Variables.Port]}",
+            Gateway = _host.Gateway.Process?.Is.Environment[Variables.Listen] ?? "",
             SuperuserPasswordFile = new ClusterLogins(_host.Paths).PasswordFile,
             ServerTlsDir = new ClusterLogins(_host.Paths).ProofFolder ?? "",
             ReaderSocket = ReaderSocket,
-            KafkaSecretsDir = record.Definition.Kafka is null ? "" : _host.Folder.SecretsOf(Name),
+            KafkaSecretsDir = record.Definition.Kafka is null ? "" : _host.StreamFolder.SecretsOf(Name),
             HttpListen = $"127.0.0.1:{_ports[0]}",
             Drop = record.IsDeleting,
         };
 
         // Not the settings of the other processes: they delay the optimizing compiler, and a stream begins with its heaviest work.
-        var tuning = TuningVariables.For(TuningVariables.Stream, _host.Spec().Settings);
+        var tuning = TuningVariables.For(TuningVariables.Stream, _host.Spec.Settings);
         var environment = new Dictionary<string, string>(settings.ToVariables().Concat(tuning))
         {
             ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
@@ -241,13 +242,13 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
             ["MALLOC_ARENA_MAX"] = "2",
         };
         return new ManagedProcess.Definition(
-            $"stream-{Name}", StreamRole, null, Path.Combine(_host.Folder.Of(Name), StreamRole), settings.HttpListen, null,
+            $"stream-{Name}", StreamRole, null, Path.Combine(_host.StreamFolder.Of(Name), StreamRole), settings.HttpListen, null,
             RepositoryLayout.Service("Redoubt.Stream"), [], environment);
     }
 
     private ManagedProcess.Definition DefineReader()
     {
-        var primary = _host.Primary().Is;
+        var primary = _host.Primary.Is;
         string name = $"stream-{Name}{ReaderSuffix}", http = $"127.0.0.1:{_ports[1]}";
         var environment = new Dictionary<string, string>(primary.Environment)
         {

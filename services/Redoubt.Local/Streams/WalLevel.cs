@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
+using Redoubt.Local.Supervision;
 
 namespace Redoubt.Local.Streams;
 
@@ -16,12 +17,12 @@ internal static class WalLevel
     /// <summary>The computes that must restart to get the level: replicas first, because any of them may become the primary.</summary>
     /// <exception cref="CliException">The primary takes no session.</exception>
     public static async Task<List<ManagedProcess>> BelowAsync(
-        StreamHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
+        ClusterHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
         var below = new List<ManagedProcess>();
-        foreach (var replica in host.Replicas().Where(replica => replica.Is.AsOf is null))
+        foreach (var replica in host.Replicas.Where(replica => replica.Is.AsOf is null))
         {
-            await using var session = StreamHost.ConnectionTo(replica, database);
+            await using var session = SuperuserSessions.ConnectionTo(replica, database);
             try
             {
                 await session.OpenAsync(cancellation);
@@ -35,13 +36,13 @@ internal static class WalLevel
         }
 
         await using var primary = await host.OpenPrimaryAsync(database, cancellation);
-        return await IsLogicalAsync(primary, limits, cancellation) ? below : [.. below, host.Primary()];
+        return await IsLogicalAsync(primary, limits, cancellation) ? below : [.. below, host.Primary];
     }
 
     /// <summary>Restarts those computes cleanly, after the parameters file has got the level and an import's limits.</summary>
     /// <exception cref="CliException">The primary does not come back with it.</exception>
     public static async Task RaiseAsync(
-        StreamHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
+        ClusterHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
         await host.Changing.WaitAsync(cancellation);
         try
@@ -52,7 +53,7 @@ internal static class WalLevel
                 await compute.StopAsync(StopTimeout);
                 cancellation.ThrowIfCancellationRequested();
                 await compute.StartAsync();
-                await WaitUntilReadyAsync(host, compute, compute == host.Primary() ? StartTimeout : StopTimeout, cancellation);
+                await WaitUntilReadyAsync(host, compute, compute == host.Primary ? StartTimeout : StopTimeout, cancellation);
             }
 
             await using var primary = await host.OpenPrimaryAsync(database, cancellation);
@@ -75,7 +76,7 @@ internal static class WalLevel
     }
 
     /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>
-    private static async Task WaitUntilReadyAsync(StreamHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
+    private static async Task WaitUntilReadyAsync(ClusterHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
         while (await host.Status.SaysAsync(compute) is not (_, ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed)

@@ -37,11 +37,10 @@ internal sealed class ClusterHost : IDisposable
         Gateway = new LocalGateway(spec, paths, port, Spawner);
         Volume = new VolumeStorage(spec, paths, StorageAndSuccessor, SharedLog("membership"));
         Spawner.Started += () => Volume.Issuer.Resume();
-        Branches = NewBranches();
-        var host = new StreamHost(paths, Spawner, Status, () => Spec, () => Primary, () => Replicas, () => Gateway.Process, WakeAsync, Changing);
-        Streams = new LocalStreams(host);
-        Import = new LocalImport(host, Stopping);
-        Peer = new LocalPeer(host, Change, Stopping);
+        Branches = new LocalBranches(this);
+        Streams = new LocalStreams(this);
+        Import = new LocalImport(this, Stopping);
+        Peer = new LocalPeer(this);
         Kept = new KeptVolumes(this, SharedLog("membership"));
         Spawner.Started += Kept.Resume;
         Upgrades = new LocalUpgrades(this);
@@ -94,6 +93,8 @@ internal sealed class ClusterHost : IDisposable
 
     public LocalStreams Streams { get; }
 
+    public StreamFolder StreamFolder => field ??= new StreamFolder(Paths);
+
     public LocalImport Import { get; }
 
     public LocalPeer Peer { get; }
@@ -103,9 +104,6 @@ internal sealed class ClusterHost : IDisposable
     public LocalUpgrades Upgrades { get; }
 
     public void RequestStop() => _stop.Cancel();
-
-    public LocalBranches NewBranches() => new(new BranchHost(
-        Spec, Paths, Spawner, Status, Client, () => [.. Storage, Primary], () => Gateway.Process, SetGatewayAsync, Stopping));
 
     public (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) StorageAndSuccessor()
     {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Streams;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
@@ -11,22 +10,22 @@ namespace Redoubt.Local.Supervision;
 /// Passes the peer and the orders to the agents, and records the role that they report. An order lasts only while its request is
 /// served, so none is carried out when nobody expects it any more.
 /// </summary>
-internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, ClusterSpec>> change, CancellationToken stop)
+internal sealed class LocalPeer(ClusterHost host)
 {
     private static readonly TimeSpan UsualPoll = TimeSpan.FromSeconds(1), OrderPoll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromMinutes(2), ProblemTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private LocalPeerSpec? _peer = host.Spec().Peer;
+    private LocalPeerSpec? _peer = host.Spec.Peer;
     private PeerSettings _orders = new();
     private Task? _watching;
 
-    public bool IsPaired => _peer is not null || host.Spec().Term is not null;
+    public bool IsPaired => _peer is not null || host.Spec.Term is not null;
 
-    /// <summary>Completes after the supervisor's stop.</summary>
+    /// <summary>Completes after the supervisor's host.Stopping.</summary>
     public Task Ended => _watching ?? Task.CompletedTask;
 
-    private string Name => host.Spec().Name;
+    private string Name => host.Spec.Name;
 
     /// <summary>Before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
     public void Apply()
@@ -42,7 +41,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
     /// <summary>Asks the first compute, and records its role.</summary>
     public async Task<ComputeReport?> ObserveAsync()
     {
-        var report = IsPaired ? await host.Status.ProbeAsync(host.Primary()) : null;
+        var report = IsPaired ? await host.Status.ProbeAsync(host.Primary) : null;
         Note(report?.Peer);
         return report;
     }
@@ -52,7 +51,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
     {
         lock (_gate)
         {
-            if (reported is { Record: { } record } && !(host.Spec().Term?.Term > record.Term))
+            if (reported is { Record: { } record } && !(host.Spec.Term?.Term > record.Term))
             {
                 Record(record, isPrimary: reported.Role == PeerRoles.Primary);
             }
@@ -65,7 +64,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
     {
         _ = _peer ?? throw new CliException(
             $"{Name} has no peer; name its standby's archive with ./redoubt up {host.Options} --peer URL", CliException.WrongUsage);
-        await host.Changing.WaitAsync(stop);
+        await host.Changing.WaitAsync(host.Stopping);
         try
         {
             var before = (await AwaitAsync(report => report.Peer is not null, hasCallerLeft)).Peer!;
@@ -74,7 +73,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
                 throw new CliException($"{Name} is not the primary: {before.Describe()}.");
             }
 
-            string streams = string.Join(", ", host.Folder.Names());
+            string streams = string.Join(", ", host.StreamFolder.Names());
             var order = new DemoteOrder(before.Term, Guid.NewGuid().ToString("N"), isForced, streams.Length == 0 ? null : streams);
             Order(new PeerSettings { Demote = order });
             var after = (await AwaitAsync(report => report.Peer?.Answers(order.Term, order.Request) == true, hasCallerLeft)).Peer!;
@@ -111,7 +110,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
 
     private async Task<ComputeReport> AwaitAsync(Func<ComputeReport, bool> isDone, Func<bool>? hasCallerLeft = null)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(OrderPoll, stop))
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(OrderPoll, host.Stopping))
         {
             var report = await ObserveAsync();
             if (report is not null && isDone(report))
@@ -129,9 +128,9 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
 
     private async Task WatchAsync()
     {
-        while (!stop.IsCancellationRequested)
+        while (!host.Stopping.IsCancellationRequested)
         {
-            await Task.Delay(UsualPoll, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(UsualPoll, host.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // A file that cannot be written now is tried again.
             await ((Task)ObserveAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -140,14 +139,14 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
 
     private void Record(TermRecord record, bool isPrimary)
     {
-        var spec = host.Spec();
+        var spec = host.Spec;
         var follows = isPrimary ? null : new FollowedArchive(_peer?.Url ?? "", Guid.Parse(record.PeerOf($"{spec.Volume}")), _peer?.KeyFile);
         if (!record.Is(spec.Term) || follows != spec.Follows)
         {
             var copy = !isPrimary ? spec.CopyId : record.CopyId is { } id ? Guid.Parse(id) : null;
-            change(now => now with { Term = record, Follows = follows, CopyId = copy });
+            host.Change(now => now with { Term = record, Follows = follows, CopyId = copy });
             WriteFile();
-            host.Primary().Become(ClusterDefinition.InFirstPlace(host.Spec(), host.Primary().Is));
+            host.Primary.Become(ClusterDefinition.InFirstPlace(host.Spec, host.Primary.Is));
         }
     }
 
@@ -165,7 +164,7 @@ internal sealed class LocalPeer(StreamHost host, Action<Func<ClusterSpec, Cluste
         // A file without a URL has the agent tell its former peer that it has left.
         if (IsPaired || File.Exists(host.Paths.Peer))
         {
-            var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec().Term };
+            var settings = _orders with { Url = _peer?.Url, KeyFile = _peer?.KeyFile, Known = host.Spec.Term };
             WholeFile.Replace(host.Paths.Peer, settings.ToJson());
         }
     }

@@ -1,4 +1,5 @@
 using Redoubt.Control.Environments;
+using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Supervision;
@@ -58,7 +59,7 @@ internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.De
             await host.Branches.DisposeAsync();
             await oldVolume.DisposeAsync();
             host.Kept.ForgetBranches();
-            host.Branches = host.NewBranches();
+            host.Branches = new LocalBranches(host);
             host.Branches.Start();
             await host.AwaitGatewayAsync();
         };

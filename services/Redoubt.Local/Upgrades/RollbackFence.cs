@@ -46,7 +46,7 @@ internal static class RollbackFence
             {
                 if (await host.Status.SaysAsync(primary) is (_, ProcessStates.Ready))
                 {
-                    lost = await LostCommits.CountAsync(StreamHost.ConnectionTo(primary, "postgres"), nextXid, stop);
+                    lost = await LostCommits.CountAsync(SuperuserSessions.ConnectionTo(primary, "postgres"), nextXid, stop);
                     break;
                 }
             }

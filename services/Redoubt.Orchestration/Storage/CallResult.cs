@@ -14,6 +14,9 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
     /// <summary>The snapshot that was taken.</summary>
     public Snapshot? Snapshot { get; init; }
 
+    /// <summary>Of a point in time that is too old: the earliest LSN that storage has.</summary>
+    public ulong? Earliest { get; init; }
+
     /// <summary>Whether it has ended without storage's decision, so that it may still take effect.</summary>
     public bool IsOpen =>
         Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.Unknown or StatusCode.Cancelled;
@@ -26,5 +29,5 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
 
     /// <summary>The result of a call that has failed.</summary>
     public static CallResult Of(StorageCall call, RpcException error) =>
-        new(call.Subject, error.StatusCode, error.Reason()) { IsInDoubt = error.Data.Contains(nameof(IsInDoubt)) };
+        new(call.Subject, error.StatusCode, error.Reason()) { IsInDoubt = error.Data.Contains(nameof(IsInDoubt)), Earliest = error.Earliest() };
 }

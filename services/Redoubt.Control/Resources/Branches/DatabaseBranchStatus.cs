@@ -29,6 +29,9 @@ public sealed record DatabaseBranchStatus
     /// <summary>Where it left its parent.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
+    /// <summary>Of a branch whose point was refused as too old: the earliest LSN that storage had.</summary>
+    [JsonPropertyName("earliestLsn")] public string? EarliestLsn { get; set; }
+
     /// <summary>Major version of its volume; null: that of the cluster's.</summary>
     [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; init; }
 
