@@ -20,7 +20,7 @@ for patch in "${patches[@]}"; do
     project=services/Redoubt.Simulation arguments=(--profile "$finder" --seed 1 --schedules 2000) failure='^seed'
   fi
   dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false >"$work/build" 2>&1 || { cat "$work/build"; exit 1; }
-  exec 3< <(exec dotnet "$project/bin/Release/net11.0/${project##*/}.dll" "${arguments[@]}" 2>&1)
+  exec 3< <(exec env REDOUBT_FULL=1 dotnet "$project/bin/Release/net11.0/${project##*/}.dll" "${arguments[@]}" 2>&1)
   found=$(grep -m1 -E "$failure" <&3 | cut -c1-200) || { found="NOT FOUND"; missed=1; }
   kill $! 2>/dev/null || true
   echo "$(basename "$patch" .patch): $found"

@@ -45,9 +45,9 @@ public sealed class TestRunnerTests
     }
 
     [Fact]
-    public void The_report_has_the_twenty_costliest_tests_and_ends_with_the_counts()
+    public void The_report_has_the_twenty_slowest_tests_and_ends_with_the_counts()
     {
-        var passed = Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, 30 - i, "") { OwnCpu = i });
+        var passed = Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, i, ""));
         string[] lines = Report([.. passed, Skip]);
         Assert.Equal(
             Enumerable.Range(11, 20).Reverse().Select(i => $"t{i}"),
@@ -63,35 +63,25 @@ public sealed class TestRunnerTests
             Report([Skip, Skip with { Name = "A.B.D" }, Skip with { Name = "A.E.C" }]),
             line => line.StartsWith("SKIPPED", StringComparison.Ordinal)));
 
-    /// <summary>Asks the built suite itself, since a trait that is misread would drop tests without a word.</summary>
-    [Fact]
-    public async Task Each_test_is_in_the_tier_that_its_traits_name()
+    /// <summary>Asks the built suite itself, since an attribute that is misread would drop tests without a word.</summary>
+    [Theory]
+    [InlineData(nameof(TestTier.Quick), true, false, false)]
+    [InlineData(nameof(TestTier.Full), true, true, false)]
+    [InlineData(nameof(TestTier.Soak), true, true, true)]
+    public async Task Each_test_is_in_the_tier_that_its_nearest_attribute_names(string tier, bool quick, bool full, bool soak)
     {
         var suite = TestSuite.In(RepositoryLayout.Root).Single(s => s.Name == "Redoubt.Cluster.Tests");
-        var tests = await suite.ListAsync(TestContext.Current.CancellationToken);
-        IEnumerable<string> Named(Func<TestMethod, bool> which) =>
-            tests.Where(which).Select(test => test.Name).Order(StringComparer.Ordinal);
+        var tests = await suite.ListAsync(Enum.Parse<TestTier>(tier), TestContext.Current.CancellationToken);
+        bool Has(string name) => tests.Any(test => test.Name.Contains(name, StringComparison.Ordinal));
 
-        Assert.Equal(await ListAsync(suite), Named(_ => true));
-        Assert.Equal(await ListAsync(suite, "-trait", "tier=soak"), Named(test => test.Tier == TestTier.Soak));
-        Assert.Equal(await ListAsync(suite, "-trait", "tier=quick", "-trait-", "tier=soak"), Named(test => test.Tier == TestTier.Quick));
-        Assert.Equal(await ListAsync(suite, "-trait", "exclusive=true"), Named(test => test.IsExclusive));
+        Assert.Equal((quick, full, soak), (Has(".Every_command_of_the_README"), Has(".The_README_starts"), Has(".SoakTests.")));
+        Assert.All(tests.Where(test => test.Class.EndsWith(".SoakTests", StringComparison.Ordinal)), test => Assert.True(test.IsExclusive));
     }
 
     private static string[] Report(IReadOnlyCollection<TestCaseResult> results)
     {
         using var output = new StringWriter();
-        TestReport.Write(output, results, "logs", notes: []);
+        TestReport.Write(output, results, "logs", leftOut: []);
         return output.ToString().TrimEnd().Split('\n');
-    }
-
-    private static async Task<string[]> ListAsync(TestSuite suite, params string[] selection)
-    {
-        var listed = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection]);
-        Assert.True(listed.ExitCode == 0, listed.Output + listed.Error);
-        string[] methods = listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        Assert.NotEmpty(methods);
-        return [.. methods.Order(StringComparer.Ordinal)];
     }
 }

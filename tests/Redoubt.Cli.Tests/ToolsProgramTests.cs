@@ -29,7 +29,6 @@ public sealed class ToolsProgramTests : IDisposable
     }
 
     [Fact]
-    [Slow]
     public async Task Forwarding_leaves_no_temporary_file()
     {
         string temporary = Directory.CreateDirectory(Path.Combine(_home, "tmp")).FullName;
@@ -39,7 +38,6 @@ public sealed class ToolsProgramTests : IDisposable
     }
 
     [Theory]
-    [Slow]
     [InlineData("help bench commit", 0, "--zone-delay", "")]
     [InlineData("--help verify", 0, "Replay the WAL", "")]
     [InlineData("completion bash", 0, "' bench commit --part'", "")]

@@ -136,7 +136,6 @@ public sealed class ArchiveTests : IDisposable
     }
 
     [Fact, Quick]
-    [Slow]
     public async Task A_cluster_is_put_back_in_its_place_and_what_it_was_is_kept()
     {
         string dir = Path.Combine(_home, "demo");

@@ -6,7 +6,6 @@ namespace Redoubt.Cluster.Tests;
 public sealed class DurabilityTests
 {
     [Fact, Quick]
-    [Slow]
     public async Task Acked_commits_survive_random_kills_of_compute_and_storage()
     {
         var random = new Random(Seeds.Choose(1));

@@ -136,7 +136,6 @@ public sealed class QuorumFlushTests
     }
 
     [Fact, Quick]
-    [Slow]
     public async Task An_isolated_primary_stops_answering_and_says_why()
     {
         const int leaseSeconds = 6;

@@ -10,7 +10,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Every start reads the catalog of files from one copy, and that may be any.</summary>
-[Slow]
 public sealed class BootstrapReaderTests
 {
     [Fact]

@@ -10,7 +10,6 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Computes whose certificates are of no use, and servers that are none, as real processes and sockets.</summary>
-[Slow]
 public sealed class TlsTests
 {
     [Fact]

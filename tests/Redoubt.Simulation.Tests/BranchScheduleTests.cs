@@ -14,7 +14,6 @@ using static Redoubt.Simulation.Tests.BranchScript;
 namespace Redoubt.Simulation.Tests;
 
 /// <summary>The traps in joining a branch (docs/decisions/0143), each as a script.</summary>
-[Slow]
 public sealed class BranchScheduleTests
 {
     [Theory]

@@ -13,7 +13,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests;
 
 /// <summary>What keeps a restore short, and what a long one shows.</summary>
-[Slow]
 public sealed class RestoreTimeTests : IDisposable
 {
     private const uint FirstXid = 1000;

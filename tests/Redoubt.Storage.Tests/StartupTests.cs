@@ -11,7 +11,6 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
 
-[Slow]
 public sealed class StartupTests
 {
     [Theory]

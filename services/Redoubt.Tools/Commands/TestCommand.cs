@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Redoubt.Control.Values;
 using Redoubt.Local;
+using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Testing;
 
 namespace Redoubt.Tools.Commands;
@@ -11,14 +12,17 @@ internal static class TestCommand
 {
     public static Command Create()
     {
-        var filter = new Option<string?>("--filter") { Description = "Run only tests whose full name contains this text, from the quick and full tiers." };
+        var filter = new Option<string[]>("--filter")
+        {
+            Description = "Run only tests whose full name contains this text, from the quick and full tiers. May be repeated.",
+        };
         var full = new Option<bool>("--full") { Description = "Run all tests except the soak tests, on the release build." };
         var soak = new Option<bool>("--soak") { Description = "Run the full tier and the soak tests, which take hours." };
         var budget = new Option<string?>("--budget")
         {
             HelpName = "time",
-            Description = "End within this time, such as 50m, builds included. Runs the quick tier on the release build, "
-                + "then the tests that the change touches, then the others in rotating order, and prints what was left out.",
+            Description = "Run the quick tier on the release build, then the changed test classes, then others that the commit picks, "
+                + "until this time is up, such as 50m, builds included. Prints what was left out.",
         };
         var since = new Option<string?>("--since")
         {
@@ -26,24 +30,38 @@ internal static class TestCommand
             Description = "With --budget: the change is what differs from this commit. "
                 + "Default: the upstream branch, or the commits of the last 12 hours if nothing differs from it.",
         };
-        var record = new Option<bool>("--record-costs") { Description = "With --full: rewrite tests/costs.tsv, by which --budget plans." };
+        var shard = new Option<string?>("--shard")
+        {
+            HelpName = "k/n",
+            Description = "Run only the k-th of n shares of the test classes, such as 2/6.",
+        };
+        var record = new Option<bool>("--record-costs") { Description = "Write each test's duration to .redoubt/test-logs/costs.tsv." };
         var command = new Command("test", "Run the quick tier of the test suite.\n\nExample: ./redoubt test --filter Redoubt.Wal")
         {
-            filter, full, soak, budget, since, record,
+            filter, full, soak, budget, since, shard, record,
         };
-        command.SetAction((parsed, cancellation) =>
+        command.SetAction(async (parsed, cancellation) =>
         {
-            var (name, time) = (parsed.GetValue(filter), parsed.GetValue(budget));
-            var (isFull, isSoak) = (parsed.GetValue(full), parsed.GetValue(soak));
-            Refuse(name.AsSpan().ContainsAny('*', '?'), "--filter takes a part of a test's name, without wildcards.");
+            string[] names = parsed.GetValue(filter) ?? [];
+            string? time = parsed.GetValue(budget);
+            bool isFull = parsed.GetValue(full), isSoak = parsed.GetValue(soak);
+            Refuse(names.Any(name => name.ContainsAny('*', '?')), "--filter takes a part of a test's name, without wildcards.");
             Refuse(time is not null && (isFull || isSoak), "--budget leaves tests out, and --full and --soak run them all; choose one.");
             Refuse(time is null && parsed.GetValue(since) is not null, "--since needs --budget, such as --budget 50m.");
-            Refuse(parsed.GetValue(record) && (!isFull || isSoak || name is not null), "--record-costs needs --full, and no other option.");
-            var tier = isSoak ? TestTier.Soak : isFull || name is not null || time is not null ? TestTier.Full : TestTier.Quick;
-            var end = time is null ? (DateTimeOffset?)null : Started() + ParseBudget(time);
-            return new TestSession(tier, name, end, parsed.GetValue(since), parsed.GetValue(record)).RunAsync(cancellation);
+            var withoutSoak = isFull || names.Length > 0 || time is not null ? TestTier.Full : TestTier.Quick;
+            var limit = time is null ? null : new TimeBudget(
+                Started() + ParseBudget(time), await Change.FindAsync(RepositoryLayout.Root, parsed.GetValue(since), cancellation));
+            var session = new TestSession(isSoak ? TestTier.Soak : withoutSoak, names, ParseShard(parsed.GetValue(shard) ?? "1/1"), limit);
+            return await session.RunAsync(parsed.GetValue(record), cancellation);
         });
         return command;
+    }
+
+    private static (int Number, int Count) ParseShard(string text)
+    {
+        int[] parts = [.. text.Split('/').Select(part => int.TryParse(part, CultureInfo.InvariantCulture, out int number) ? number : 0)];
+        Refuse(parts is not [> 0, _] || parts[0] > parts[1], "--shard takes a share and the number of shares, such as 2/6.");
+        return (parts[0], parts[1]);
     }
 
     private static void Refuse(bool isWrong, string message)

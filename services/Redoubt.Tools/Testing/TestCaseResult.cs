@@ -3,25 +3,13 @@ using System.Xml.Linq;
 namespace Redoubt.Tools.Testing;
 
 /// <summary>The result of one test, or a failure outside any test.</summary>
-/// <param name="Name">Its full name, with the arguments of a theory.</param>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Seconds">How long it ran.</param>
-/// <param name="Detail">Why it failed or was skipped.</param>
+/// <remarks><c>Name</c> includes the arguments of a theory. <c>Detail</c> says why the test failed or was skipped.</remarks>
 internal sealed record TestCaseResult(string Name, TestOutcome Outcome, double Seconds, string Detail)
 {
     private const int OutputCharacters = 4000;
 
     /// <summary><see cref="Name"/> without the arguments of a theory.</summary>
     public string Method => Name.Split('(')[0];
-
-    /// <summary>The CPU seconds of the test's own code and of the processes that it started.</summary>
-    public double OwnCpu { get; init; }
-
-    /// <summary>Its share of the CPU seconds that fixtures, such as a shared cluster, and the runtime used while it ran.</summary>
-    public double SharedCpu { get; init; }
-
-    /// <summary>Both together.</summary>
-    public double Cpu => OwnCpu + SharedCpu;
 
     /// <summary>
     /// Reads xUnit's result format 2. An error of a fixture counts as a failed test, a test that was not run as a skipped one.

@@ -1,9 +1,11 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Tools.Testing;
 
 /// <summary>What a test run prints.</summary>
 internal static class TestReport
 {
-    private const int Costliest = 20;
+    private const int Slowest = 20;
     private const int NameColumns = 150;
 
     /// <summary><c>N passed, N failed, N skipped</c>.</summary>
@@ -11,24 +13,20 @@ internal static class TestReport
         $"{results.Count(r => r.Outcome == TestOutcome.Passed)} passed, {results.Count(r => r.Outcome == TestOutcome.Failed)} failed, "
         + $"{results.Count(r => r.Outcome == TestOutcome.Skipped)} skipped";
 
-    /// <summary>Writes the costliest tests, each reason to skip, each failure with its reason, and last the counts.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="results">Of all suites.</param>
-    /// <param name="logs">The folder of the suites' logs.</param>
-    /// <param name="notes">Lines that stand before the skips.</param>
-    public static void Write(TextWriter output, IReadOnlyCollection<TestCaseResult> results, string logs, IEnumerable<string> notes)
+    /// <summary>Writes the slowest tests, the classes that did not run, the skips, the failures, and last the counts.</summary>
+    public static void Write(TextWriter output, IReadOnlyCollection<TestCaseResult> results, string logs, TestMethod[] leftOut)
     {
-        output.WriteLine($"\nMost CPU time, of {results.Sum(r => r.Cpu):0} s in all (own, share of fixtures, wall clock):");
-        foreach (var result in results.OrderByDescending(r => r.Cpu).Take(Costliest))
+        output.WriteLine("\nSlowest tests:");
+        foreach (var result in results.OrderByDescending(r => r.Seconds).Take(Slowest))
         {
             string name = result.Name.Length > NameColumns ? result.Name[..NameColumns] + "…" : result.Name;
-            output.WriteLine($"{result.OwnCpu,6:0.0} {result.SharedCpu,6:0.0} {result.Seconds,6:0.0} s  {name}");
+            output.WriteLine($"{result.Seconds,6:0.0} s  {name}");
         }
 
         output.WriteLine();
-        foreach (string note in notes)
+        foreach (var (name, count) in leftOut.CountBy(test => test.Class))
         {
-            output.WriteLine(note);
+            output.WriteLine($"LEFT OUT {name}: {Plural.Of(count, "test")}");
         }
 
         foreach (var skips in results.Where(r => r.Outcome == TestOutcome.Skipped).GroupBy(r => r.Detail.Trim()))

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Redoubt.Tools.Testing.Costs;
 
 namespace Redoubt.Tools.Testing;
 
@@ -8,37 +7,30 @@ namespace Redoubt.Tools.Testing;
 /// </summary>
 /// <param name="tier">The tier whose form the tests take.</param>
 /// <param name="allowedSkips">Null: no skip is a failure.</param>
-/// <param name="budgets">What a test may cost.</param>
 /// <param name="logs">The folder for each suite's output and result file.</param>
-internal sealed class TestRun(TestTier tier, AllowedSkips? allowedSkips, CpuBudgets budgets, string logs)
+internal sealed class TestRun(TestTier tier, AllowedSkips? allowedSkips, string logs)
 {
-    private const int SuitesAtOnce = 2;
+    public const int SuitesAtOnce = 2;
 
-    private readonly List<(TestMethod? Test, TestCaseResult Result)> _results = [];
-    private readonly HashSet<TestMethod> _finished = [];
     private readonly Lock _lock = new();
     private int _round;
 
-    /// <summary>Of all rounds so far.</summary>
-    public IReadOnlyList<TestCaseResult> Results => [.. _results.Select(r => r.Result)];
+    /// <summary>The results of all rounds so far.</summary>
+    public List<TestCaseResult> Results { get; } = [];
 
-    /// <summary>The results that belong to a test, not to a fixture or a whole suite.</summary>
-    public IEnumerable<(TestMethod Test, TestCaseResult Result)> ByTest =>
-        _results.Where(r => r.Test is not null).Select(r => (r.Test!, r.Result));
+    /// <summary>The tests whose suite has run to its end.</summary>
+    public List<TestMethod> Finished { get; } = [];
 
     private string RoundSuffix => _round == 1 ? "" : $".{_round}";
 
     /// <summary>The end-to-end suite creates it when only its serial tests, which mostly wait, are left.</summary>
     private string SerialPhaseFile => Path.Combine(logs, $"EndToEnd{RoundSuffix}.serial");
 
-    /// <summary>Whether all cases of the test have run.</summary>
-    public bool HasFinished(TestMethod test) => _finished.Contains(test);
-
     /// <summary>Runs one round of tests, and prints a line as each suite ends.</summary>
     /// <param name="tests">In the order in which their suites are to start.</param>
-    /// <param name="cut">Ends the round early.</param>
+    /// <param name="deadline">Ends the round early.</param>
     /// <param name="cancellation">Kills it.</param>
-    public async Task RunAsync(IReadOnlyList<TestMethod> tests, CancellationToken cut, CancellationToken cancellation)
+    public async Task RunAsync(IReadOnlyList<TestMethod> tests, CancellationToken deadline, CancellationToken cancellation)
     {
         _round++;
         var shared = tests.Where(test => !test.IsExclusive).GroupBy(test => test.Suite).ToList();
@@ -53,7 +45,7 @@ internal sealed class TestRun(TestTier tier, AllowedSkips? allowedSkips, CpuBudg
                     await Task.Delay(TimeSpan.FromMilliseconds(250), token);
                 }
 
-                await RunSuiteAsync([.. suite], cut, token);
+                await RunSuiteAsync([.. suite], deadline, token);
                 if (suite.Key.IsEndToEnd)
                 {
                     Volatile.Write(ref endToEndRuns, false);
@@ -61,41 +53,28 @@ internal sealed class TestRun(TestTier tier, AllowedSkips? allowedSkips, CpuBudg
             });
         foreach (var suite in tests.Where(test => test.IsExclusive).GroupBy(test => test.Suite))
         {
-            await RunSuiteAsync([.. suite], cut, cancellation);
+            await RunSuiteAsync([.. suite], deadline, cancellation);
         }
     }
 
-    private async Task RunSuiteAsync(IReadOnlyList<TestMethod> tests, CancellationToken cut, CancellationToken cancellation)
+    private async Task RunSuiteAsync(IReadOnlyList<TestMethod> tests, CancellationToken deadline, CancellationToken cancellation)
     {
-        if (cut.IsCancellationRequested)
+        if (deadline.IsCancellationRequested)
         {
             return;
         }
 
         string name = tests[0].Suite.Name + (tests[0].IsExclusive ? ".exclusive" : ""), files = Path.Combine(logs, name + RoundSuffix);
         long started = Stopwatch.GetTimestamp();
-        var reported = await new SuiteProcess(files, tier, SerialPhaseFile).RunAsync(tests, cut, cancellation);
-        var byName = tests.ToDictionary(test => test.Name);
-        var results = reported.Select(result => allowedSkips?.Judge(result) ?? result)
-            .Select(result => byName.TryGetValue(result.Method, out var test) ? (test, budgets.Judge(test, result)) : (null, result))
-            .ToList<(TestMethod? Test, TestCaseResult Result)>();
+        var process = new SuiteProcess(files, tier) { Variables = { ["REDOUBT_E2E_SERIAL_FILE"] = SerialPhaseFile } };
+        var results = (await process.RunAsync(tests, deadline, cancellation)).Select(r => allowedSkips?.Judge(r) ?? r).ToList();
         lock (_lock)
         {
-            _results.AddRange(results);
-            _finished.UnionWith(cut.IsCancellationRequested ? Finished(results, CostJournal.Read(files + ".journal")) : tests);
+            Results.AddRange(results);
+            Finished.AddRange(process.WasStopped ? [] : tests);
         }
 
-        Console.WriteLine(
-            $"{name}: {TestReport.Counts([.. results.Select(r => r.Result)])} in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, "
-            + $"{reported.Sum(r => r.Cpu):0} s of CPU time{(cut.IsCancellationRequested ? "; the time is up" : "")}");
-    }
-
-    /// <summary>The tests of a suite that was cut off of which every case that started has a result.</summary>
-    private static IEnumerable<TestMethod> Finished(IEnumerable<(TestMethod? Test, TestCaseResult Result)> results, CostJournal journal)
-    {
-        var started = journal.Ended.Select(test => test.Method).Concat(journal.Running.Select(test => test.Name.Split('(')[0]))
-            .CountBy(method => method).ToDictionary();
-        return results.Select(r => r.Test).OfType<TestMethod>().CountBy(test => test)
-            .Where(cases => cases.Value >= started.GetValueOrDefault(cases.Key.Name)).Select(cases => cases.Key);
+        string outcome = process.WasStopped ? "stopped" : TestReport.Counts(results);
+        Console.WriteLine($"{name}: {outcome} in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
     }
 }

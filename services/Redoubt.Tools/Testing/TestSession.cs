@@ -2,81 +2,65 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
-using Redoubt.Tools.Testing.Budget;
-using Redoubt.Tools.Testing.Costs;
 
 namespace Redoubt.Tools.Testing;
 
 /// <summary>One <c>./redoubt test</c>: installs and builds what the tests need, runs them, and reports.</summary>
 /// <param name="tier">The last tier to run.</param>
-/// <param name="filter">A part of the tests' full names; null: all.</param>
-/// <param name="end">When the time budget ends; null: there is none.</param>
-/// <param name="since">The base of the change that a budget prefers; null: the default.</param>
-/// <param name="recordsCosts">Whether to rewrite the table of costs.</param>
-internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset? end, string? since, bool recordsCosts)
+/// <param name="filters">Parts of the tests' full names, of which one must match. Without any, all tests run.</param>
+/// <param name="shard">The classes are dealt into <c>Count</c> shards, and the one with this <c>Number</c>, from 1, runs.</param>
+/// <param name="budget">Null: all selected tests run.</param>
+internal sealed class TestSession(TestTier tier, string[] filters, (int Number, int Count) shard, TimeBudget? budget)
 {
-    /// <summary>A slow machine finishes the quick tier late: cutting it off would say nothing about the change.</summary>
-    private static readonly TimeSpan CiOvertime = TimeSpan.FromMinutes(20);
-
     /// <returns>The command's exit status.</returns>
-    /// <exception cref="CliException">Something is missing, the build failed, or no test has the name.</exception>
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    /// <exception cref="CliException">Something is missing, the build failed, or no test is selected.</exception>
+    public async Task<int> RunAsync(bool recordsCosts, CancellationToken cancellation)
     {
         bool isCi = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false");
-        var allowedSkips = isCi ? new AllowedSkips(File.ReadLines(InCheckout(AllowedSkips.File))) : null;
-        var budgets = new CpuBudgets(File.ReadLines(InCheckout(CpuBudgets.File)))
-        {
-            IsDevelopmentBuild = Environment.GetEnvironmentVariable("REDOUBT_IMAGE_BUILD") != "release",
-        };
-        var budgeted = end is { } time
-            ? new BudgetedRun(time, await Change.FindAsync(RepositoryLayout.Root, since, cancellation), isCi ? CiOvertime : TimeSpan.Zero)
-            : null;
+        var allowedSkips = isCi ? new AllowedSkips(File.ReadLines(Path.Combine(RepositoryLayout.Root, AllowedSkips.File))) : null;
         await InstallAsync(cancellation);
         using var clients = new ClientLinks();
-        await BuildAsync(cancellation);
+        await BuildAsync("Cluster.sln", cancellation);
         var tests = await SelectAsync(cancellation);
 
         string logs = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "test-logs")).FullName;
         Array.ForEach(Directory.GetFiles(logs), File.Delete);
-        string what = filter is not null ? $"tests named *{filter}*"
-            : $"the {(budgeted is null ? tier.ToString().ToLowerInvariant() : "quick")} tier";
-        Console.WriteLine($"running {what} on the {ServiceBuild.Describe()}");
-        var run = new TestRun(tier, allowedSkips, budgets, logs);
-        IReadOnlyList<TestMethod> leftOut = [];
-        if (budgeted is null)
+        var run = new TestRun(tier, allowedSkips, logs);
+
+        // No budget stops the quick tier: a part of it would say too little about the change.
+        var required = budget is null ? tests : [.. tests.Intersect(await ListAsync(TestTier.Quick, cancellation))];
+        Console.WriteLine($"running {required.Count} test methods on the {ServiceBuild.Describe()}");
+        await run.RunAsync(required, CancellationToken.None, cancellation);
+        if (budget is not null)
         {
-            await run.RunAsync(tests, CancellationToken.None, cancellation);
-        }
-        else
-        {
-            leftOut = await budgeted.RunAsync(run, tests, cancellation);
+            await budget.RunAsync(run, [.. tests.Except(required)], cancellation);
         }
 
-        await WriteCostsAsync(run, logs, cancellation);
-        var warnings = run.ByTest.Select(r => budgets.Warning(r.Test, r.Result)).OfType<string>();
-        TestReport.Write(Console.Out, run.Results, logs, [.. budgeted?.Describe(leftOut) ?? [], .. warnings]);
-        return leftOut.FirstOrDefault(test => test.Tier == TestTier.Quick) is { } unfinished
-            ? throw new CliException($"The time was up before the quick tier ended, at {unfinished.Name}; give --budget more time.")
-            : run.Results.Any(r => r.Outcome == TestOutcome.Failed) ? CliException.Failed : 0;
+        if (recordsCosts)
+        {
+            var lines = run.Results.Select(r => string.Create(CultureInfo.InvariantCulture, $"{r.Seconds:0.00}\t{r.Name}"));
+            await File.WriteAllLinesAsync(Path.Combine(logs, "costs.tsv"), lines, cancellation);
+        }
+
+        TestReport.Write(Console.Out, run.Results, logs, [.. tests.Except(run.Finished)]);
+        return run.Results.Exists(r => r.Outcome == TestOutcome.Failed) ? CliException.Failed : 0;
     }
 
-    private static string InCheckout(string path) => Path.Combine(RepositoryLayout.Root, path);
-
-    private static async Task BuildAsync(CancellationToken cancellation)
+    /// <summary>Builds a solution or a project, given from the top of the checkout. <c>.ci/lint</c> runs the analyzers.</summary>
+    /// <exception cref="CliException">It does not build.</exception>
+    public static async Task BuildAsync(string project, CancellationToken cancellation)
     {
-        Console.WriteLine("building the tests");
-
-        // .ci/lint runs the analyzers.
-        string[] arguments = ["Cluster.sln", "-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false"];
-        using var build = Process.Start(new ProcessStartInfo(InCheckout("services/msbuild.sh"), arguments)
-        {
-            WorkingDirectory = RepositoryLayout.Root,
-        })!;
+        await Console.Error.WriteLineAsync($"building {project}");
+        string[] arguments = [Path.Combine(RepositoryLayout.Root, project), "-restore", "-p:RunAnalyzers=false"];
+        using var build = Process.Start(Path.Combine(RepositoryLayout.Root, "services", "msbuild.sh"), arguments);
         if (await Tool.EndAsync(build, cancellation) != 0)
         {
-            throw new CliException("The project does not build; the compiler's messages are above.");
+            throw new CliException($"{project} does not build; the compiler's messages are above.");
         }
     }
+
+    private static async Task<IEnumerable<TestMethod>> ListAsync(TestTier tier, CancellationToken cancellation) =>
+        (await Task.WhenAll(TestSuite.In(RepositoryLayout.Root).Select(suite => suite.ListAsync(tier, cancellation)))).SelectMany(s => s);
 
     private async Task InstallAsync(CancellationToken cancellation)
     {
@@ -85,7 +69,7 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
             await PostgresBinaries.EnsureAsync(major, Console.WriteLine, cancellation);
         }
 
-        if (filter is null)
+        if (filters is [])
         {
             _ = PostgresBinaries.RequireClient("psql");
         }
@@ -93,30 +77,18 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
         await PgShim.EnsureAsync(cancellation);
     }
 
-    private async Task<IReadOnlyList<TestMethod>> SelectAsync(CancellationToken cancellation)
+    private async Task<List<TestMethod>> SelectAsync(CancellationToken cancellation)
     {
-        var suites = await Task.WhenAll(TestSuite.In(RepositoryLayout.Root).Select(suite => suite.ListAsync(cancellation)));
-        var tests = suites.SelectMany(suite => suite)
-            .Where(test => test.Tier <= tier && !(test.IsSlow && tier == TestTier.Quick))
-            .Where(test => test.Name.Contains(filter ?? "", StringComparison.OrdinalIgnoreCase)).ToList();
-        if (tests.Count == 0)
+        var named = (await ListAsync(tier, cancellation))
+            .Where(test => filters is [] || filters.Any(filter => test.Name.Contains(filter, StringComparison.OrdinalIgnoreCase))).ToList();
+        var classes = named.Select(test => test.Class).Distinct().Order(StringComparer.Ordinal)
+            .Where((_, index) => index % shard.Count == shard.Number - 1).ToHashSet();
+        if (classes.Count == 0)
         {
             Console.WriteLine(TestReport.Counts([]));
-            throw new CliException($"No test has '{filter}' in its name{(tier == TestTier.Soak ? "" : "; soaks run only with --soak")}.");
+            throw new CliException($"No test is selected; check --filter and --shard{(tier == TestTier.Soak ? "" : ", or add --soak")}.");
         }
 
-        return tests;
-    }
-
-    private async Task WriteCostsAsync(TestRun run, string logs, CancellationToken cancellation)
-    {
-        var lines = run.Results.OrderByDescending(r => r.Cpu)
-            .Select(r => string.Create(CultureInfo.InvariantCulture, $"{r.OwnCpu:0.00}\t{r.SharedCpu:0.00}\t{r.Seconds:0.00}\t{r.Name}"))
-            .Prepend("own_cpu_s\tshared_cpu_s\twall_s\ttest");
-        await File.WriteAllLinesAsync(Path.Combine(logs, "costs.tsv"), lines, cancellation);
-        if (recordsCosts)
-        {
-            await File.WriteAllLinesAsync(InCheckout(CostTable.File), CostTable.Format(run.ByTest), cancellation);
-        }
+        return named.FindAll(test => classes.Contains(test.Class));
     }
 }

@@ -9,7 +9,6 @@ namespace Redoubt.Tools.Testing;
 /// <param name="Folder">The folder of its project file.</param>
 internal sealed record TestSuite(string Name, string Folder)
 {
-    private const string Cluster = "Redoubt.Cluster.Tests";
     private const string EndToEnd = "Redoubt.EndToEnd";
 
     /// <summary>Suites whose tests assert no time and have no short timeout, so that they pass on a machine without spare CPU.</summary>
@@ -20,15 +19,10 @@ internal sealed record TestSuite(string Name, string Folder)
     ];
 
     private static readonly string[] Order =
-        [.. Untimed, Cluster, "Redoubt.Operator.Tests", "Redoubt.Storage.Tests", "Redoubt.Compute.Tests"];
+        [.. Untimed, "Redoubt.Cluster.Tests", "Redoubt.Operator.Tests", "Redoubt.Storage.Tests", "Redoubt.Compute.Tests"];
 
     /// <summary>The executable.</summary>
     public string Assembly => Path.Combine(RepositoryLayout.BuildOutput(Folder), Name + ".dll");
-
-    /// <summary>
-    /// Whether its tests start whole clusters. Those are in the quick tier only when marked; all others are unless marked.
-    /// </summary>
-    public bool StartsClusters => Name is Cluster or EndToEnd;
 
     /// <summary>Whether it is the end-to-end suite, whose parallel tests leave no CPU time to others.</summary>
     public bool IsEndToEnd => Name is EndToEnd;
@@ -36,8 +30,12 @@ internal sealed record TestSuite(string Name, string Folder)
     /// <summary>Whether it may run beside the parallel tests of the end-to-end suite.</summary>
     public bool IsUntimed => Untimed.Contains(Name);
 
-    /// <summary>Whether a folder of <c>tests</c> with this name holds a suite.</summary>
-    public static bool IsFolderOfSuite(string name) => name == "EndToEnd" || name.EndsWith(".Tests", StringComparison.Ordinal);
+    /// <summary>The variables from which <c>tests/Shared/Tiers/Tier.cs</c> learns the tier.</summary>
+    public static Dictionary<string, string> VariablesOf(TestTier tier) => new()
+    {
+        ["REDOUBT_FULL"] = tier == TestTier.Quick ? "" : "1",
+        ["REDOUBT_SOAK"] = tier == TestTier.Soak ? "1" : "",
+    };
 
     /// <summary>The suites of a checkout: the untimed ones, and then the others, the longest first.</summary>
     public static IReadOnlyList<TestSuite> In(string root)
@@ -54,12 +52,12 @@ internal sealed record TestSuite(string Name, string Folder)
         ];
     }
 
-    /// <summary>Asks the built suite for its tests, and places them by the traits of tests/Shared/Tiers.</summary>
+    /// <summary>Asks the built suite for its tests of a tier and of the tiers before it.</summary>
     /// <exception cref="CliException">It does not answer with a list.</exception>
-    public async Task<IReadOnlyList<TestMethod>> ListAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<TestMethod>> ListAsync(TestTier tier, CancellationToken cancellation)
     {
         var listed = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [Assembly, "-list", "full/json", "-noColor"], cancellation: cancellation);
+            RepositoryLayout.DotnetHost, [Assembly, "-list", "full/json", "-noColor"], null, VariablesOf(tier), cancellation);
         if (listed.ExitCode != 0 || !listed.Output.StartsWith('['))
         {
             throw new CliException($"{Name} cannot list its tests: {listed.LastLine}");
@@ -68,15 +66,6 @@ internal sealed record TestSuite(string Name, string Folder)
         return [.. JsonNode.Parse(listed.Output)!.AsArray().Select(test => MethodOf(test!)).DistinctBy(method => method.Name)];
     }
 
-    private TestMethod MethodOf(JsonNode test)
-    {
-        bool Has(string trait, string value) => test["Traits"]?[trait]?.AsArray().Any(given => (string?)given == value) == true;
-
-        bool isExclusive = Has("exclusive", "true");
-        var tier = Has("tier", "soak") ? TestTier.Soak
-            : Has("tier", "quick") && StartsClusters ? TestTier.Quick
-            : Has("tier", "full") || StartsClusters ? TestTier.Full
-            : TestTier.Quick;
-        return new TestMethod(this, (string)test["Class"]!, (string)test["Method"]!, tier, isExclusive) { IsSlow = Has("slow", "true") };
-    }
+    private TestMethod MethodOf(JsonNode test) =>
+        new(this, (string)test["Class"]!, (string)test["Method"]!, IsExclusive: test["Traits"]?["exclusive"] is not null);
 }

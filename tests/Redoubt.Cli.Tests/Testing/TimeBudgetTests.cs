@@ -1,8 +1,6 @@
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Testing;
-using Redoubt.Tools.Testing.Budget;
-using Redoubt.Tools.Testing.Costs;
 
 namespace Redoubt.Cli.Tests.Testing;
 
@@ -10,70 +8,44 @@ namespace Redoubt.Cli.Tests.Testing;
 public sealed class TimeBudgetTests
 {
     private static readonly TestSuite Suite = new("Redoubt.Cluster.Tests", "tests/Redoubt.Cluster.Tests");
-    private static readonly TestMethod[] Tests = [.. "ABCDEF".Select(name => Test($"{name}"))];
-    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-
-    [Theory]
-    [InlineData("tests/Redoubt.Cluster.Tests/Branches/BranchTreeTests.cs", nameof(Relevance.Changed))]
-    [InlineData("services/Redoubt.Storage/Branches/BranchReaper.cs", nameof(Relevance.Touched))]
-    [InlineData("tests/Redoubt.Cluster.Tests/TestCluster.cs", nameof(Relevance.Touched))]
-    [InlineData("services/Redoubt.New/Program.cs", nameof(Relevance.Touched))]
-    [InlineData("tests/Redoubt.Cluster.Tests/SlotTests.cs", nameof(Relevance.Untouched))]
-    [InlineData("tests/Redoubt.Storage.Tests/Branches/TestBranch.cs", nameof(Relevance.Untouched))]
-    [InlineData("services/Redoubt.Gateway/Program.cs", nameof(Relevance.Untouched))]
-    [InlineData("docs/operating/branches.md", nameof(Relevance.Untouched))]
-    public void A_changed_file_touches_the_classes_of_its_areas(string path, string expected) => Assert.Equal(
-        expected,
-        new TestAreas(Lines(TestAreas.File)).RelevanceOf(Test("Redoubt.Cluster.Tests.Branches.BranchTreeTests"), [path]).ToString());
+    private static readonly TestMethod[] Tests =
+    [
+        .. Enumerable.Range(0, 100).Select(i => new TestMethod(Suite, $"A.C{i}", "M", IsExclusive: false)),
+        .. Enumerable.Range(0, 20).Select(i => new TestMethod(new("Redoubt.EndToEnd", "tests/EndToEnd"), $"B.C{i}+D", "M", false)),
+    ];
 
     [Fact]
-    public void Changed_classes_come_first_then_touched_ones_then_the_rotation()
+    public void Changed_classes_come_first_and_every_class_comes_once()
     {
-        static Relevance Of(TestMethod test) =>
-            test.Class switch { "F" => Relevance.Changed, "B" => Relevance.Touched, _ => Relevance.Untouched };
-
-        var queue = new TestQueue(Tests, Of, _ => Minute, "D");
-        Assert.Equal("FBD", Names(queue.Take(4 * Minute).Tests));
-        Assert.Equal("EAC", Names(queue.Tests));
+        var rounds = TimeBudget.Rounds(Tests, new Change(["tests/Redoubt.Cluster.Tests/A/C7.cs", "tests/EndToEnd/C9.cs"], "1")).ToList();
+        Assert.Equal(["A.C7", "B.C9+D"], rounds[0].Select(test => test.Class).Order());
+        Assert.Equal(Tests.Select(test => test.Name).Order(), rounds.SelectMany(round => round).Select(test => test.Name).Order());
     }
 
     [Fact]
-    public void A_class_that_does_not_fit_waits_while_smaller_ones_run()
+    public void Commits_bring_every_class_into_the_first_round() => Assert.Equal(
+        Tests.Length, Enumerable.Range(0, 100).SelectMany(i => TimeBudget.Rounds(Tests, new([], $"{i:x40}")).First()).Distinct().Count());
+
+    [Fact]
+    public async Task The_class_that_is_too_long_exists_and_is_never_started()
     {
-        var queue = new TestQueue(Tests, _ => Relevance.Untouched, tests => tests[0].Class == "B" ? 10 * Minute : Minute, "A");
-        var (taken, expected) = queue.Take(4 * Minute);
-        Assert.Equal(("ACD", 3 * Minute), (Names(taken), expected));
-        Assert.Equal("BEF", Names(queue.Tests));
+        var suite = TestSuite.In(RepositoryLayout.Root).Single(suite => suite.IsEndToEnd);
+        var tests = await suite.ListAsync(TestTier.Full, TestContext.Current.CancellationToken);
+        var started = TimeBudget.Rounds(tests, new Change([], "")).SelectMany(round => round);
+        Assert.Equal([TimeBudget.TooLong], tests.Except(started).Select(test => test.Class).Distinct());
     }
 
     [Fact]
-    public void Fast_rounds_do_not_admit_a_class_that_is_longer_than_the_time_left()
+    public void A_suite_that_is_stopped_keeps_its_failures_and_its_hung_tests()
     {
-        var queue = new TestQueue(Tests, _ => Relevance.Changed, tests => tests[0].Class == "A" ? 30 * Minute : Minute, "A");
-        Assert.Equal("BCDEF", Names(queue.Take(40 * Minute, longest: 10 * Minute).Tests));
-    }
-
-    [Fact]
-    public void A_failed_fixture_counts_although_its_suite_was_cut_off()
-    {
-        var journal = new CostJournal(["started\tA.Own(n: 1)\t1", "ended\tA.Own(n: 1)\tFailed\t0\t0\t1"]);
-        string[] logged = ["    A.Own(n: 1) [FAIL]", "    B.OfFixture [FAIL]", "      Class fixture type 'F' threw in its constructor"];
-        Assert.Equal("B.OfFixture", Assert.Single(SuiteProcess.FixtureFailures(logged, journal, "log")).Name);
-    }
-
-    [Fact]
-    public void Commits_start_the_rotation_at_every_class() => Assert.Equal(
-        Tests.Length,
-        Enumerable.Range(0, 100).Select(i => new TestQueue(Tests, _ => Relevance.Untouched, _ => Minute, $"{i:x40}").Tests[0])
-            .Distinct().Count());
-
-    [Fact]
-    public void The_table_of_costs_reads_what_it_writes()
-    {
-        var result = new TestCaseResult("A.M", TestOutcome.Passed, 30, "") { OwnCpu = 50, SharedCpu = 10 };
-        var table = new CostTable(CostTable.Format([(Tests[0], result), (Tests[0], result)]));
-        Assert.Equal(Minute, table.Expected([Tests[0]]));
-        Assert.True(table.Expected([Tests[1]]) > TimeSpan.Zero);
+        const string Logged = """
+                A.Own(n: 1) [FAIL]
+                B.OfFixture [FAIL]
+                  Class fixture type 'F' threw in its constructor
+            [S] [Long Running Test] 'A.Slow', Elapsed: 00:14:59
+            [S] [Long Running Test] 'A.Hung', Elapsed: 00:15:01
+            """;
+        Assert.Equal(["A.Own(n: 1)", "B.OfFixture", "A.Hung"], SuiteProcess.FailuresIn(Logged, "log").Select(result => result.Name));
     }
 
     [Fact]
@@ -81,7 +53,7 @@ public sealed class TimeBudgetTests
     {
         var folder = Directory.CreateTempSubdirectory("redoubt-change-");
         string clone = Path.Combine(folder.FullName, "clone");
-        async Task<IReadOnlyList<string>?> ChangedAsync(string? since = null) =>
+        async Task<string[]> ChangedAsync(string? since = null) =>
             (await Change.FindAsync(clone, since, TestContext.Current.CancellationToken)).Files;
 
         try
@@ -102,27 +74,12 @@ public sealed class TimeBudgetTests
             Assert.Equal(["née"], await ChangedAsync());
             Assert.Equal(CliException.WrongUsage, (await Assert.ThrowsAsync<CliException>(() => ChangedAsync("--nowhere"))).ExitCode);
             Directory.Delete(Path.Combine(clone, ".git"), recursive: true);
-            Assert.Null(await ChangedAsync());
+            Assert.Empty(await ChangedAsync());
         }
         finally
         {
             folder.Delete(recursive: true);
         }
-    }
-
-    [Fact]
-    public async Task Every_class_beyond_the_quick_tier_has_an_area_and_the_lists_name_nothing_that_is_gone()
-    {
-        var suites = TestSuite.In(RepositoryLayout.Root).Select(suite => suite.ListAsync(TestContext.Current.CancellationToken));
-        var tests = (await Task.WhenAll(suites)).SelectMany(suite => suite).ToList();
-        var areas = new TestAreas(Lines(TestAreas.File));
-        Assert.Empty(tests.Where(test => test.Tier == TestTier.Full && !areas.OfClass(test.Class).Any()).Select(test => test.Class));
-        Assert.All(areas.TestTexts, text => Assert.Contains(tests, test => test.Class.Contains(text, StringComparison.Ordinal)));
-        Assert.All(
-            new CpuBudgets(Lines(CpuBudgets.File)).Names, name => Assert.Contains(tests, test => name == test.Name || name == test.Class));
-        Assert.All(
-            areas.PathTexts.Where(text => text.StartsWith("services/", StringComparison.Ordinal) && text.EndsWith('/')),
-            folder => Assert.True(Directory.Exists(Path.Combine(RepositoryLayout.Root, folder)), folder));
     }
 
     [Fact]
@@ -132,10 +89,6 @@ public sealed class TimeBudgetTests
         Assert.StartsWith("./redoubt test --budget ", command, StringComparison.Ordinal);
         Assert.Contains(Lines("README.md"), line => line.Split('#')[0].Trim() == command);
     }
-
-    private static TestMethod Test(string name) => new(Suite, name, "M", TestTier.Full, IsExclusive: false);
-
-    private static string Names(IEnumerable<TestMethod> tests) => string.Concat(tests.Select(test => test.Class));
 
     private static string[] Lines(string path) => File.ReadAllLines(Path.Combine(RepositoryLayout.Root, path));
 }

@@ -11,7 +11,6 @@ public sealed class GatewayCommandTests
 
     [Quick]
     [Fact]
-    [Slow]
     public async Task A_session_of_the_gateway_outlives_a_sleep()
     {
         await using var clusters = new CommandClusters();

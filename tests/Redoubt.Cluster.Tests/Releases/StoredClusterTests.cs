@@ -25,7 +25,6 @@ public sealed class StoredClusterTests : IAsyncLifetime
     }
 
     [Fact, Quick]
-    [Slow]
     public Task One_copy_of_0a67590_opens_after_a_kill() => OpensAsync("0a67590", "1-killed");
 
     [Fact]

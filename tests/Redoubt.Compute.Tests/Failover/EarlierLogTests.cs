@@ -8,7 +8,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>A new primary fetches the WAL that replication slots need from storage.</summary>
-[Slow]
 public sealed class EarlierLogTests
 {
     private const int MessageBytes = 8 << 20;

@@ -8,7 +8,6 @@ namespace Redoubt.Gateway.Tests.Sessions;
 /// </summary>
 [CollectionDefinition(nameof(IdleMemoryTests), DisableParallelization = true)]
 [Collection(nameof(IdleMemoryTests))]
-[Slow]
 public sealed class IdleMemoryTests
 {
     [Fact]

@@ -4,7 +4,6 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Tests.Log;
 
-[Slow]
 public sealed class CatalogIndexTests
 {
     [Fact]

@@ -7,7 +7,6 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Log;
 
-[Slow]
 public sealed class HistoryListTests
 {
     private static readonly HistoryRequest All = new(HistoryVerb.List) { Limit = 0 };

@@ -3,7 +3,6 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Tests.Undo;
 
-[Slow]
 public sealed class ManyTablesTests(StockServers servers)
 {
     private const int Tables = 300, Columns = 100;

@@ -4,7 +4,6 @@ using Redoubt.Control.Values;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
-[Slow]
 public sealed class PluginUsageTests
 {
     private const string Verbs =

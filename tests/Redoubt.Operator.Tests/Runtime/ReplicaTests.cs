@@ -4,7 +4,6 @@ using Redoubt.Operator.Planning;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Replicas come and go, and take over.</summary>
-[Slow]
 public sealed class ReplicaTests
 {
     private static string? Selected(OperatorHarness harness, string service, string label) =>

@@ -5,7 +5,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests.Packed;
 
 /// <summary>Packed replies of a running storage server. Its plain replies are the oracle.</summary>
-[Slow]
 public sealed class PackedReplyTests : IAsyncLifetime
 {
     private const int Blocks = 80;

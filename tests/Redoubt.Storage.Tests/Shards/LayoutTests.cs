@@ -9,7 +9,6 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests.Shards;
 
 /// <summary>Six real storage servers whose layout of pages changes.</summary>
-[Slow]
 public sealed class LayoutTests
 {
     private const int Copies = 6, Stripes = 8;

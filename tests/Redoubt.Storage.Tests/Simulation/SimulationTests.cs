@@ -2,7 +2,6 @@ using Redoubt.Storage.Chain;
 
 namespace Redoubt.Storage.Tests.Simulation;
 
-[Slow]
 public sealed class SimulationTests
 {
     private const int Steps = 4000;

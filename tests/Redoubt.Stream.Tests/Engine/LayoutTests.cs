@@ -4,7 +4,6 @@ using Redoubt.Streaming.Tests.Events;
 namespace Redoubt.Streaming.Tests.Engine;
 
 /// <summary>Which migrations need a new snapshot. The oracle is a snapshot before and after.</summary>
-[Slow]
 public sealed class LayoutTests(EventServers servers)
 {
     private const string Schema = """

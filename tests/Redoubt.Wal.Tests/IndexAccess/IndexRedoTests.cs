@@ -1,7 +1,6 @@
 namespace Redoubt.Wal.Tests.IndexAccess;
 
 /// <summary>Redo of index pages against PostgreSQL itself.</summary>
-[Slow]
 public sealed class IndexRedoTests
 {
     /// <summary>Every kind and block reference of index records that redo acts on without an image and that a server of moderate size

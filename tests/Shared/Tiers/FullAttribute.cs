@@ -1,10 +1,7 @@
-using Xunit.v3;
-
 namespace Redoubt.Shared;
 
 /// <summary>Leaves a test to <c>./redoubt test --full</c>.</summary>
-[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
-internal sealed class FullAttribute : Attribute, ITraitAttribute
+internal sealed class FullAttribute : TierAttribute
 {
-    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "full")];
+    public override bool IsIncluded => !Tier.IsQuick;
 }

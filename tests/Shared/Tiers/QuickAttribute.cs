@@ -1,10 +1,7 @@
-using Xunit.v3;
-
 namespace Redoubt.Shared;
 
-/// <summary>Puts a test of a suite that starts whole clusters into the quick tier; unmarked, such a test is in the full tier.</summary>
-[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
-internal sealed class QuickAttribute : Attribute, ITraitAttribute
+/// <summary>Puts a test into the quick tier, although its class or its assembly is in another one.</summary>
+internal sealed class QuickAttribute : TierAttribute
 {
-    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "quick")];
+    public override bool IsIncluded => true;
 }

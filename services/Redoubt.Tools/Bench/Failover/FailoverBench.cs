@@ -1,8 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using System.Xml;
-using System.Xml.Linq;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Testing;
@@ -43,31 +40,27 @@ internal sealed class FailoverBench(BenchRun run) : Measurement(run)
         var suite = TestSuite.In(RepositoryLayout.Root).Single(s => s.Name == "Redoubt.EndToEnd");
         string folder = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "bench-failover")).FullName;
         Array.ForEach(Directory.GetFiles(folder), File.Delete);
-        string log = Path.Combine(folder, "log"), xml = Path.Combine(folder, "result.xml"), file = Path.Combine(folder, "samples.jsonl");
-        Say("building the end-to-end suite");
-        using (var build = Process.Start(Dotnet(log, "build", suite.Folder, "-c", "Release", "-v", "q", "-p:RunAnalyzers=false"))!)
-        {
-            if (await Tool.EndAsync(build, Cancellation) != 0)
-            {
-                throw new CliException($"The end-to-end suite does not build; see {log}.");
-            }
-        }
+        string file = Path.Combine(folder, "samples.jsonl");
+        await TestSession.BuildAsync("tests/EndToEnd", Cancellation);
 
         Say("making the images, and starting Kubernetes and a database");
-        var start = Dotnet(log, suite.Assembly, "-class", Class, "-result-xml", xml, "-noColor", "-noAutoReporters");
-        start.Environment["REDOUBT_SOAK"] = "1";
-        start.Environment[BuildVariable] = Environment.GetEnvironmentVariable(BuildVariable) is { Length: > 0 } kind ? kind : "release";
-        start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
-        start.Environment[FailoverSample.PartsVariable] = string.Join(',', Run.Parts);
-        start.Environment[FailoverSample.RoundsVariable] = Value(Rounds).ToString(CultureInfo.InvariantCulture);
-        start.Environment[FailoverSample.FileVariable] = file;
+        var process = new SuiteProcess(Path.Combine(folder, "suite"), TestTier.Soak);
+        process.Variables[BuildVariable] = Environment.GetEnvironmentVariable(BuildVariable) is { Length: > 0 } kind ? kind : "release";
+        process.Variables[FailoverSample.PartsVariable] = string.Join(',', Run.Parts);
+        process.Variables[FailoverSample.RoundsVariable] = Value(Rounds).ToString(CultureInfo.InvariantCulture);
+        process.Variables[FailoverSample.FileVariable] = file;
 
         // No fault is ever injected into the user's own cluster.
-        start.Environment.Remove("KUBECONFIG");
-        var samples = await CollectAsync(start, file);
-        if (Failure(xml, log) is { } failure)
+        process.Variables["KUBECONFIG"] = null;
+        await File.WriteAllTextAsync(file, "", Cancellation);
+        var running = process.RunAsync([new TestMethod(suite, Class, "*", IsExclusive: true)], CancellationToken.None, Cancellation);
+        var samples = await CollectAsync(running, file);
+        if ((await running).FirstOrDefault(result => result.Outcome != TestOutcome.Passed) is { } failure)
         {
-            throw new CliException(failure);
+            string reason = failure.Detail.Split('\n')[0].TrimEnd('.', ' ');
+            throw new CliException(failure.Outcome == TestOutcome.Skipped
+                ? $"bench failover cannot run here: {reason}."
+                : $"The benchmark failed ({reason}); see {process.Log}.");
         }
 
         string images = Environment.GetEnvironmentVariable("REDOUBT_E2E_ROOTFS") is { Length: > 0 } given
@@ -77,19 +70,9 @@ internal sealed class FailoverBench(BenchRun run) : Measurement(run)
         FailoverReport.Fill(Report, samples);
     }
 
-    /// <summary>Its output goes to a file, not a pipe, which the cluster's processes would hold open.</summary>
-    private static ProcessStartInfo Dotnet(string log, params string[] arguments) =>
-        new("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, RepositoryLayout.DotnetHost, .. arguments])
-        {
-            WorkingDirectory = RepositoryLayout.Root,
-        };
-
-    private async Task<List<FailoverSample>> CollectAsync(ProcessStartInfo start, string file)
+    private async Task<List<FailoverSample>> CollectAsync(Task running, string file)
     {
-        await File.WriteAllTextAsync(file, "", Cancellation);
         var samples = new List<FailoverSample>();
-        using var process = Process.Start(start)!;
-        var running = Tool.EndAsync(process, Cancellation);
         for (bool ended = false; !ended;)
         {
             ended = await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None)) == running;
@@ -103,29 +86,6 @@ internal sealed class FailoverBench(BenchRun run) : Measurement(run)
             }
         }
 
-        await running;
         return samples;
-    }
-
-    private static string? Failure(string xml, string log)
-    {
-        IReadOnlyList<TestCaseResult> results;
-        try
-        {
-            results = TestCaseResult.Read(XDocument.Load(xml));
-        }
-        catch (Exception e) when (e is FileNotFoundException or XmlException)
-        {
-            results = [];
-        }
-
-        return results.FirstOrDefault(result => result.Outcome != TestOutcome.Passed) switch
-        {
-            { Outcome: TestOutcome.Skipped } skipped => $"bench failover cannot run here: {FirstLine(skipped)}.",
-            { } failed => $"The benchmark failed ({FirstLine(failed)}); see {log}.",
-            null => results.Count == 0 ? $"The benchmark ended without a result; see {log}." : null,
-        };
-
-        static string FirstLine(TestCaseResult result) => result.Detail.Split('\n')[0].TrimEnd('.', ' ');
     }
 }
