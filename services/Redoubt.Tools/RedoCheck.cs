@@ -3,8 +3,8 @@ using System.Text.Json;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify;
-using Redoubt.Verify.Masks;
 using Redoubt.Wal;
 using Spectre.Console;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
-using Redoubt.Verify.Masks;
-using Redoubt.Verify.Pages;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify;
@@ -47,18 +46,10 @@ public sealed class ClusterComparison
     /// <summary>The first differences, one sentence each.</summary>
     public List<string> Messages { get; } = [];
 
-    /// <summary>Compares with the primary that wrote the log.</summary>
-    internal static ClusterComparison WithPrimary(ClusterState ours, string dataFolder, RelationKinds kinds, NotChecked notChecked)
+    /// <summary>Compares with the primary that wrote the log or, if <paramref name="exact"/>, with a standby that replayed it.</summary>
+    internal static ClusterComparison Run(ClusterState ours, string dataFolder, RelationKinds kinds, NotChecked notChecked, bool exact)
     {
-        var comparison = new ClusterComparison(ours, kinds, notChecked, exact: false);
-        comparison.Run(dataFolder);
-        return comparison;
-    }
-
-    /// <summary>Compares with a standby that replayed the log to its end.</summary>
-    internal static ClusterComparison WithStandby(ClusterState ours, string dataFolder, RelationKinds kinds, NotChecked notChecked)
-    {
-        var comparison = new ClusterComparison(ours, kinds, notChecked, exact: true);
+        var comparison = new ClusterComparison(ours, kinds, notChecked, exact);
         comparison.Run(dataFolder);
         return comparison;
     }

@@ -1,3 +1,4 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 

@@ -1,5 +1,4 @@
-using Redoubt.Verify.Masks;
-using Redoubt.Verify.Pages;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify;

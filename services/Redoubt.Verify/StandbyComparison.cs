@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 

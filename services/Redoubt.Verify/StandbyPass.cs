@@ -13,67 +13,57 @@ internal static class StandbyPass
     private static readonly TimeSpan MinReplayTime = TimeSpan.FromMinutes(15);
 
     public static async Task RunAsync(
-        VerifyRedoOptions options, VerifyRedoResult result, string folder, Dictionary<string, string> settings, CancellationToken cancel)
+        VerifyRedoOptions options, VerifyRedoResult result, Dictionary<string, string> settings, CancellationToken cancel)
     {
         void Progress(string step) => options.Progress?.Invoke($"standby: {step}");
 
         Progress("initdb");
-        var primary = new StockPostgres(options.Version, options.BinFolder, Path.Combine(folder, "p"));
-        var standby = new StockPostgres(options.Version, options.BinFolder, Path.Combine(folder, "s"));
-        await using (primary.ConfigureAwait(false))
-        await using (standby.ConfigureAwait(false))
+        using var folder = new TempFolder("redoubt-verify-", isShared: true);
+        await using var primary = new StockPostgres(options.Version, options.BinFolder, Path.Combine(folder.Path, "p"));
+        await using var standby = new StockPostgres(options.Version, options.BinFolder, Path.Combine(folder.Path, "s"));
+        await primary.InitDbAsync(checksums: false, cancel);
+        if (options.Workloads.Count == 0)
         {
-            await primary.InitDbAsync(checksums: false, cancel).ConfigureAwait(false);
-            if (options.Workloads.Count == 0)
-            {
-                MultiXactWrap.Prepare(options.Version, primary.DataFolder, (uint)options.Scale.MultiXacts);
-                primary.OwnData();
-            }
-
-            standby.CopyDataFrom(primary.DataFolder);
-            var control = VerifyRedo.ReadControl(primary);
-            ulong firstMember = control.NextMultiXactOffset;
-            using var cluster = new ClusterState(primary.DataFolder, folder);
-            var oracle = new RedoOracle(options.Version, cluster, control, options.Apply)
-            {
-                Forgets = options.Forgets,
-                OnRefused = refusal => VerifyRedo.Say(options, result, refusal.Message),
-            };
-            using var follower = new WalFollower(primary, control, oracle.Apply) { KeepLog = true };
-            // The slot may be dropped by a workload; the standby needs the log from its start.
-            var keepAll = BuiltInWorkload.With(settings, "wal_keep_size", "1TB");
-            var scale = options.Scale with { Rows = Math.Min(options.Scale.Rows, 20_000) };
-            long started = Stopwatch.GetTimestamp();
-            var kinds = await VerifyRedo.RunWorkloadsAsync(options, primary, keepAll, scale, follower, Progress, cancel).ConfigureAwait(false);
-            var worked = Stopwatch.GetElapsedTime(started);
-            var end = VerifyRedo.ReadControl(primary);
-            follower.ReadTo(end.Lsn);
-            if (options.Workloads.Count == 0 && (uint)end.NextMultiXactOffset >= firstMember)
-            {
-                throw new StockPostgresException($"The built-in workload did not wrap around the range of multixact members: from {firstMember} to {end.NextMultiXactOffset}.");
-            }
-
-            Progress("replay by a stock standby");
-            await ReplayAsync(primary, standby, settings, end.LastRecordStart, MinReplayTime + worked, cancel).ConfigureAwait(false);
-
-            Progress("compare");
-            var pages = ClusterComparison.WithStandby(cluster, standby.DataFolder, kinds, result.NotChecked);
-            var files = StandbyComparison.Run(cluster, oracle.Control, standby.DataFolder, options.Version);
-            foreach (string message in files.Messages.Concat(pages.Messages))
-            {
-                VerifyRedo.Say(options, result, $"standby: {message}");
-            }
-
-            oracle.Counts.Mismatches += pages.Differences + files.Messages.Count;
-            result.FinalPages += pages.Pages;
-            result.FilesCompared += files.Files;
-            result.WalBytes += follower.Bytes;
-            result.Counts.Add(oracle.Counts);
-            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {pages.Pages:N0} pages and {files.Files:N0} other files compared, {oracle.Counts.Mismatches:N0} differences, {follower.Bytes >> 20:N0} MiB of WAL");
+            MultiXactWrap.Prepare(options.Version, primary.DataFolder, (uint)options.Scale.MultiXacts);
+            primary.OwnData();
         }
 
+        standby.CopyDataFrom(primary.DataFolder);
+        var control = VerifyRedo.ReadControl(primary);
+        ulong firstMember = control.NextMultiXactOffset;
+        using var cluster = new ClusterState(primary.DataFolder, folder.Path);
+        var oracle = VerifyRedo.NewOracle(options, result, cluster, control);
+        using var follower = new WalFollower(primary, control, oracle.Apply) { KeepLog = true };
+
+        // The slot may be dropped by a workload; the standby needs the log from its start.
+        var keepAll = BuiltInWorkload.With(settings, "wal_keep_size", "1TB");
+        var scale = options.Scale with { Rows = Math.Min(options.Scale.Rows, 20_000) };
+        long started = Stopwatch.GetTimestamp();
+        var kinds = await VerifyRedo.RunWorkloadsAsync(options, primary, keepAll, scale, follower, Progress, cancel);
+        var worked = Stopwatch.GetElapsedTime(started);
+        var end = VerifyRedo.ReadControl(primary);
+        follower.ReadTo(end.Lsn);
+        if (options.Workloads.Count == 0 && (uint)end.NextMultiXactOffset >= firstMember)
+        {
+            throw new StockPostgresException($"The built-in workload did not wrap around the range of multixact members: from {firstMember} to {end.NextMultiXactOffset}.");
+        }
+
+        Progress("replay by a stock standby");
+        await ReplayAsync(primary, standby, settings, end.LastRecordStart, MinReplayTime + worked, cancel);
+
+        Progress("compare");
+        var pages = ClusterComparison.Run(cluster, standby.DataFolder, kinds, result.NotChecked, exact: true);
+        var files = StandbyComparison.Run(cluster, oracle.Control, standby.DataFolder, options.Version);
+        foreach (string message in files.Messages.Concat(pages.Messages))
+        {
+            VerifyRedo.Say(options, result, $"standby: {message}");
+        }
+
+        oracle.Counts.Mismatches += files.Messages.Count;
+        result.FilesCompared += files.Files;
+        result.Add(oracle, pages, follower);
+        Progress($"{oracle.Counts.BlockChanges:N0} block changes, {pages.Pages:N0} pages and {files.Files:N0} other files compared, {oracle.Counts.Mismatches:N0} differences, {follower.Bytes >> 20:N0} MiB of WAL");
         OutsideTablespaces.Empty(standby.DataFolder);
-        Directory.Delete(folder, recursive: true);
     }
 
     /// <summary>Lets the standby replay the stopped primary's log up to and with its last record, and stop by itself.</summary>
@@ -81,9 +71,7 @@ internal static class StandbyPass
         StockPostgres primary, StockPostgres standby, Dictionary<string, string> settings, Lsn lastRecord, TimeSpan allowed, CancellationToken cancel)
     {
         OutsideTablespaces.Empty(primary.DataFolder);
-        string wal = Path.Combine(standby.DataFolder, "pg_wal");
-        Directory.Delete(wal, recursive: true);
-        DataFolders.Copy(Path.Combine(primary.DataFolder, "pg_wal"), wal);
+        standby.CopyWalFrom(primary);
         await File.WriteAllTextAsync(Path.Combine(standby.DataFolder, "recovery.signal"), "", cancel).ConfigureAwait(false);
         standby.OwnData();
 

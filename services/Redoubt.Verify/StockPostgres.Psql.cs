@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Verify;
 
@@ -12,28 +13,16 @@ public sealed partial class StockPostgres
     public async Task<(int Status, string Errors)> PsqlAsync(string database, PsqlScript script, CancellationToken cancel)
     {
         string own = Path.Combine(Environment.GetEnvironmentVariable("REDOUBT_PG_CLIENT_BIN") is { Length: > 0 } clients ? clients : BinFolder, "psql");
-        var start = new ProcessStartInfo(File.Exists(own) ? own : "psql")
+        string[] arguments =
+        [
+            "-X", "-q", "-w", "-h", Folder, "-p", $"{Port}", "-U", "postgres", "-d", database, "-f", Path.GetFullPath(script.File),
+            .. script.Variables.Select(variable => $"--set={variable.Key}={variable.Value}"),
+            $"--set=ON_ERROR_STOP={(script.StopOnError ? "on" : "off")}",
+        ];
+        var start = new ProcessStartInfo(File.Exists(own) ? own : "psql", arguments)
         {
-            RedirectStandardInput = true,
             WorkingDirectory = script.WorkingFolder ?? Path.GetDirectoryName(Path.GetFullPath(script.File)) ?? Folder,
         };
-        foreach (string argument in (string[])["-X", "-q", "-w", "-h", Folder, "-p", $"{Port}", "-U", "postgres", "-d", database, "-f", Path.GetFullPath(script.File)])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        foreach (var (name, value) in script.Variables)
-        {
-            start.ArgumentList.Add("-v");
-            start.ArgumentList.Add($"{name}={value}");
-        }
-
-        if (script.StopOnError)
-        {
-            start.ArgumentList.Add("-v");
-            start.ArgumentList.Add("ON_ERROR_STOP=1");
-        }
-
         foreach (var (name, value) in script.Environment)
         {
             start.Environment[name] = value;
@@ -44,6 +33,7 @@ public sealed partial class StockPostgres
 
     private static async Task<(int Status, string Errors)> RunAsync(ProcessStartInfo start, CancellationToken cancel)
     {
+        start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
         Process process;
@@ -58,26 +48,12 @@ public sealed partial class StockPostgres
 
         using (process)
         {
-            if (start.RedirectStandardInput)
-            {
-                process.StandardInput.Close();
-            }
-
+            process.StandardInput.Close();
             var output = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
             var errors = LastOfAsync(process.StandardError, cancel);
-            try
-            {
-                await process.WaitForExitAsync(cancel).ConfigureAwait(false);
-                await output.ConfigureAwait(false);
-                return (process.ExitCode, await errors.ConfigureAwait(false));
-            }
-            finally
-            {
-                if (!process.HasExited)
-                {
-                    process.Kill(entireProcessTree: true);
-                }
-            }
+            int status = await Tool.EndAsync(process, cancel);
+            await output;
+            return (status, await errors);
         }
     }
 

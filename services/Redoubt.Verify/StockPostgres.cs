@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
+using Redoubt.Postgres.Queries;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -104,23 +105,13 @@ public sealed partial class StockPostgres : IAsyncDisposable
             arguments.Add("--no-data-checksums");
         }
 
-        var (status, errors) = await RunAsync(Start("initdb", arguments), cancel).ConfigureAwait(false);
-        if (status != 0)
-        {
-            throw new StockPostgresException($"initdb of PostgreSQL {(int)Version} failed with status {status}: {LastLine(errors)}");
-        }
+        await RunProgramAsync("initdb", arguments, cancel);
     }
 
     /// <summary>Gives the XIDs of a stopped server another epoch.</summary>
     /// <exception cref="StockPostgresException">pg_resetwal failed.</exception>
-    public async Task SetXidEpochAsync(uint epoch, CancellationToken cancel)
-    {
-        var (status, errors) = await RunAsync(Start("pg_resetwal", ["-e", $"{epoch}", DataFolder]), cancel).ConfigureAwait(false);
-        if (status != 0)
-        {
-            throw new StockPostgresException($"pg_resetwal failed with status {status}: {LastLine(errors)}");
-        }
-    }
+    public Task SetXidEpochAsync(uint epoch, CancellationToken cancel) =>
+        RunProgramAsync("pg_resetwal", ["-e", $"{epoch}", DataFolder], cancel);
 
     /// <summary>Starts the server with these settings (on top of postgresql.conf) and waits until it accepts connections, or, when
     /// <paramref name="waitForConnections"/> is false, only until the process exists.</summary>
@@ -205,34 +196,26 @@ public sealed partial class StockPostgres : IAsyncDisposable
         }
     }
 
+    /// <summary>Opens a session as superuser.</summary>
+    public async Task<NpgsqlConnection> ConnectAsync(string database, CancellationToken cancel)
+    {
+        var connection = new NpgsqlConnection(ConnectionString(database));
+        await connection.OpenAsync(cancel);
+        return connection;
+    }
+
     /// <summary>Runs one statement in a session of its own.</summary>
     public async Task ExecuteAsync(string sql, CancellationToken cancel, string database = "postgres")
     {
-        var connection = new NpgsqlConnection(ConnectionString(database));
-        await using (connection.ConfigureAwait(false))
-        {
-            await connection.OpenAsync(cancel).ConfigureAwait(false);
-            var command = new NpgsqlCommand(sql, connection);
-            await using (command.ConfigureAwait(false))
-            {
-                await command.ExecuteNonQueryAsync(cancel).ConfigureAwait(false);
-            }
-        }
+        await using var connection = await ConnectAsync(database, cancel);
+        await connection.ExecuteAsync(sql, cancel);
     }
 
-    /// <summary>The first column of the first row as text, in a session of its own; null when there is none.</summary>
+    /// <summary>The first column of the first row as text, in a session of its own; empty when there is none.</summary>
     public async Task<string?> ScalarAsync(string sql, CancellationToken cancel, string database = "postgres")
     {
-        var connection = new NpgsqlConnection(ConnectionString(database));
-        await using (connection.ConfigureAwait(false))
-        {
-            await connection.OpenAsync(cancel).ConfigureAwait(false);
-            var command = new NpgsqlCommand(sql, connection);
-            await using (command.ConfigureAwait(false))
-            {
-                return Convert.ToString(await command.ExecuteScalarAsync(cancel).ConfigureAwait(false), CultureInfo.InvariantCulture);
-            }
-        }
+        await using var connection = await ConnectAsync(database, cancel);
+        return Convert.ToString(await connection.ScalarAsync<object>(sql, cancel), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Makes a folder under <see cref="Folder"/> that the server's user may write.</summary>
@@ -249,6 +232,14 @@ public sealed partial class StockPostgres : IAsyncDisposable
     {
         DataFolders.Copy(dataFolder, DataFolder);
         OwnData();
+    }
+
+    /// <summary>Replaces this stopped server's WAL with a copy of another one's.</summary>
+    public void CopyWalFrom(StockPostgres other)
+    {
+        string wal = Path.Combine(DataFolder, "pg_wal");
+        Directory.Delete(wal, recursive: true);
+        DataFolders.Copy(Path.Combine(other.DataFolder, "pg_wal"), wal);
     }
 
     /// <summary>Gives everything below the data directory to the server's user (after files were written into it from here).</summary>
@@ -286,12 +277,8 @@ public sealed partial class StockPostgres : IAsyncDisposable
 
             try
             {
-                var connection = new NpgsqlConnection(ConnectionString());
-                await using (connection.ConfigureAwait(false))
-                {
-                    await connection.OpenAsync(cancel).ConfigureAwait(false);
-                    return;
-                }
+                await using var connection = await ConnectAsync("postgres", cancel);
+                return;
             }
             catch (NpgsqlException)
             {
@@ -300,6 +287,14 @@ public sealed partial class StockPostgres : IAsyncDisposable
         }
 
         throw new StockPostgresException($"PostgreSQL was not ready within {StartDeadline.TotalSeconds} s; see {LogFile}.");
+    }
+
+    private async Task RunProgramAsync(string program, IEnumerable<string> arguments, CancellationToken cancel)
+    {
+        if (await RunAsync(Start(program, arguments), cancel) is (not 0 and var status, var errors))
+        {
+            throw new StockPostgresException($"{program} of PostgreSQL {(int)Version} failed with status {status}: {LastLine(errors)}");
+        }
     }
 
     private ProcessStartInfo Start(string program, IEnumerable<string> arguments)
@@ -332,5 +327,5 @@ public sealed partial class StockPostgres : IAsyncDisposable
         }
     }
 
-    private static string LastLine(string text) => text.TrimEnd().Split('\n')[^1].Trim();
+    internal static string LastLine(string text) => text.TrimEnd().Split('\n')[^1].Trim();
 }

@@ -1,3 +1,4 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify.Workloads;
 using Redoubt.Wal;
 
@@ -15,38 +16,25 @@ public static class VerifyRedo
     public static async Task<VerifyRedoResult> RunAsync(VerifyRedoOptions options, CancellationToken cancel)
     {
         var result = new VerifyRedoResult(options.Version);
-        string scratch = options.ScratchFolder ?? ScratchFolder.Create("redoubt-verify-");
-        try
+        if (options.Passes.HasFlag(VerifyPasses.Images))
         {
-            if (options.Passes.HasFlag(VerifyPasses.Images))
-            {
-                // Images cover pages of relations only: the SLRUs get their volume in the pass with the standby.
-                var scale = options.Scale with { Xids = Math.Min(options.Scale.Xids, 50_000), MultiXacts = Math.Min(options.Scale.MultiXacts, 3000) };
-                await PassAsync(options, result, Path.Combine(scratch, "images"), "images", Images, checksums: false, scale, cancel)
-                    .ConfigureAwait(false);
-            }
-
-            if (options.Passes.HasFlag(VerifyPasses.FullPageWrites))
-            {
-                var scale = options.Scale with { Rows = 2000, Xids = 1000, MultiXacts = 100, SessionSteps = 50, Compression = "pglz" };
-                await PassAsync(options, result, Path.Combine(scratch, "fpw"), "full-page writes", FullPageWrites, checksums: true, scale, cancel)
-                    .ConfigureAwait(false);
-            }
-
-            if (options.Passes.HasFlag(VerifyPasses.Standby))
-            {
-                await StandbyPass.RunAsync(options, result, Path.Combine(scratch, "standby"), Base("off"), cancel).ConfigureAwait(false);
-            }
-
-            return result;
+            // Images cover pages of relations only: the SLRUs get their volume in the pass with the standby.
+            var scale = options.Scale with { Xids = Math.Min(options.Scale.Xids, 50_000), MultiXacts = Math.Min(options.Scale.MultiXacts, 3000) };
+            await PassAsync(options, result, "images", Images, checksums: false, scale, cancel);
         }
-        finally
+
+        if (options.Passes.HasFlag(VerifyPasses.FullPageWrites))
         {
-            if (options.ScratchFolder is null)
-            {
-                Directory.Delete(scratch, recursive: true);
-            }
+            var scale = options.Scale with { Rows = 2000, Xids = 1000, MultiXacts = 100, SessionSteps = 50, Compression = "pglz" };
+            await PassAsync(options, result, "full-page writes", FullPageWrites, checksums: true, scale, cancel);
         }
+
+        if (options.Passes.HasFlag(VerifyPasses.Standby))
+        {
+            await StandbyPass.RunAsync(options, result, Base("off"), cancel);
+        }
+
+        return result;
     }
 
     /// <summary>The settings of all passes.</summary>
@@ -71,45 +59,37 @@ public static class VerifyRedo
         BuiltInWorkload.With(Base("on"), "wal_consistency_checking", "all"), "wal_log_hints", "on");
 
     private static async Task PassAsync(
-        VerifyRedoOptions options, VerifyRedoResult result, string folder, string name, Dictionary<string, string> settings, bool checksums,
+        VerifyRedoOptions options, VerifyRedoResult result, string name, Dictionary<string, string> settings, bool checksums,
         WorkloadScale scale, CancellationToken cancel)
     {
         void Progress(string step) => options.Progress?.Invoke($"{name}: {step}");
 
         Progress("initdb");
-        var server = new StockPostgres(options.Version, options.BinFolder, folder);
-        await using (server.ConfigureAwait(false))
-        {
-            await server.InitDbAsync(checksums, cancel).ConfigureAwait(false);
-            var control = ReadControl(server);
-            using var cluster = new ClusterState(server.DataFolder, folder);
-            var oracle = new RedoOracle(options.Version, cluster, control, options.Apply)
-            {
-                Forgets = options.Forgets,
-                OnMismatch = mismatch => Report(options, result, mismatch),
-                OnRefused = refusal => Say(options, result, refusal.Message),
-            };
-            using var follower = new WalFollower(server, control, oracle.Apply);
-            var kinds = await RunWorkloadsAsync(options, server, settings, scale, follower, Progress, cancel).ConfigureAwait(false);
-            follower.ReadTo(ReadControl(server).Lsn);
+        using var folder = new TempFolder("redoubt-verify-", isShared: true);
+        await using var server = new StockPostgres(options.Version, options.BinFolder, Path.Combine(folder.Path, "p"));
+        await server.InitDbAsync(checksums, cancel);
+        var control = ReadControl(server);
+        using var cluster = new ClusterState(server.DataFolder, folder.Path);
+        var oracle = NewOracle(options, result, cluster, control);
+        using var follower = new WalFollower(server, control, oracle.Apply);
+        var kinds = await RunWorkloadsAsync(options, server, settings, scale, follower, Progress, cancel);
+        follower.ReadTo(ReadControl(server).Lsn);
 
-            Progress("final state");
-            var comparison = ClusterComparison.WithPrimary(cluster, server.DataFolder, kinds, result.NotChecked);
-            foreach (string message in comparison.Messages)
-            {
-                Say(options, result, $"{name}, final state: {message}");
-            }
-
-            oracle.Counts.Mismatches += comparison.Differences;
-            result.FinalPages += comparison.Pages;
-            result.WalBytes += follower.Bytes;
-            result.Counts.Add(oracle.Counts);
-            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {oracle.Counts.PagesCompared:N0} pages compared, {oracle.Counts.Mismatches:N0} mismatches, {follower.Bytes >> 20:N0} MiB of WAL");
-        }
-
+        Progress("final state");
+        var comparison = ClusterComparison.Run(cluster, server.DataFolder, kinds, result.NotChecked, exact: false);
+        comparison.Messages.ForEach(message => Say(options, result, $"{name}, final state: {message}"));
+        result.Add(oracle, comparison, follower);
+        Progress($"{oracle.Counts.BlockChanges:N0} block changes, {oracle.Counts.PagesCompared:N0} pages compared, {oracle.Counts.Mismatches:N0} mismatches, {follower.Bytes >> 20:N0} MiB of WAL");
         OutsideTablespaces.Empty(server.DataFolder);
-        Directory.Delete(folder, recursive: true);
     }
+
+    internal static RedoOracle NewOracle(VerifyRedoOptions options, VerifyRedoResult result, ClusterState cluster, ControlState control) =>
+        new(options.Version, cluster, control, options.Apply)
+        {
+            Forgets = options.Forgets,
+            OnMismatch = mismatch => Report(options, result, mismatch),
+            OnRefused = refusal => Say(options, result, refusal.Message),
+        };
 
     /// <summary>Starts the server, runs the workloads while the follower reads, and stops the server. Returns what the relations are.</summary>
     internal static async Task<RelationKinds> RunWorkloadsAsync(
@@ -122,7 +102,9 @@ public static class VerifyRedo
         var following = Task.Run(() => follower.FollowAsync(stop.Token), CancellationToken.None);
         try
         {
-            var work = WorkAsync(options, server, settings, scale, progress, stop.Token);
+            var work = options.Workloads.Count == 0
+                ? BuiltInWorkload.RunAsync(server, settings, scale, progress, stop.Token)
+                : UserWorkload.RunAsync(server, options.Workloads, progress, stop.Token);
             if (await Task.WhenAny(work, following).ConfigureAwait(false) == following)
             {
                 // The reader failed: its error is the one to report, not the one that stopping the workload brings about.
@@ -131,7 +113,7 @@ public static class VerifyRedo
             }
 
             await work.ConfigureAwait(false);
-            var kinds = await RelationKinds.ReadAsync(server, cancel).ConfigureAwait(false);
+            var kinds = await RelationKinds.ReadAsync(server.ConnectionString, "postgres", cancel).ConfigureAwait(false);
             await server.StopAsync(fast: true, cancel).ConfigureAwait(false);
             return kinds;
         }
@@ -151,20 +133,6 @@ public static class VerifyRedo
         if (result.Messages.Count < options.MaxMessages)
         {
             result.Messages.Add(message);
-        }
-    }
-
-    private static async Task WorkAsync(
-        VerifyRedoOptions options, StockPostgres server, Dictionary<string, string> settings, WorkloadScale scale, Action<string> progress,
-        CancellationToken cancel)
-    {
-        if (options.Workloads.Count == 0)
-        {
-            await BuiltInWorkload.RunAsync(server, settings, scale, progress, cancel).ConfigureAwait(false);
-        }
-        else
-        {
-            await UserWorkload.RunAsync(server, options.Workloads, progress, cancel).ConfigureAwait(false);
         }
     }
 

@@ -17,10 +17,6 @@ public sealed record VerifyRedoOptions
     /// <summary>How much the built-in workloads do.</summary>
     public WorkloadScale Scale { get; init; } = WorkloadScale.Full;
 
-    /// <summary>Folder for servers and pages; must be short (a unix socket lives in it). Null: a new one under the temporary folder,
-    /// removed at the end.</summary>
-    public string? ScratchFolder { get; init; }
-
     /// <summary>Folder that gets the pages of the first mismatches; null: none is written.</summary>
     public string? DumpFolder { get; init; }
 

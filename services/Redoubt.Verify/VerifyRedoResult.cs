@@ -1,3 +1,4 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify.Workloads;
 using Redoubt.Wal;
 
@@ -28,6 +29,15 @@ public sealed class VerifyRedoResult(PgVersion version)
 
     /// <summary>True when redo equals PostgreSQL's everywhere, with no kind unknown.</summary>
     public bool Passed => !Counts.Failed;
+
+    /// <summary>Adds the figures of a pass.</summary>
+    internal void Add(RedoOracle oracle, ClusterComparison pages, WalFollower follower)
+    {
+        oracle.Counts.Mismatches += pages.Differences;
+        Counts.Add(oracle.Counts);
+        FinalPages += pages.Pages;
+        WalBytes += follower.Bytes;
+    }
 
     /// <summary>Kinds that PostgreSQL has and no record was seen of, each with the reason when there is one.</summary>
     public IEnumerable<string> Unseen() => Counts.Kinds()

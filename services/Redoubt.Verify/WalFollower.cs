@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify;
@@ -16,7 +17,7 @@ public sealed class WalFollower : IDisposable
     private readonly StockPostgres _server;
     private readonly WalFiles _files;
     private readonly RecordHandler _handler;
-    private readonly byte[] _buffer = new byte[1024 * 1024];
+    private readonly byte[] _buffer;
     private readonly Lsn _start;
     private WalStreamReader _reader;
     private Lsn _read;
@@ -25,8 +26,10 @@ public sealed class WalFollower : IDisposable
     /// <param name="server">Whose log.</param>
     /// <param name="control">Where the log begins: the state after a clean shutdown.</param>
     /// <param name="handler">Receives every record, on the follower's own thread.</param>
-    public WalFollower(StockPostgres server, ControlState control, RecordHandler handler)
+    /// <param name="bufferBytes">The size of one read.</param>
+    public WalFollower(StockPostgres server, ControlState control, RecordHandler handler, int bufferBytes = 1 << 20)
     {
+        _buffer = new byte[bufferBytes];
         _server = server;
         _handler = handler;
         _start = control.Lsn;
@@ -55,12 +58,8 @@ public sealed class WalFollower : IDisposable
         {
             try
             {
-                var connection = new NpgsqlConnection(_server.ConnectionString());
-                await using (connection.ConfigureAwait(false))
-                {
-                    await connection.OpenAsync(stop).ConfigureAwait(false);
-                    await FollowAsync(connection, stop).ConfigureAwait(false);
-                }
+                await using var connection = await _server.ConnectAsync("postgres", stop);
+                await FollowAsync(connection, stop);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -103,23 +102,20 @@ public sealed class WalFollower : IDisposable
 
     private async Task FollowAsync(NpgsqlConnection connection, CancellationToken stop)
     {
-        var flushed = new NpgsqlCommand("SELECT (pg_current_wal_flush_lsn() - '0/0'::pg_lsn)::int8", connection);
-        await using (flushed.ConfigureAwait(false))
+        const string Flushed = "SELECT (pg_current_wal_flush_lsn() - '0/0'::pg_lsn)::int8";
+        while (!stop.IsCancellationRequested)
         {
-            while (!stop.IsCancellationRequested)
+            var limit = new Lsn((ulong)await connection.ScalarAsync<long>(Flushed, stop));
+            if (limit <= _read)
             {
-                var limit = new Lsn((ulong)(long)(await flushed.ExecuteScalarAsync(stop).ConfigureAwait(false))!);
-                if (limit <= _read)
-                {
-                    await Task.Delay(Pause, stop).ConfigureAwait(false);
-                    continue;
-                }
+                await Task.Delay(Pause, stop);
+                continue;
+            }
 
-                ReadUpTo(limit);
-                if (!KeepLog && _reader.Position.Value - _advanced.Value > AdvanceEvery)
-                {
-                    await AdvanceAsync(connection, stop).ConfigureAwait(false);
-                }
+            ReadUpTo(limit);
+            if (!KeepLog && _reader.Position.Value - _advanced.Value > AdvanceEvery)
+            {
+                await AdvanceAsync(connection, stop);
             }
         }
     }
@@ -127,18 +123,14 @@ public sealed class WalFollower : IDisposable
     private async Task AdvanceAsync(NpgsqlConnection connection, CancellationToken stop)
     {
         _advanced = _reader.Position;
-        var advance = new NpgsqlCommand($"SELECT pg_replication_slot_advance('{Slot}', '{_advanced}')", connection);
-        await using (advance.ConfigureAwait(false))
+        try
         {
-            try
-            {
-                await advance.ExecuteNonQueryAsync(stop).ConfigureAwait(false);
-            }
-            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedObject)
-            {
-                // A workload dropped every slot there was; until this moment wal_keep_size has kept the log.
-                await PrepareAsync(stop).ConfigureAwait(false);
-            }
+            await connection.ExecuteAsync($"SELECT pg_replication_slot_advance('{Slot}', '{_advanced}')", stop);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedObject)
+        {
+            // A workload dropped every slot there was; until this moment wal_keep_size has kept the log.
+            await PrepareAsync(stop);
         }
     }
 

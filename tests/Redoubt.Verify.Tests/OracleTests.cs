@@ -1,5 +1,5 @@
 using Redoubt.Local.Toolchain;
-using Redoubt.Verify.Masks;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Verify.Workloads;
 using Redoubt.Wal;
 

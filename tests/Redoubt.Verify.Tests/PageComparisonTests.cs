@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Redoubt.Verify.Masks;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify.Tests;

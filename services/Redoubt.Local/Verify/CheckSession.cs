@@ -1,6 +1,7 @@
 using System.Data;
 using Npgsql;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Local.Verify;
 
@@ -116,24 +117,10 @@ internal sealed class CheckSession(NpgsqlConnection connection, VerifyReport rep
         return failure;
     }
 
-    public async Task<List<T>> ListAsync<T>(string sql, Func<NpgsqlDataReader, T> read, CancellationToken cancellation)
-    {
-        var list = new List<T>();
-        await using var command = new NpgsqlCommand(sql, connection);
-        await using var reader = await command.ExecuteReaderAsync(cancellation);
-        while (await reader.ReadAsync(cancellation))
-        {
-            list.Add(read(reader));
-        }
+    public Task<List<T>> ListAsync<T>(string sql, Func<NpgsqlDataReader, T> read, CancellationToken cancellation) =>
+        connection.RowsAsync(sql, read, cancellation);
 
-        return list;
-    }
-
-    public async Task ExecuteAsync(string sql, CancellationToken cancellation)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync(cancellation);
-    }
+    public Task ExecuteAsync(string sql, CancellationToken cancellation) => connection.ExecuteAsync(sql, cancellation);
 
     public ValueTask DisposeAsync() => connection.DisposeAsync();
 

@@ -4,13 +4,13 @@ using Npgsql;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Postgres;
 using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
-using Redoubt.Verify;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Verify;

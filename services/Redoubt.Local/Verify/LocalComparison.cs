@@ -1,10 +1,8 @@
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Processes.PageMaps;
 using Redoubt.Protocol;
-using Redoubt.Verify;
-using Redoubt.Verify.Masks;
-using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 using PageMap = Redoubt.Processes.PageMaps.PageMap;
 

@@ -1,5 +1,5 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Protocol;
-using Redoubt.Verify.Masks;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Verify;

@@ -1,7 +1,6 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Postgres;
 using Redoubt.Protocol;
-using Redoubt.Verify;
-using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Verify;

@@ -1,5 +1,5 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Postgres;
-using Redoubt.Verify;
 
 namespace Redoubt.Local.Verify;
 

@@ -127,7 +127,7 @@ internal sealed partial class BranchTree(World world, Truth root)
             pin.Confirmed($"branch {made.Name} of the {(past is null ? "present" : "past")}", made.ParentVolume, made.Volume, made.Lsn);
         }
 
-        Require(made is null || !wasDeleted, $"branch {request.Name} was made of a deleted parent");
+        world.Require(made is null || !wasDeleted, $"branch {request.Name} was made of a deleted parent");
         Probes.Reach(Goal.BranchOfBranch, made is not null && parent is not null);
         Probes.Reach(Goal.BranchOfUnopened, made is not null && parent is { Writers.Count: 0 });
         Probes.Reach(Goal.BranchOfPast, made is not null && past is not null);
@@ -140,7 +140,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         var early = NewRequest(parent, null);
         early.Lsn = VdlRecovery.FirstRecord + 1;
         var (made, refusal) = await Client.AskAsync((b, ct) => b.Maker.CreateAsync(early, ct), attempts: 3).ConfigureAwait(false);
-        Require(made is null, "a branch was made before the first record");
+        world.Require(made is null, "a branch was made before the first record");
         ulong lsn = EarliestPoint().Match(refusal ?? "") is { Success: true } named ? Lsn.Parse(named.Groups[1].Value).Value : 0;
         if (lsn == 0 || lsn > (parent?.Truth ?? root).End || parent?.Fate == BranchFate.Deleted)
         {
@@ -182,17 +182,18 @@ internal sealed partial class BranchTree(World world, Truth root)
             return false;
         }
 
-        Require(reply.Branches.DistinctBy(b => b.Name).Count() == reply.Branches.Count, $"a name is listed twice: {reply}");
-        Require(!reply.Branches.Any(b => _failed.Contains(b.Volume)), $"a request that has failed for good has made a branch: {reply}");
+        world.Require(reply.Branches.DistinctBy(b => b.Name).Count() == reply.Branches.Count, $"a name is listed twice: {reply}");
+        world.Require(
+            !reply.Branches.Any(b => _failed.Contains(b.Volume)), $"a request that has failed for good has made a branch: {reply}");
         foreach (var (branch, fate) in before.Where(b => reply.Undecided.All(undecided => undecided.Name != b.Branch.Name)))
         {
             var listed = reply.Branches.FirstOrDefault(b => b.Volume == branch.Volume);
-            Require(listed is null || fate != BranchFate.Deleted, $"{branch} was deleted and is listed");
-            Require(listed is not null || branch.Fate != BranchFate.Live, $"{branch} is not listed");
-            Require(
+            world.Require(listed is null || fate != BranchFate.Deleted, $"{branch} was deleted and is listed");
+            world.Require(listed is not null || branch.Fate != BranchFate.Live, $"{branch} is not listed");
+            world.Require(
                 reply.Branches.Any(b => b.Name == branch.Name) || _branches.Exists(b => b.Name == branch.Name && b.IsBeingDeleted),
                 $"nobody has deleted {branch}, and no branch has its name");
-            Require(
+            world.Require(
                 listed is null || (listed.Name, listed.ParentVolume, listed.Lsn) == (branch.Name, branch.Parent, branch.Truth.Origin),
                 $"{branch} is listed as {listed}");
         }
@@ -211,7 +212,7 @@ internal sealed partial class BranchTree(World world, Truth root)
     {
         var writer = new Writer(
             FirstWriter + _writers.Count, world.Shape, world.Time, world.Network, world.Random, world.Processes, branch.Truth,
-            promise => Require(false, $"{branch}: {promise}"), world.Trace, branch.Volume)
+            promise => world.Require(false, $"{branch}: {promise}"), world.Trace, branch.Volume)
         {
             IsSlow = isSlow,
             Truncates = true,
@@ -322,10 +323,10 @@ internal sealed partial class BranchTree(World world, Truth root)
         }
 
         world.Say($"branch {made.Name} is {made.Volume}, of {made.ParentVolume} at {made.Lsn:X}");
-        Require(
+        world.Require(
             made.ParentVolume == creation.Request.ParentVolume && made.Lsn >= creation.Lowest && made.Lsn <= creation.Highest,
             $"branch {made.Name} begins at {made.Lsn:X} of {made.ParentVolume}, where {creation.Lowest:X} was asked for");
-        Require(
+        world.Require(
             !_branches.Exists(b => b.Name == made.Name && b != creation.Replaces && b.Fate == BranchFate.Live),
             $"two requests for the name {made.Name} have succeeded");
         creation.Replaces?.IsGone = true;
@@ -339,16 +340,8 @@ internal sealed partial class BranchTree(World world, Truth root)
         }
         catch (SimulationException e)
         {
-            Require(false, e.Message);
+            world.Require(false, e.Message);
             return null;
-        }
-    }
-
-    private void Require(bool condition, string promise)
-    {
-        if (!condition)
-        {
-            world.Processes.Violated(promise);
         }
     }
 }

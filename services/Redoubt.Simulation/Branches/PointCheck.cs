@@ -73,13 +73,13 @@ internal sealed class PointCheck(World world)
         catch (SegmentNotReadyException e) when (e.Reason == NotReadyReason.NotApplied)
         {
             world.Processes.Probes.Reach(Goal.CountersRefused, lsn == start);
-            Require(!isOffered, $"{who} offers {lsn:X} as a point, and refuses it: {e.Message}");
+            world.Require(!isOffered, $"{who} offers {lsn:X} as a point, and refuses it: {e.Message}");
         }
 
         foreach (int cell in isOffered ? copy.Pages.HeldCells : [])
         {
             long value = copy.Pages.Value(cell, lsn), expected = truth.Value(copy.Group, cell, lsn);
-            Require(value == expected, $"{who} has page {cell} as {value:X} at {lsn:X}, it is {expected:X}");
+            world.Require(value == expected, $"{who} has page {cell} as {value:X} at {lsn:X}, it is {expected:X}");
         }
     }
 
@@ -87,15 +87,7 @@ internal sealed class PointCheck(World world)
     {
         ulong last = LastEnd(copy, truth, lsn);
         ulong counted = copy.Group > 0 ? last : control.IsEmpty ? 0 : ControlState.Decode(control).Lsn.Value;
-        Require(last == 0 || recordEnd == last, $"{who} ends at {recordEnd:X} as of {lsn:X}, where its last record ends at {last:X}");
-        Require(counted == last, $"{who} has the counters of {counted:X} as of {lsn:X}, where its last record ends at {last:X}");
-    }
-
-    private void Require(bool condition, string promise)
-    {
-        if (!condition)
-        {
-            world.Processes.Violated(promise);
-        }
+        world.Require(last == 0 || recordEnd == last, $"{who} ends at {recordEnd:X} as of {lsn:X}, where its last record ends at {last:X}");
+        world.Require(counted == last, $"{who} has the counters of {counted:X} as of {lsn:X}, where its last record ends at {last:X}");
     }
 }

@@ -11,4 +11,13 @@ internal sealed record World(
 {
     /// <summary>Adds a line to the trace.</summary>
     public void Say(string what) => Trace?.Invoke($"{Time.Now.TotalSeconds:00.0000} {what}");
+
+    /// <summary>Fails the schedule with the promise, unless the condition holds.</summary>
+    public void Require(bool condition, string promise)
+    {
+        if (!condition)
+        {
+            Processes.Violated(promise);
+        }
+    }
 }

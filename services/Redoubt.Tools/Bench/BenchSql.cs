@@ -1,27 +1,32 @@
 using Npgsql;
 using Redoubt.Local;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Tools.Bench;
 
 /// <summary>Single statements, each in a session of its own.</summary>
 internal static class BenchSql
 {
+    /// <summary>Opens a session whose statements have no timeout.</summary>
+    public static async Task<NpgsqlConnection> ConnectAsync(string connectionString, CancellationToken cancellation)
+    {
+        var connection = new NpgsqlConnection($"{connectionString};Command Timeout=0");
+        await connection.OpenAsync(cancellation);
+        return connection;
+    }
+
     /// <summary>Runs it.</summary>
     public static async Task ExecuteAsync(string connectionString, string sql, CancellationToken cancellation)
     {
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
-        await command.ExecuteNonQueryAsync(cancellation);
+        await using var connection = await ConnectAsync(connectionString, cancellation);
+        await connection.ExecuteAsync(sql, cancellation);
     }
 
     /// <summary>Its one value.</summary>
     public static async Task<T> QueryAsync<T>(string connectionString, string sql, CancellationToken cancellation)
     {
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
-        return (T)(await command.ExecuteScalarAsync(cancellation))!;
+        await using var connection = await ConnectAsync(connectionString, cancellation);
+        return (await connection.ScalarAsync<T>(sql, cancellation))!;
     }
 
     /// <summary>Ends a load with <c>VACUUM ANALYZE</c>.</summary>

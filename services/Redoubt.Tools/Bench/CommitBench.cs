@@ -165,7 +165,8 @@ internal sealed class CommitBench(BenchRun run) : Measurement(run.With("shared_b
         var paced = await TakeTurnsAsync(2, async (side, _) =>
         {
             await CommitTurn.PrepareAsync(side, Cancellation);
-            return await new PgBench(side.ConnectionString).LatenciesAsync(Insert, ClientsAtRate, TurnSeconds, rate, Cancellation);
+            var bench = new PgBench(side.ConnectionString);
+            return (await bench.RunAtRateAsync(Insert, ClientsAtRate, TurnSeconds, rate, Cancellation)).Latencies;
         });
         string name = $"single-row inserts at {rate}/s";
         Report.Add($"{name}, p50", "ms", paced[0].Zip(paced[1], (our, their) => (our.MedianMs, their.MedianMs)), Options.Peer);

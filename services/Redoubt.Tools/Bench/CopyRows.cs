@@ -78,8 +78,7 @@ internal sealed class CopyRows
     /// <summary>Sends about so many bytes of rows in one COPY over a connection of its own.</summary>
     public static async Task SendAsync(string connectionString, long bytes, CancellationToken cancellation)
     {
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
+        await using var connection = await BenchSql.ConnectAsync(connectionString, cancellation);
         await SendAsync(connection, bytes, cancellation);
     }
 

@@ -5,6 +5,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Postgres;
+using Redoubt.Postgres.Queries;
 using Redoubt.Tools.Bench.Costs;
 using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;
@@ -161,19 +162,18 @@ internal sealed class LoadBench(BenchRun run) : Measurement(run)
         await side.SettleAsync(Cancellation);
         side.Disks.Limit(await side.ProcessesAsync());
         await using var prober = await ReadProber.StartAsync(side.ConnectionString, Cancellation);
-        await using var connection = new NpgsqlConnection(side.ConnectionString);
-        await connection.OpenAsync(Cancellation);
+        await using var connection = await BenchSql.ConnectAsync(side.ConnectionString, Cancellation);
         var copy = await CountedAsync(() => CopyRows.SendAsync(connection, (long)mib << 20, Cancellation));
         Say($"COPY {copy.Seconds:0.0} s, {copy.Speed:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
-        var index = await CountedAsync(() => ExecuteAsync(connection, CopyRows.Index));
+        var index = await CountedAsync(() => connection.ExecuteAsync(CopyRows.Index, Cancellation));
         Say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
 
         // With the index, the UPDATE would measure inserts at its random places.
-        await ExecuteAsync(connection, "DROP INDEX load_key");
+        await connection.ExecuteAsync("DROP INDEX load_key", Cancellation);
         await side.SettleAsync(Cancellation);
-        string sql = $"{CopyRows.Update("load")} WHERE ctid < '({MostUpdatedPages},0)'";
+        await using var command = connection.Command($"{CopyRows.Update("load")} WHERE ctid < '({MostUpdatedPages},0)'");
         long rows = 0;
-        var update = await CountedAsync(async () => rows = await ExecuteAsync(connection, sql));
+        var update = await CountedAsync(async () => rows = await command.ExecuteNonQueryAsync(Cancellation));
         Say($"UPDATE of {rows:N0} rows {update.Seconds:0.0} s, maximum read latency {update.Reads.LongestMs:0} ms");
         double updated = rows * CopyRows.RowBytes / 1e6;
         return [copy, index, update with { Megabytes = updated, Cost = update.Cost is { } cost ? cost with { Units = updated } : null }];
@@ -197,23 +197,17 @@ internal sealed class LoadBench(BenchRun run) : Measurement(run)
     {
         var processes = await side.ProcessesAsync();
         long log = await LogEndAsync(side);
-        var before = UsageSnapshot.Take(processes, new HashSet<int>());
+        var before = UsageSnapshot.Take(processes);
         _ = prober.Take();
         long begin = Stopwatch.GetTimestamp();
         await work();
         double seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
         var reads = prober.Take();
-        var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes, new HashSet<int>()));
+        var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes));
         double written = await LogEndAsync(side) - log;
 
         // What a side has put off must not slow its next step, and must not go unseen.
         await side.SettleAsync(Cancellation);
         return new Step(mib * 1.048576, seconds, written / (1 << 20), used, reads, Stopwatch.GetElapsedTime(begin).TotalSeconds);
-    }
-
-    private async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql)
-    {
-        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
-        return await command.ExecuteNonQueryAsync(Cancellation);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
+using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench;
 
@@ -38,9 +39,9 @@ internal sealed partial class PgBench
     public async Task<Result> SelectAsync(int clients, int seconds, string protocol, CancellationToken cancellation) =>
         Parse(await RunAsync([.. Transactions(clients, seconds, protocol), "-S"], cancellation));
 
-    /// <summary>Begins select-only transactions that run in turns, and returns when all clients have logged in.</summary>
-    public Task<PgBenchTurns> SelectInTurnsAsync(int clients, string protocol, CancellationToken cancellation) => PgBenchTurns.StartAsync(
-        _program, ["-n", "-S", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}"], _environment, cancellation);
+    /// <summary>Starts select-only transactions that run in turns.</summary>
+    public PgBenchTurns SelectInTurns(int clients, string protocol) =>
+        new(new PgBenchRun(_program, [.. Transactions(clients, seconds: 86_400, protocol), "-S", "-P", "1"], _environment));
 
     /// <summary>Changes single rows by their key, at random, each in a transaction of its own.</summary>
     /// <param name="clients">How many write.</param>
@@ -56,11 +57,7 @@ internal sealed partial class PgBench
     public Task<Result> ReadRowsAsync(int clients, int seconds, int rows, CancellationToken cancellation) =>
         RunScriptAsync($"\\set aid random(1, {rows})\nSELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n", Transactions(clients, seconds), cancellation);
 
-    /// <summary>The latencies of a script at a fixed rate, after a second of warm-up. Each counts from when it was due.</summary>
-    public async Task<LatencyFigures> LatenciesAsync(string script, int clients, int seconds, int rate, CancellationToken cancellation) =>
-        (await RunAtRateAsync(script, clients, seconds, rate, cancellation)).Latencies;
-
-    /// <summary>The same, with the figures of the whole run.</summary>
+    /// <summary>Runs a script at a fixed rate. The latencies follow a second of warm-up, and each counts from when it was due.</summary>
     public Task<(Result Whole, LatencyFigures Latencies)> RunAtRateAsync(
         string script, int clients, int seconds, int rate, CancellationToken cancellation) =>
         RunLoggedAsync([(script, 1)], [.. Transactions(clients, seconds + 1), "-R", $"{rate}"], seconds, cancellation);

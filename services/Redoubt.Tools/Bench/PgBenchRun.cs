@@ -1,28 +1,28 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Redoubt.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Tools.Bench;
 
 /// <summary>A pgbench that runs now and says every second how far it is.</summary>
 internal sealed class PgBenchRun : IDisposable
 {
+    private static readonly Spawner Spawner = new();
+
     private readonly Process _process;
-    private string _lastLine = "no output";
 
     public PgBenchRun(string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input = "")
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true };
-        foreach (var (name, value) in environment)
-        {
-            start.Environment[name] = value;
-        }
-
-        _process = Process.Start(start) ?? throw new CliException($"{program} did not start.");
+        // The spawner's children die with this process, also while they are paused.
+        _process = Spawner.StartAsync(program, arguments, Path.GetTempPath(), environment, ownSession: false).GetAwaiter().GetResult();
         _process.BeginOutputReadLine();
         _process.StandardInput.Write(input);
         _process.StandardInput.Close();
     }
+
+    /// <summary>Its first error, or else the last line that was not a report of progress.</summary>
+    public string LastLine { get; private set; } = "no output";
 
     /// <summary>Process id.</summary>
     public int Pid => _process.Id;
@@ -37,27 +37,24 @@ internal sealed class PgBenchRun : IDisposable
             {
                 yield return progress;
             }
-            else if (line.Length > 0)
+            else if (line.Length > 0 && !LastLine.Contains("error:", StringComparison.OrdinalIgnoreCase))
             {
-                _lastLine = line;
+                LastLine = line;
             }
         }
 
         await _process.WaitForExitAsync(cancellation);
         if (_process.ExitCode != 0)
         {
-            throw new CliException($"pgbench failed: {_lastLine}");
+            throw new CliException($"pgbench failed: {LastLine}");
         }
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-        }
-
+        _process.Kill();
+        _process.WaitForExit();
         _process.Dispose();
     }
 }

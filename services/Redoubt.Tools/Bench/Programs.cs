@@ -1,4 +1,5 @@
 using Redoubt.Local;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench;
@@ -17,6 +18,10 @@ internal static class Programs
 
     /// <exception cref="CliException">It is not installed.</exception>
     public static string Require(string name) => Tool.Require(name, $"apt-get install {Packages.GetValueOrDefault(name, name)}");
+
+    /// <summary>The bytes that folders take on disk.</summary>
+    public static async Task<long> DiskUsageAsync(IEnumerable<string> folders, CancellationToken cancellation) =>
+        await DiskUsage.OfAsync(folders, cancellation) ?? throw new CliException("du has printed no total.");
 
     /// <returns>Its output.</returns>
     /// <exception cref="CliException">It is not installed, or has failed.</exception>

@@ -42,9 +42,7 @@ internal sealed class ReadProber : IAsyncDisposable
     /// <summary>Reads from now on.</summary>
     public static async Task<ReadProber> StartAsync(string connectionString, CancellationToken cancellation)
     {
-        var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        return new ReadProber(connection);
+        return new ReadProber(await BenchSql.ConnectAsync(connectionString, cancellation));
     }
 
     /// <summary>What the reads since the last call took.</summary>

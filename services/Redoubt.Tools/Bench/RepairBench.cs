@@ -60,34 +60,18 @@ internal sealed class RepairBench(BenchRun run) : Measurement(run)
 
     /// <summary>Bytes of the page stores below a folder.</summary>
     public static long PagesIn(string folder) =>
-        Directory.EnumerateDirectories(folder, "pages-*", SearchOption.AllDirectories).Sum(store =>
-        {
-            try
-            {
-                return BytesIn(store);
-            }
-            catch (DirectoryNotFoundException)
-            {
-                return 0; // replaced since it was listed
-            }
-        });
+        Directory.EnumerateDirectories(folder, "pages-*", SearchOption.AllDirectories).Sum(BytesIn);
 
-    /// <summary>Bytes of all files below a folder.</summary>
+    /// <summary>Bytes of all files below a folder. Files and stores may be replaced meanwhile.</summary>
     public static long BytesIn(string folder)
     {
-        long bytes = 0;
-        foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories))
+        try
         {
-            try
-            {
-                bytes += file.Length;
-            }
-            catch (FileNotFoundException)
-            {
-                // Merged away since it was listed.
-            }
+            return new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
         }
-
-        return bytes;
+        catch (DirectoryNotFoundException)
+        {
+            return 0;
+        }
     }
 }

@@ -27,7 +27,7 @@ internal static class BenchCommand
 {
     private static Benchmark[] All =>
     [
-        TrafficBench.Declaration, CommitBench.Declaration, LoadBench.Declaration, RedoReport.Declaration, RecoveryBench.Declaration,
+        TrafficBench.Declaration, CommitBench.Declaration, LoadBench.Declaration, RedoBench.Declaration, RecoveryBench.Declaration,
         PagesBench.Declaration, CacheBench.Declaration, ColdBench.Declaration, RepairBench.Declaration, SnapshotBench.Declaration,
         ArchiveBench.Declaration, ReplicaBench.Declaration, GatewayBench.Declaration, BranchBench.Declaration, StreamBench.Declaration,
         FailoverBench.Declaration, LayoutBench.Declaration, ImportBench.Declaration, UpgradeBench.Declaration, HistoryBench.Declaration,

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Redoubt.CommandLine;
+using Redoubt.Local.Toolchain;
+using Redoubt.Tools.Testing;
 
 namespace Redoubt.Tools.Commands;
 
@@ -7,6 +10,8 @@ namespace Redoubt.Tools.Commands;
 /// stands on the services, and the command line does not.</summary>
 internal static class SimulateCommand
 {
+    private const string Project = "services/Redoubt.Simulation";
+
     public static Command Create()
     {
         var seed = new Option<int?>("--seed") { Description = "Seed of the first schedule (default: random)." };
@@ -27,7 +32,7 @@ internal static class SimulateCommand
         {
             seed, schedules.Within(1, int.MaxValue), profile, trace,
         };
-        command.SetAction((parsed, cancellation) =>
+        command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(profile) == "placement")
             {
@@ -38,7 +43,14 @@ internal static class SimulateCommand
                 parsed.WarnNoEffect("with --trace, which runs one schedule", schedules);
             }
 
-            return Simulator.RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation);
+            await TestSession.BuildAsync(Project, cancellation);
+            string folder = RepositoryLayout.BuildOutput(Path.Combine(RepositoryLayout.Root, Project));
+            List<string> arguments = [Path.Combine(folder, "Redoubt.Simulation.dll"), "--profile", parsed.GetValue(profile)!];
+            arguments.AddRange(parsed.GetValue(seed) is { } first ? ["--seed", $"{first}"] : []);
+            arguments.AddRange(parsed.GetValue(schedules) is { } count ? ["--schedules", $"{count}"] : []);
+            arguments.AddRange(parsed.GetValue(trace) ? ["--trace"] : []);
+            using var simulator = Process.Start(RepositoryLayout.DotnetHost, arguments);
+            return await Tool.EndAsync(simulator, cancellation);
         });
         return command;
     }

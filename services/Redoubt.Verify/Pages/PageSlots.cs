@@ -23,9 +23,6 @@ internal sealed unsafe class PageSlots : IDisposable
         _file = new FileStream(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite, 1, FileOptions.DeleteOnClose);
     }
 
-    /// <summary>Slots in use.</summary>
-    public int Count => _used - _free.Count;
-
     /// <summary>A slot of zeros.</summary>
     public int Take()
     {

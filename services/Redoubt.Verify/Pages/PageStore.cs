@@ -1,3 +1,4 @@
+using Redoubt.Local.Verify.Pages;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify.Pages;
@@ -20,9 +21,6 @@ public sealed class PageStore : IDisposable
 
     /// <summary>All relations.</summary>
     public IEnumerable<RelFileLocator> Relations => _relations.Keys;
-
-    /// <summary>Pages held.</summary>
-    public int PageCount => _slots.Count;
 
     /// <summary>Blocks of a fork; null when the fork does not exist.</summary>
     public uint? Blocks(in RelFileLocator rel, Fork fork) =>

@@ -27,21 +27,20 @@ public static class BuiltInWorkload
     public static async Task RunAsync(
         StockPostgres server, IReadOnlyDictionary<string, string> settings, WorkloadScale scale, Action<string>? progress, CancellationToken cancel)
     {
-        string folder = server.MakeFolder("workloads");
         await server.ExecuteAsync($"CREATE DATABASE {Database}", cancel).ConfigureAwait(false);
-        await FileAsync(server, folder, "setup", scale, progress, cancel).ConfigureAwait(false);
+        await FileAsync(server, "setup", scale, progress, cancel).ConfigureAwait(false);
         // In a database of its own, so that its snapshots do not keep alive what the others need dead.
         await server.ExecuteAsync($"CREATE DATABASE {BulkDatabase}", cancel).ConfigureAwait(false);
         await server.ExecuteAsync($"ALTER DATABASE {BulkDatabase} SET wal_compression = '{scale.Compression}'", cancel).ConfigureAwait(false);
         await Task.WhenAll(
-            FileAsync(server, folder, "bulk", scale, progress, cancel, BulkDatabase),
-            FilesAsync(server, folder, SideBySide, scale, progress, cancel)).ConfigureAwait(false);
+            FileAsync(server, "bulk", scale, progress, cancel, BulkDatabase),
+            FilesAsync(server, SideBySide, scale, progress, cancel)).ConfigureAwait(false);
 
         progress?.Invoke("concurrent sessions");
         await ConcurrentWorkload.RunAsync(server, Database, scale, cancel).ConfigureAwait(false);
         bool is19 = server.Version >= PgVersion.Pg19;
         string[] inOrder = ["ddl", "copies", "xact"];
-        await FilesAsync(server, folder, is19 ? ["since19", .. inOrder] : inOrder, scale, progress, cancel).ConfigureAwait(false);
+        await FilesAsync(server, is19 ? ["since19", .. inOrder] : inOrder, scale, progress, cancel).ConfigureAwait(false);
 
         progress?.Invoke("restarts");
         var other = With(settings, "max_connections", "90");
@@ -61,7 +60,7 @@ public static class BuiltInWorkload
         await server.ExecuteAsync("CREATE TABLE crashed (id int PRIMARY KEY); INSERT INTO crashed SELECT generate_series(1, 5000)", cancel, Database)
             .ConfigureAwait(false);
         await RestartAsync(server, settings, fast: false, cancel).ConfigureAwait(false);
-        await FileAsync(server, folder, "wrap", scale, progress, cancel).ConfigureAwait(false);
+        await FileAsync(server, "wrap", scale, progress, cancel).ConfigureAwait(false);
         progress?.Invoke("freeze");
         await FreezeAsync(server, cancel).ConfigureAwait(false);
         await server.ExecuteAsync("BEGIN; UPDATE w SET v = 1 WHERE id < 9; SAVEPOINT a; INSERT INTO w VALUES (1000, 1); PREPARE TRANSACTION 'left_over'", cancel, Database)
@@ -109,41 +108,39 @@ public static class BuiltInWorkload
     }
 
     private static async Task FilesAsync(
-        StockPostgres server, string folder, string[] names, WorkloadScale scale, Action<string>? progress, CancellationToken cancel)
+        StockPostgres server, string[] names, WorkloadScale scale, Action<string>? progress, CancellationToken cancel)
     {
         foreach (string name in names)
         {
-            await FileAsync(server, folder, name, scale, progress, cancel).ConfigureAwait(false);
+            await FileAsync(server, name, scale, progress, cancel).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Writes an embedded script into a folder, and returns its path.</summary>
-    internal static async Task<string> ExtractAsync(string name, string folder, CancellationToken cancel)
+    /// <summary>Runs an embedded script with psql, up to its first error.</summary>
+    internal static async Task RunScriptAsync(
+        StockPostgres server, string name, Dictionary<string, string> variables, string database, CancellationToken cancel)
     {
-        string path = Path.Combine(folder, name + ".sql");
-        await using var resource = Assembly.GetExecutingAssembly().GetManifestResourceStream(name + ".sql")!;
-        await using var file = File.Create(path);
-        await resource.CopyToAsync(file, cancel).ConfigureAwait(false);
-        return path;
-    }
-
-    private static async Task FileAsync(
-        StockPostgres server, string folder, string name, WorkloadScale scale, Action<string>? progress, CancellationToken cancel,
-        string database = Database)
-    {
-        progress?.Invoke(name);
-        string path = await ExtractAsync(name, folder, cancel).ConfigureAwait(false);
-        var variables = new Dictionary<string, string>
-        {
-            ["n"] = scale.Rows.ToString(CultureInfo.InvariantCulture),
-            ["xids"] = scale.Xids.ToString(CultureInfo.InvariantCulture),
-        };
-        var script = new PsqlScript(path) { Variables = variables, StopOnError = true };
-        var (status, errors) = await server.PsqlAsync(database, script, cancel).ConfigureAwait(false);
+        string path = Path.Combine(server.MakeFolder("workloads"), name + ".sql");
+        using var resource = new StreamReader(Assembly.GetExecutingAssembly().GetManifestResourceStream(name + ".sql")!);
+        await File.WriteAllTextAsync(path, await resource.ReadToEndAsync(cancel), cancel);
+        var (status, errors) = await server.PsqlAsync(database, new PsqlScript(path) { Variables = variables, StopOnError = true }, cancel);
         if (status != 0)
         {
             string error = errors.Split('\n').FirstOrDefault(line => line.Contains("ERROR", StringComparison.Ordinal)) ?? errors.Trim();
             throw new StockPostgresException($"The built-in workload {name}.sql failed: {error}");
         }
+    }
+
+    private static Task FileAsync(
+        StockPostgres server, string name, WorkloadScale scale, Action<string>? progress, CancellationToken cancel,
+        string database = Database)
+    {
+        progress?.Invoke(name);
+        var variables = new Dictionary<string, string>
+        {
+            ["n"] = scale.Rows.ToString(CultureInfo.InvariantCulture),
+            ["xids"] = scale.Xids.ToString(CultureInfo.InvariantCulture),
+        };
+        return RunScriptAsync(server, name, variables, database, cancel);
     }
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Verify.Workloads;
 
@@ -38,13 +39,13 @@ internal static class ConcurrentWorkload
     /// <summary>Locks the newer versions of a row that another transaction is changing, and of one that it has changed.</summary>
     private static async Task LockUpdatedAsync(StockPostgres server, string database, CancellationToken cancel)
     {
-        await using var first = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await using var second = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await RunAsync(second, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM acc", cancel).ConfigureAwait(false);
-        await RunAsync(first, "BEGIN; UPDATE acc SET v = v + 1 WHERE id = 1; UPDATE acc SET v = v + 1 WHERE id = 1; UPDATE acc SET v = v + 1, k = -1 WHERE id = 2", cancel).ConfigureAwait(false);
-        await RunAsync(second, "SELECT id FROM acc WHERE id IN (1, 2) FOR KEY SHARE", cancel).ConfigureAwait(false);
-        await RunAsync(first, "COMMIT", cancel).ConfigureAwait(false);
-        await RunAsync(second, "SELECT id FROM acc WHERE id = 2 FOR KEY SHARE; COMMIT", cancel).ConfigureAwait(false);
+        await using var first = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await using var second = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await second.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM acc", cancel).ConfigureAwait(false);
+        await first.ExecuteAsync("BEGIN; UPDATE acc SET v = v + 1 WHERE id = 1; UPDATE acc SET v = v + 1 WHERE id = 1; UPDATE acc SET v = v + 1, k = -1 WHERE id = 2", cancel).ConfigureAwait(false);
+        await second.ExecuteAsync("SELECT id FROM acc WHERE id IN (1, 2) FOR KEY SHARE", cancel).ConfigureAwait(false);
+        await first.ExecuteAsync("COMMIT", cancel).ConfigureAwait(false);
+        await second.ExecuteAsync("SELECT id FROM acc WHERE id = 2 FOR KEY SHARE; COMMIT", cancel).ConfigureAwait(false);
     }
 
     /// <summary>A row lock that is held while others join it, each in a transaction of its own: one more multixact each time.</summary>
@@ -67,22 +68,22 @@ internal static class ConcurrentWorkload
             """,
             cancel,
             database).ConfigureAwait(false);
-        await using var holder = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await using var share = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await using var joiner = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await RunAsync(holder, "BEGIN; SELECT id FROM locked WHERE id BETWEEN 10 AND 40 FOR KEY SHARE", cancel).ConfigureAwait(false);
-        await RunAsync(share, "BEGIN; SAVEPOINT a; SELECT id FROM locked WHERE id = 10 FOR SHARE; SAVEPOINT b; SELECT id FROM locked WHERE id = 10 FOR SHARE", cancel).ConfigureAwait(false);
-        await RunAsync(joiner, "SET synchronous_commit = off", cancel).ConfigureAwait(false);
-        await RunAsync(joiner, $"CALL join_locks({amount})", cancel).ConfigureAwait(false);
-        await RunAsync(share, "ROLLBACK", cancel).ConfigureAwait(false);
-        await RunAsync(holder, "COMMIT", cancel).ConfigureAwait(false);
+        await using var holder = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await using var share = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await using var joiner = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await holder.ExecuteAsync("BEGIN; SELECT id FROM locked WHERE id BETWEEN 10 AND 40 FOR KEY SHARE", cancel).ConfigureAwait(false);
+        await share.ExecuteAsync("BEGIN; SAVEPOINT a; SELECT id FROM locked WHERE id = 10 FOR SHARE; SAVEPOINT b; SELECT id FROM locked WHERE id = 10 FOR SHARE", cancel).ConfigureAwait(false);
+        await joiner.ExecuteAsync("SET synchronous_commit = off", cancel).ConfigureAwait(false);
+        await joiner.ExecuteAsync($"CALL join_locks({amount})", cancel).ConfigureAwait(false);
+        await share.ExecuteAsync("ROLLBACK", cancel).ConfigureAwait(false);
+        await holder.ExecuteAsync("COMMIT", cancel).ConfigureAwait(false);
     }
 
     private static async Task SessionAsync(StockPostgres server, string database, int seed, int steps, CancellationToken cancel)
     {
         var random = new Random(seed);
-        await using var session = await OpenAsync(server, database, cancel).ConfigureAwait(false);
-        await RunAsync(session, "SET deadlock_timeout = '20ms'; SET lock_timeout = '2s'", cancel).ConfigureAwait(false);
+        await using var session = await server.ConnectAsync(database, cancel).ConfigureAwait(false);
+        await session.ExecuteAsync("SET deadlock_timeout = '20ms'; SET lock_timeout = '2s'", cancel).ConfigureAwait(false);
         for (int step = 0; step < steps; step++)
         {
             int id = random.Next(1, Accounts);
@@ -113,29 +114,13 @@ internal static class ConcurrentWorkload
         {
             foreach (string statement in sql.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             {
-                await RunAsync(session, statement, cancel).ConfigureAwait(false);
+                await session.ExecuteAsync(statement, cancel).ConfigureAwait(false);
             }
         }
         catch (PostgresException conflict) when (conflict.SqlState is PostgresErrorCodes.DeadlockDetected
             or PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UniqueViolation or PostgresErrorCodes.ForeignKeyViolation)
         {
-            await RunAsync(session, "ROLLBACK", cancel).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task<NpgsqlConnection> OpenAsync(StockPostgres server, string database, CancellationToken cancel)
-    {
-        var connection = new NpgsqlConnection(server.ConnectionString(database));
-        await connection.OpenAsync(cancel).ConfigureAwait(false);
-        return connection;
-    }
-
-    private static async Task RunAsync(NpgsqlConnection session, string sql, CancellationToken cancel)
-    {
-        var command = new NpgsqlCommand(sql, session);
-        await using (command.ConfigureAwait(false))
-        {
-            await command.ExecuteNonQueryAsync(cancel).ConfigureAwait(false);
+            await session.ExecuteAsync("ROLLBACK", cancel).ConfigureAwait(false);
         }
     }
 }

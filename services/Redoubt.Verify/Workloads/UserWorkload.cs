@@ -29,12 +29,12 @@ internal static class UserWorkload
             }
             else if (ended.Status == ConnectionLost)
             {
-                progress($"{name}: {LastLine(ended.Errors)}");
+                progress($"{name}: {StockPostgres.LastLine(ended.Errors)}");
                 await server.WaitUntilReadyAsync(cancel).ConfigureAwait(false);
             }
             else if (ended.Status is not (0 or ScriptError))
             {
-                throw new StockPostgresException($"psql could not run {file} (status {ended.Status}): {LastLine(ended.Errors)}");
+                throw new StockPostgresException($"psql could not run {file} (status {ended.Status}): {StockPostgres.LastLine(ended.Errors)}");
             }
         }
     }
@@ -93,6 +93,4 @@ internal static class UserWorkload
 
         return variables;
     }
-
-    private static string LastLine(string text) => text.Trim().Split('\n')[^1];
 }

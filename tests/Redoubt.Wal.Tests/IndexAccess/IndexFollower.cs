@@ -1,4 +1,4 @@
-using Redoubt.Verify.Masks;
+using Redoubt.Local.Verify.Pages;
 
 namespace Redoubt.Wal.Tests.IndexAccess;
 

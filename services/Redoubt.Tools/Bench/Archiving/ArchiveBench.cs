@@ -3,6 +3,7 @@ using Redoubt.Archive;
 using Redoubt.Control.Status;
 using Redoubt.Local.Archives;
 using Redoubt.Processes;
+using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench.Archiving;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench.Archiving;
 

@@ -35,8 +35,6 @@ internal sealed class ChangedRowBench(BenchRun run, int mib) : Measurement(run)
     {
         var folders = cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage)
             .Select(p => Path.Combine(p.DataDir, "volumes", volume)).Where(Directory.Exists);
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-sk", .. folders], cancellation: Cancellation);
-        return du.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Max(line => long.Parse(line.Split('\t')[0], CultureInfo.InvariantCulture)) << 10;
+        return (await Task.WhenAll(folders.Select(folder => Programs.DiskUsageAsync([folder], Cancellation)))).Max();
     }
 }

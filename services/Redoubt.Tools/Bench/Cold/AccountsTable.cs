@@ -54,12 +54,11 @@ internal sealed class AccountsTable(BenchCluster cluster, Action<string> say)
     private async Task UntilStorageIsIdleAsync(CancellationToken cancellation)
     {
         var roots = await cluster.ProcessesAsync();
-        HashSet<int> nobody = [];
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < IdleDeadline;)
         {
-            var before = UsageSnapshot.Take(roots, nobody);
+            var before = UsageSnapshot.Take(roots);
             await Task.Delay(IdleWindow, cancellation);
-            double used = UsageSnapshot.Between(before, UsageSnapshot.Take(roots, nobody)).GetValueOrDefault(Roles.Storage).CpuSeconds;
+            double used = UsageSnapshot.Between(before, UsageSnapshot.Take(roots)).GetValueOrDefault(Roles.Storage).CpuSeconds;
             if (used < IdleCores * IdleWindow.TotalSeconds)
             {
                 CommitTurn.FlushDisks();

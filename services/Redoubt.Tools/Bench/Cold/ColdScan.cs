@@ -42,8 +42,7 @@ internal sealed class ColdScan(BenchRun run, BenchCluster cluster, AccountsTable
     /// <summary>A scan uses a small ring of shared buffers, so it leaves the next one nothing there.</summary>
     private async Task<ReadCost> ScanAsync()
     {
-        await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-        await connection.OpenAsync(Cancellation);
+        await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
 
         // Planning reads the catalogs, which are not what is measured.
         await using var plan = new NpgsqlCommand($"SET max_parallel_workers_per_gather = 0; SET jit = off; EXPLAIN {Query}", connection);

@@ -19,16 +19,15 @@ internal sealed record ReadCost(double Seconds, double StorageUs, double AgentUs
     public static async Task<Func<Task<ReadCost>>> BeginAsync(BenchCluster cluster, CancellationToken cancellation)
     {
         var roots = await cluster.ProcessesAsync();
-        HashSet<int> nobody = [];
         var pages = await cluster.PagesAsync(cancellation);
-        var usage = UsageSnapshot.Take(roots, nobody);
+        var usage = UsageSnapshot.Take(roots);
         long began = Stopwatch.GetTimestamp();
         return async () =>
         {
             // In the same order as above, so that counters and CPU times cover equally long intervals under load.
             double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
             var counted = await cluster.PagesAsync(cancellation) - pages;
-            var used = UsageSnapshot.Between(usage, UsageSnapshot.Take(roots, nobody));
+            var used = UsageSnapshot.Between(usage, UsageSnapshot.Take(roots));
             double Us(string role) => used.GetValueOrDefault(role).CpuSeconds * 1e6;
             return new ReadCost(seconds, Us(Roles.Storage), Us(Roles.Agent), Us(Roles.Backends) + Us(Roles.OtherPostgres), counted);
         };

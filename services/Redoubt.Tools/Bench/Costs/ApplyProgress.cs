@@ -8,15 +8,15 @@ internal sealed record ApplyProgress(double Records, Dictionary<string, double> 
 {
     public static async Task<ApplyProgress> NowAsync(IBenchSide side, CancellationToken cancellation)
     {
-        var pids = UsageSnapshot.Take([(await side.ProcessesAsync())[1]], new HashSet<int>()).Pids.SelectMany(role => role);
+        var pids = UsageSnapshot.Take([(await side.ProcessesAsync())[1]]).Pids.SelectMany(role => role);
         Dictionary<string, double> threads = [];
-        foreach (string thread in pids.SelectMany(ThreadsOf))
+        foreach (string thread in pids.SelectMany(ProcFile.ThreadsOf))
         {
             // Receiving is left out, because its batches grow with the load.
-            if (ReadOrEmpty($"{thread}/schedstat").Split(' ') is [var nanoseconds, _, ..] && ReadOrEmpty($"{thread}/comm") != "log-stream\n"
-                && !ReadOrEmpty($"{thread}/cmdline").Contains("walreceiver", StringComparison.Ordinal))
+            if (ProcFile.RunSeconds(thread) is { } seconds && ProcFile.TryRead($"{thread}/comm") != "log-stream\n"
+                && ProcFile.TryRead($"{thread}/cmdline")?.Contains("walreceiver", StringComparison.Ordinal) != true)
             {
-                threads[thread] = double.Parse(nanoseconds, CultureInfo.InvariantCulture) / 1e9;
+                threads[thread] = seconds;
             }
         }
 
@@ -29,21 +29,5 @@ internal sealed record ApplyProgress(double Records, Dictionary<string, double> 
     {
         double[] used = [.. ThreadSeconds.Select(thread => thread.Value - before.ThreadSeconds.GetValueOrDefault(thread.Key))];
         return ((Records - before.Records) / used.Max(), (Records - before.Records) / used.Sum());
-    }
-
-    private static string[] ThreadsOf(int pid) => UnlessEnded(() => Directory.GetDirectories($"/proc/{pid}/task")) ?? [];
-
-    private static string ReadOrEmpty(string path) => UnlessEnded(() => File.ReadAllText(path)) ?? "";
-
-    private static T? UnlessEnded<T>(Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (IOException)
-        {
-            return default;
-        }
     }
 }

@@ -23,17 +23,15 @@ internal sealed record WorkCost(
         int firstCopy = side is StockCluster ? 0 : 1;
         var zoned = servers.Select((server, i) => server with { Role = _ => ClusterDefinition.ZoneOf(Math.Max(0, i - firstCopy)) })
             .ToList();
-        var (traffic, disks, usage) = (await TrafficAsync(), side.Disks.Count(), Take(servers));
+        var (traffic, disks, usage) = (await TrafficAsync(), side.Disks.Count(), UsageSnapshot.Take(servers));
         double units = await work();
-        var (used, sent) = (Take(servers), await TrafficAsync());
+        var (used, sent) = (UsageSnapshot.Take(servers), await TrafficAsync());
         return new WorkCost(
             units, UsageSnapshot.Between(usage, used), [.. side.Disks.Count().Zip(disks, (now, then) => now - then)],
             sent.BytesSince(traffic, onlyBetweenZones: false), sent.BytesSince(traffic, onlyBetweenZones: true), used.MemoryMiB());
 
-        static UsageSnapshot Take(IReadOnlyList<ProcessRoot> roots) => UsageSnapshot.Take(roots, new HashSet<int>());
-
-        Task<ServerTraffic> TrafficAsync() =>
-            ServerTraffic.NowAsync(Take(zoned).Pids.SelectMany(zone => zone.Select(pid => (pid, zone.Key))).ToDictionary(), cancellation);
+        Task<ServerTraffic> TrafficAsync() => ServerTraffic.NowAsync(
+            UsageSnapshot.Take(zoned).Pids.SelectMany(zone => zone.Select(pid => (pid, zone.Key))).ToDictionary(), cancellation);
     }
 
     /// <summary>Adds the rows of one unit of work.</summary>

@@ -65,5 +65,5 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
 
-    private static UsageSnapshot TreeOf(ProcessRoot server) => UsageSnapshot.Take([server], new HashSet<int>());
+    private static UsageSnapshot TreeOf(ProcessRoot server) => UsageSnapshot.Take([server]);
 }

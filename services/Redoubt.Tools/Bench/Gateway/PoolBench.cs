@@ -46,7 +46,8 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
         {
             string name = $"pool, pgbench -S, {protocol}{suffix}";
             Say(name);
-            await using var ownActive = await new PgBench(own).SelectInTurnsAsync(Active, protocol, Cancellation);
+            using var ownActive = new PgBench(own).SelectInTurns(Active, protocol);
+            await ownActive.LogInAsync(Cancellation);
             if (peer is null)
             {
                 Report.Add(name, "tps", await ownActive.RunAsync(Options.Seconds, Cancellation));
@@ -55,8 +56,8 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
 
             // An application would have to do without named statements there.
             bool isUnnamed = protocol == "prepared" && !bouncer!.KeepsStatements;
-            await using var peerActive =
-                await new PgBench(peer).SelectInTurnsAsync(Active, isUnnamed ? "extended" : protocol, Cancellation);
+            using var peerActive = new PgBench(peer).SelectInTurns(Active, isUnnamed ? "extended" : protocol);
+            await peerActive.LogInAsync(Cancellation);
             var rounds = await Turns.AlternateAsync(
                 Math.Min(MaxRounds, Options.Seconds),
                 () => ownActive.RunAsync(Options.Seconds, Cancellation),

@@ -7,12 +7,11 @@ namespace Redoubt.Tools.Bench.Gateway;
 internal sealed class SwitchoverPause(BenchRun run, BenchCluster cluster, int rounds) : Measurement(run)
 {
     private static readonly TimeSpan Think = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
     public async Task RunAsync()
     {
         Say($"switchover: {rounds} rounds");
-        await ExecuteAsync(cluster, "CREATE TABLE commits (at timestamptz DEFAULT now())");
+        await ExecuteAsync(cluster, PauseProbe.Table);
         await cluster.AddReplicaAsync();
         await using var moved = new NpgsqlConnection(GatewayBench.ConnectionString(GatewayBench.PortOf(cluster)));
         await using var direct = new NpgsqlConnection(cluster.ConnectionString);
@@ -21,42 +20,14 @@ internal sealed class SwitchoverPause(BenchRun run, BenchCluster cluster, int ro
         for (int round = 0; round < rounds; round++)
         {
             var switchover = cluster.FailoverAsync(isPlanned: true, Cancellation);
-            var first = LongestPauseAsync(moved, reconnects: false, switchover);
-            var second = LongestPauseAsync(direct, reconnects: true, switchover);
+            var first = new PauseProbe(moved).RunAsync(switchover, Think, Cancellation);
+            var second = new PauseProbe(direct, cluster.ConnectionString).RunAsync(switchover, Think, Cancellation);
             await Task.WhenAll(switchover, first, second);
-            pauses.Add(await first);
-            directPauses.Add(await second);
+            pauses.Add((await first).TotalMilliseconds);
+            directPauses.Add((await second).TotalMilliseconds);
         }
 
         GatewayBench.AddTimes(Report, "longest pause in a switchover", pauses, directPauses, "a direct client that reconnects");
         Report.Notes.Add("The gateway's client kept its one session through all switchovers, without an error.");
-    }
-
-    /// <summary>Commits until a commit that began after the switchover has succeeded.</summary>
-    private async Task<double> LongestPauseAsync(NpgsqlConnection connection, bool reconnects, Task switchover)
-    {
-        double longest = 0;
-        for (var sinceCommit = Stopwatch.StartNew(); ; await Task.Delay(Think, Cancellation))
-        {
-            bool isLast = switchover.IsCompleted;
-            try
-            {
-                await (connection.State == System.Data.ConnectionState.Open ? Task.CompletedTask : connection.OpenAsync(Cancellation));
-                await using var insert = new NpgsqlCommand("INSERT INTO commits DEFAULT VALUES", connection);
-                await insert.ExecuteNonQueryAsync(Cancellation);
-            }
-            catch (NpgsqlException) when (reconnects && sinceCommit.Elapsed < Deadline)
-            {
-                await connection.CloseAsync();
-                continue;
-            }
-
-            longest = Math.Max(longest, sinceCommit.Elapsed.TotalMilliseconds);
-            sinceCommit.Restart();
-            if (isLast)
-            {
-                return longest;
-            }
-        }
     }
 }

@@ -84,12 +84,6 @@ internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal
         BenchSql.QueryAsync<string>(server, $"SELECT txid_current()::text; {sql}", cancellation);
 
     /// <summary>What the first copy's files take on its disk.</summary>
-    public static async Task<double> StoredBytesAsync(BenchCluster cluster, CancellationToken cancellation)
-    {
-        string folder = cluster.Status.Processes.First(p => p.Role == ProcessRoles.Storage).DataDir;
-
-        // A file that goes meanwhile makes du fail, but it still prints the sum.
-        var run = await Tool.RunAsync("du", ["-s", "-B1", folder], cancellation: cancellation);
-        return long.TryParse(run.Output.Split('\t')[0], out long bytes) ? bytes : throw new CliException($"du has failed: {run.LastLine}");
-    }
+    public static async Task<double> StoredBytesAsync(BenchCluster cluster, CancellationToken cancellation) =>
+        await Programs.DiskUsageAsync([cluster.Status.Processes.First(p => p.Role == ProcessRoles.Storage).DataDir], cancellation);
 }

@@ -54,7 +54,7 @@ internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_leve
         string application = As(source.ConnectionString, Owner);
         var pgbench = new PgBench(application);
         await pgbench.InitializeAsync(Options.Scale, Cancellation);
-        await ExecuteAsync(application, $"ALTER TABLE pgbench_history REPLICA IDENTITY FULL; {MovingWriter.Table}");
+        await ExecuteAsync(application, $"ALTER TABLE pgbench_history REPLICA IDENTITY FULL; {PauseProbe.Table}");
         await using var cluster = await StartRedoubtAsync();
         await source.SettleAsync(Cancellation);
         using var load = pgbench.StartAtRate(Clients, LongestSeconds, Value(Rate));
@@ -104,17 +104,19 @@ internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_leve
         string target = As(cluster.ConnectionString, Owner);
         clock.Restart();
         var cutover = client.CutOverAsync(ImportClient.NewOrder(ImportGoal.Cutover), Cancellation);
-        var writer = new MovingWriter(As(source.ConnectionString, Owner), target);
-        await Task.WhenAll(cutover, writer.RunAsync(cutover, Cancellation));
+        await using var session = new NpgsqlConnection(As(source.ConnectionString, Owner));
+        var writer = new PauseProbe(session, target, As(source.ConnectionString, Owner));
+        var pause = writer.RunAsync(cutover, thinkTime: TimeSpan.FromMilliseconds(10), Cancellation);
+        await Task.WhenAll(cutover, pause);
         double cutoverSeconds = clock.Elapsed.TotalSeconds;
 
         const string Balanced = "SELECT (SELECT sum(abalance) FROM pgbench_accounts) = (SELECT sum(delta) FROM pgbench_history)";
         const string History = "SELECT count(*) FROM pgbench_history";
         string fenced = $"{As(source.ConnectionString, "postgres")};Options=-c local_preload_libraries=";
-        return await writer.IsCompleteAsync(Cancellation) && await QueryAsync<bool>(target, Balanced)
+        return await writer.IsCompleteAsync(target, Cancellation) && await QueryAsync<bool>(target, Balanced)
             && await QueryAsync<long>(target, History)
                 == await QueryAsync<long>(fenced, History)
-            ? new Figures(copySeconds, writer.LongestPause.TotalSeconds, cutoverSeconds)
+            ? new Figures(copySeconds, (await pause).TotalSeconds, cutoverSeconds)
             : throw new CliException("The cluster lacks a row that the source has acknowledged; please report it.");
     }
 

@@ -140,14 +140,14 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
     {
         await side.SettleAsync(Cancellation);
         var processes = await side.ProcessesAsync();
-        var before = UsageSnapshot.Take(processes, new HashSet<int>());
+        var before = UsageSnapshot.Take(processes);
         var clock = Stopwatch.StartNew();
         await work();
         double committed = clock.Elapsed.TotalSeconds;
         await side.CatchUpAsync(Cancellation);
         double applied = clock.Elapsed.TotalSeconds;
         await side.Copies.QuietAsync(Cancellation);
-        var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes, new HashSet<int>()));
+        var used = UsageSnapshot.Between(before, UsageSnapshot.Take(processes));
         return new Write(committed, applied, RoleParts.Sum(used, role => role.CpuSeconds, Roles.Storage) ?? 0);
     }
 

@@ -47,11 +47,11 @@ internal sealed class SleepingCost(BenchRun run) : Measurement(run)
     /// <returns>Proportional memory, disk and CPU time.</returns>
     private async Task<double[]> CostAsync(IReadOnlyList<ProcessRoot> roots, IEnumerable<string> folders)
     {
-        var (before, seconds) = (UsageSnapshot.Take(roots, new HashSet<int>()), IdlePeriods * Options.Seconds);
+        var (before, seconds) = (UsageSnapshot.Take(roots), IdlePeriods * Options.Seconds);
         await Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
-        var after = UsageSnapshot.Take(roots, new HashSet<int>());
+        var after = UsageSnapshot.Take(roots);
         double memory = after.MemoryMiB();
-        long disk = (await DiskUsage.OfAsync(folders, Cancellation) ?? throw new CliException("du has printed no total.")) >> 10;
+        long disk = await Programs.DiskUsageAsync(folders, Cancellation) >> 10;
         return [memory, disk / 1024.0, UsageSnapshot.Between(before, after).Values.Sum(use => use.CpuSeconds) * 1000 / seconds];
     }
 }

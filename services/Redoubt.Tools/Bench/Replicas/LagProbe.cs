@@ -12,10 +12,8 @@ internal static class LagProbe
     /// <summary>Takes samples until the load ends, and one at least.</summary>
     public static async Task<List<LagSample>> RunAsync(string primary, string replica, Task load, CancellationToken cancellation)
     {
-        await using var writing = new NpgsqlConnection(primary);
-        await using var reading = new NpgsqlConnection(replica);
-        await writing.OpenAsync(cancellation);
-        await reading.OpenAsync(cancellation);
+        await using var writing = await BenchSql.ConnectAsync(primary, cancellation);
+        await using var reading = await BenchSql.ConnectAsync(replica, cancellation);
         var position = new NpgsqlParameter<string> { TypedValue = "0/0" };
         await using var write = new NpgsqlCommand("SELECT pg_logical_emit_message(true, 'bench', 'x')", writing);
         await using var end = new NpgsqlCommand("SELECT pg_current_wal_flush_lsn()::text", writing);

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Control.Load;
 using Redoubt.Load.Reports;
 using Redoubt.Tools.Bench.Usage;
+using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench.Sampling;
 
@@ -53,10 +54,10 @@ internal sealed class SamplingBench(BenchRun run) : Measurement(run)
             Say($"{SyntheticWeek.Sessions} active sessions for {SettleSeconds + Options.Seconds} s");
             await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), Cancellation);
             IReadOnlyList<ProcessRoot>[] sides = [await on.ProcessesAsync(), await off.ProcessesAsync()];
-            var before = Array.ConvertAll(sides, side => UsageSnapshot.Take(side, new HashSet<int>()));
+            var before = Array.ConvertAll(sides, side => UsageSnapshot.Take(side));
             var clock = Stopwatch.StartNew();
             await Task.Delay(TimeSpan.FromSeconds(Options.Seconds), Cancellation);
-            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side, new HashSet<int>())))
+            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side)))
                 .ToList();
             double seconds = clock.Elapsed.TotalSeconds;
             await (sessions.Find(session => session.IsCompleted) ?? Task.CompletedTask);

@@ -8,6 +8,7 @@ using Redoubt.Local.Supervision;
 using Redoubt.Tools.Bench.Branches;
 using Redoubt.Tools.Bench.Gateway;
 using Redoubt.Tools.Bench.Usage;
+using Redoubt.Verify;
 using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
@@ -100,7 +101,7 @@ internal sealed class OperationsBench(BenchRun run) : Measurement(run)
     {
         var (period, processes) = (TimeSpan.FromSeconds(Options.Seconds), await cluster.ProcessesAsync());
         int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
-        UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)], new HashSet<int>());
+        UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)]);
 
         // Storage collects the load's garbage a minute or two after it.
         await Task.Delay(period, Cancellation);

@@ -1,6 +1,7 @@
 using Npgsql;
 using Redoubt.Archive;
 using Redoubt.Local.Supervision;
+using Redoubt.Postgres.Queries;
 using Redoubt.Protocol.V1;
 using Redoubt.Tools.Bench.Archiving;
 using static Redoubt.Tools.Bench.History.HistoryBench;
@@ -28,8 +29,7 @@ internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement
         async Task<Figure> InRestoreAsync(Func<NpgsqlConnection, Task<Figure>> measure)
         {
             await using var restored = await BenchCluster.RestoreAsync(Options with { Tuning = held }, s3.UrlFor("restored"), Cancellation);
-            await using var session = new NpgsqlConnection(restored.ConnectionString);
-            await session.OpenAsync(Cancellation);
+            await using var session = await BenchSql.ConnectAsync(restored.ConnectionString, Cancellation);
             return await measure(session);
         }
     }
@@ -83,9 +83,6 @@ internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement
         "a cold scan of a restored cluster", "MB/s",
         ((long)denseMiB << 20) / 1e6 / await CountAsync(session, "SELECT count(noise) FROM dense", (long)denseMiB * SizedData.DenseRows));
 
-    private Task<double> CountAsync(NpgsqlConnection session, string sql, long expected) => SecondsAsync(async () =>
-    {
-        await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0 };
-        Require((long?)await command.ExecuteScalarAsync(Cancellation) == expected, "The restored table has other rows");
-    });
+    private Task<double> CountAsync(NpgsqlConnection session, string sql, long expected) => SecondsAsync(
+        async () => Require(await session.ScalarAsync<long>(sql, Cancellation) == expected, "The restored table has other rows"));
 }

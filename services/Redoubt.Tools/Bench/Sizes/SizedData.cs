@@ -37,8 +37,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
     public async Task CreateDenseAsync(int mib)
     {
         await RunAsync("CREATE TABLE dense (id int PRIMARY KEY, noise bytea) WITH (autovacuum_enabled = off)");
-        await using var connection = new NpgsqlConnection(server);
-        await connection.OpenAsync(Cancellation);
+        await using var connection = await BenchSql.ConnectAsync(server, Cancellation);
         await using var copy = await connection.BeginBinaryImportAsync("COPY dense FROM STDIN (FORMAT BINARY)", Cancellation);
         var noise = new byte[DenseRowBytes];
         for (int id = 0; id < mib * DenseRows; id++)

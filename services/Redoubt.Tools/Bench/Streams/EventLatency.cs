@@ -40,8 +40,7 @@ internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
 
         async Task WriteAsync()
         {
-            await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-            await connection.OpenAsync(Cancellation);
+            await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
             long began = Stopwatch.GetTimestamp();
             for (int i = 0; i < rows; i++)
             {

@@ -55,10 +55,5 @@ internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement
     }
 
     /// <summary>The proportional set size of a process and all below it, which counts PostgreSQL's shared buffers once.</summary>
-    private static double TreeMiB(int? root)
-    {
-        var children = ProcStat.All().ToLookup(p => p.Parent, p => p.Pid);
-        long KiB(int pid) => ProcFile.Number(ProcFile.TryRead($"/proc/{pid}/smaps_rollup") ?? "", "Pss") + children[pid].Sum(KiB);
-        return root is { } top ? KiB(top) / 1024.0 : 0;
-    }
+    private static double TreeMiB(int? root) => root is { } top ? UsageSnapshot.Take([new ProcessRoot(top, _ => "")]).MemoryMiB() : 0;
 }

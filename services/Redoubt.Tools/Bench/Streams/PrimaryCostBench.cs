@@ -2,6 +2,7 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Status;
 using Redoubt.Local;
+using Redoubt.Postgres.Queries;
 using Redoubt.Tools.Bench.Usage;
 using Redoubt.Wal;
 
@@ -92,26 +93,19 @@ internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(r
     /// <summary>Waits in one session, which costs the primary next to nothing, until the stream has advanced its slot.</summary>
     private async Task AwaitSlotAsync(BenchCluster cluster, Lsn end)
     {
-        await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-        await connection.OpenAsync(Cancellation);
-        await using var command = new NpgsqlCommand(
-            $"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots", connection);
-        await StreamBench.UntilAsync(
-            async () => await command.ExecuteScalarAsync(Cancellation) is true, "the slot to advance", Cancellation);
+        await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
+        string sql = $"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots";
+        await StreamBench.UntilAsync(() => connection.ScalarAsync<bool>(sql, Cancellation), "the slot to advance", Cancellation);
     }
 
     /// <summary>The CPU time, in µs, of one backend that moves the unread slot over all turns.</summary>
     private async Task<double> AdvanceAsync(BenchCluster cluster)
     {
-        await using var connection = new NpgsqlConnection(cluster.ConnectionString);
-        await connection.OpenAsync(Cancellation);
-        double Used() =>
-            double.Parse(File.ReadAllText($"/proc/{connection.ProcessID}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
+        await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
+        double Used() => ProcFile.RunSeconds($"/proc/{connection.ProcessID}")!.Value;
         double before = Used();
-        await using var command = new NpgsqlCommand(
-            $"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", connection);
-        await command.ExecuteNonQueryAsync(Cancellation);
-        return (Used() - before) / 1000;
+        await connection.ExecuteAsync($"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", Cancellation);
+        return (Used() - before) * 1e6;
     }
 
     private sealed record Side(string Name, BenchCluster Cluster)
@@ -137,7 +131,7 @@ internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(r
         private async Task<(UsageSnapshot Usage, long LogEnd)> LookAsync(CancellationToken cancellation)
         {
             int agent = Cluster.Status.Processes.First(p => p.Role == ProcessRoles.Primary).Pid!.Value;
-            var usage = UsageSnapshot.Take([new ProcessRoot(agent, Roles.OfCompute)], new HashSet<int>());
+            var usage = UsageSnapshot.Take([new ProcessRoot(agent, Roles.OfCompute)]);
             return (usage, await BenchSql.LogEndAsync(Cluster.ConnectionString, cancellation));
         }
     }

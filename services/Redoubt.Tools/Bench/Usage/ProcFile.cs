@@ -19,6 +19,24 @@ internal static class ProcFile
         }
     }
 
+    /// <summary>The folders of a process's threads; none when the process is gone.</summary>
+    public static string[] ThreadsOf(int pid)
+    {
+        try
+        {
+            return Directory.GetDirectories($"/proc/{pid}/task");
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>The scheduler's exact count of a thread's CPU time, given its folder; null when the thread is gone.</summary>
+    public static double? RunSeconds(string thread) => TryRead($"{thread}/schedstat")?.Split(' ') is [var nanoseconds, _, ..]
+        ? long.Parse(nanoseconds, CultureInfo.InvariantCulture) / 1e9
+        : null;
+
     /// <summary>The number in a line such as <c>VmHWM:  1234 kB</c>; 0 when there is none.</summary>
     public static long Number(string text, string field)
     {

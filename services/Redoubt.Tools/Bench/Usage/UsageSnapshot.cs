@@ -22,7 +22,7 @@ internal sealed class UsageSnapshot
     /// <summary>Looks at all trees.</summary>
     /// <param name="roots">The trees.</param>
     /// <param name="except">Processes that only watch.</param>
-    public static UsageSnapshot Take(IReadOnlyList<ProcessRoot> roots, IReadOnlySet<int> except)
+    public static UsageSnapshot Take(IReadOnlyList<ProcessRoot> roots, IReadOnlySet<int>? except = null)
     {
         var snapshot = new UsageSnapshot();
         var all = ProcStat.All();
@@ -37,7 +37,7 @@ internal sealed class UsageSnapshot
                     left.Push(child);
                 }
 
-                if (!except.Contains(process.Pid))
+                if (except?.Contains(process.Pid) != true)
                 {
                     snapshot.Add(process, root.Role(ProcFile.TryRead($"/proc/{process.Pid}/cmdline") ?? ""));
                 }
@@ -75,35 +75,17 @@ internal sealed class UsageSnapshot
     private void Add(ProcStat process, string role)
     {
         // Steps of 10 ms are too coarse for a backend that lives for seconds; the scheduler's own count of a lone thread is exact.
-        double cpu = process.Threads == 1 && ProcFile.TryRead($"/proc/{process.Pid}/schedstat") is { } exact
-            ? long.Parse(exact.AsSpan(0, exact.IndexOf(' ')), CultureInfo.InvariantCulture) / 1e9
-            : process.CpuSeconds;
+        double cpu = (process.Threads == 1 ? ProcFile.RunSeconds($"/proc/{process.Pid}") : null) ?? process.CpuSeconds;
         var switches = new Dictionary<int, long>();
-        string tasks = $"/proc/{process.Pid}/task";
-        if (Directory.Exists(tasks))
+        foreach (string thread in ProcFile.ThreadsOf(process.Pid))
         {
-            foreach (string thread in ThreadsIn(tasks))
+            if (ProcFile.TryRead($"{thread}/status") is { } status)
             {
-                if (ProcFile.TryRead($"{thread}/status") is { } status)
-                {
-                    switches[int.Parse(Path.GetFileName(thread), CultureInfo.InvariantCulture)] =
-                        ProcFile.Number(status, "voluntary_ctxt_switches") + ProcFile.Number(status, "nonvoluntary_ctxt_switches");
-                }
+                switches[int.Parse(Path.GetFileName(thread), CultureInfo.InvariantCulture)] =
+                    ProcFile.Number(status, "voluntary_ctxt_switches") + ProcFile.Number(status, "nonvoluntary_ctxt_switches");
             }
         }
 
         _entries[(process.Pid, process.StartTicks)] = new Entry(role, process.Parent, cpu, process.ChildrenCpuSeconds, switches);
-    }
-
-    private static string[] ThreadsIn(string tasks)
-    {
-        try
-        {
-            return Directory.GetDirectories(tasks);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            return [];
-        }
     }
 }

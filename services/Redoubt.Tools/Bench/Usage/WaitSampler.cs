@@ -19,12 +19,8 @@ internal sealed class WaitSampler : IAsyncDisposable
     /// <summary>Process id of its session's backend.</summary>
     public int BackendPid => _connection.ProcessID;
 
-    public static async Task<WaitSampler> OpenAsync(string connectionString, CancellationToken cancellation)
-    {
-        var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        return new WaitSampler(connection);
-    }
+    public static async Task<WaitSampler> OpenAsync(string connectionString, CancellationToken cancellation) =>
+        new(await BenchSql.ConnectAsync(connectionString, cancellation));
 
     /// <summary>Looks from now on.</summary>
     public void Begin() => _sampling = Task.Run(SampleAsync);

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Pages;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>The row of a sequence (<c>FormData_pg_sequence_data</c>, commands/sequence.h).</summary>
 /// <param name="Last"><c>last_value</c>.</param>

@@ -1,8 +1,6 @@
-using Redoubt.Verify.Masks;
-using Redoubt.Verify.Pages;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>
 /// Compares a page that was made from the WAL with the page in the files of a server that ran queries, after the same records.

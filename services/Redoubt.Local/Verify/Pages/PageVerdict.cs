@@ -1,4 +1,4 @@
-namespace Redoubt.Verify;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>How a page that was made from the WAL relates to the one in a running server's files.</summary>
 internal enum PageVerdict

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Pages;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>SLRU files of a data directory: 32 pages each, named by their number in hex (access/transam/slru.c).</summary>
 public static class SlruFile

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary><c>heap_mask</c> (access/heap/heapam.c, heapam_xlog.c in 18), for records of Heap and Heap2.</summary>
 /// <remarks>PostgreSQL's also hides the bits that tell a locked row from a deleted one. Those are logged, and stay visible here.</remarks>

@@ -1,6 +1,6 @@
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>
 /// What PostgreSQL hides from a page before it compares redo's page with the image in the record (<c>rm_mask</c>, access/rmgrlist.h):

@@ -1,4 +1,4 @@
-namespace Redoubt.Verify;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>Counts what a verification could neither confirm nor refute, by reason. None of it fails the verification.</summary>
 internal sealed class NotChecked

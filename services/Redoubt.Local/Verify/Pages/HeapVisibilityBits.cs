@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>What a visibility map says about heap pages (access/heap/visibilitymap.c), and whether they bear it out.</summary>
 internal static class HeapVisibilityBits

@@ -1,4 +1,4 @@
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>The masks of the index access methods: <c>btree_mask</c>, <c>hash_mask</c>, <c>gin_mask</c>, <c>gist_mask</c>,
 /// <c>spg_mask</c>, <c>brin_mask</c> (access/nbtree/nbtxlog.c and its like).</summary>

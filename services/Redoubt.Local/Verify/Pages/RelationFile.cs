@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Pages;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>A relation's file in a data directory: one segment of one fork (common/relpath.c).</summary>
 /// <param name="Path">The file.</param>

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>
 /// The pieces that every resource manager's mask is made of (access/common/bufmask.c). Each works in place on one 8,192-byte page and

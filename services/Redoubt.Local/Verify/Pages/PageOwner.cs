@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>
 /// Whose a page is, by its special space: for relations that no catalog knows, such as those of transactions that a crash or a prepared

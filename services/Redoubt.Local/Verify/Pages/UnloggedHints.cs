@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify.Masks;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>Hints that a running PostgreSQL writes to its pages without logging them.</summary>
 public static class UnloggedHints

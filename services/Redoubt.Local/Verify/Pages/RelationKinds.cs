@@ -1,7 +1,8 @@
 using Npgsql;
+using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
-namespace Redoubt.Verify;
+namespace Redoubt.Local.Verify.Pages;
 
 /// <summary>What the relations of a running cluster are, from its catalogs: which mask their pages need, and whether they are logged.</summary>
 public sealed class RelationKinds
@@ -25,17 +26,16 @@ public sealed class RelationKinds
     private readonly Dictionary<uint, RelationKind> _ofInitDb = [];
 
     /// <summary>Reads the catalogs of every database that takes connections.</summary>
-    public static Task<RelationKinds> ReadAsync(StockPostgres server, CancellationToken cancel) =>
-        ReadAsync(server.ConnectionString, "postgres", cancel);
-
-    /// <summary>Reads the catalogs of every database that takes connections.</summary>
     /// <param name="connectionString">Npgsql's connection string to a database, by its name.</param>
     /// <param name="first">A database that takes connections.</param>
     /// <param name="cancel">Ends it early.</param>
     public static async Task<RelationKinds> ReadAsync(Func<string, string> connectionString, string first, CancellationToken cancel)
     {
         var kinds = new RelationKinds();
-        foreach (string database in await DatabasesAsync(connectionString(first), cancel).ConfigureAwait(false))
+        await using var connection = new NpgsqlConnection(connectionString(first));
+        await connection.OpenAsync(cancel);
+        const string Databases = "SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn";
+        foreach (string database in await connection.TextsAsync(Databases, cancel))
         {
             await kinds.ReadDatabaseAsync(connectionString, database, cancel).ConfigureAwait(false);
         }
@@ -52,21 +52,6 @@ public sealed class RelationKinds
     /// <summary>Also finds the catalogs of a database without connections, such as template0: initdb's numbers mean the same in all.</summary>
     public RelationKind? FindAnywhere(RelFileLocator rel) =>
         Find(rel) ?? (_ofInitDb.TryGetValue(rel.RelNumber, out var kind) ? kind : null);
-
-    private static async Task<List<string>> DatabasesAsync(string connectionString, CancellationToken cancel)
-    {
-        var names = new List<string>();
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancel).ConfigureAwait(false);
-        await using var command = new NpgsqlCommand("SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn", connection);
-        await using var reader = await command.ExecuteReaderAsync(cancel).ConfigureAwait(false);
-        while (await reader.ReadAsync(cancel).ConfigureAwait(false))
-        {
-            names.Add(reader.GetString(0));
-        }
-
-        return names;
-    }
 
     private async Task ReadDatabaseAsync(Func<string, string> connectionString, string database, CancellationToken cancel)
     {
