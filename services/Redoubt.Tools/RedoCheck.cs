@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Verify.Pages;

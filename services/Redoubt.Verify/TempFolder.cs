@@ -1,7 +1,7 @@
 namespace Redoubt.Verify;
 
 /// <summary>A temporary folder that is deleted with all its files. Servers of another user may enter a shared one.</summary>
-internal sealed class TempFolder(string prefix, bool isShared = false) : IDisposable
+public sealed class TempFolder(string prefix, bool isShared = false) : IDisposable
 {
     public string Path { get; } = isShared ? ScratchFolder.Create(prefix) : Directory.CreateTempSubdirectory(prefix).FullName;
 

@@ -2,6 +2,7 @@ using System.Xml.Linq;
 using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Testing;
+using Redoubt.Verify;
 
 namespace Redoubt.Cli.Tests;
 
@@ -76,6 +77,19 @@ public sealed class TestRunnerTests
 
         Assert.Equal((quick, full, soak), (Has(".Every_command_of_the_README"), Has(".The_README_starts"), Has(".SoakTests.")));
         Assert.All(tests.Where(test => test.Class.EndsWith(".SoakTests", StringComparison.Ordinal)), test => Assert.True(test.IsExclusive));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_suite_gives_its_results_unless_the_deadline_stops_it(bool isLate)
+    {
+        var suite = TestSuite.In(RepositoryLayout.Root).Single(s => s.Name == "Redoubt.Cli.Tests");
+        var test = new TestMethod(suite, GetType().FullName!, nameof(Tests_that_are_skipped_for_one_reason_take_one_line), false);
+        using var folder = new TempFolder("redoubt-runner-");
+        var process = new SuiteProcess(Path.Combine(folder.Path, "suite"), TestTier.Quick);
+        var results = await process.RunAsync([test], new CancellationToken(isLate), TestContext.Current.CancellationToken);
+        Assert.Equal((isLate, $"{(isLate ? 0 : 1)} passed, 0 failed, 0 skipped"), (process.WasStopped, TestReport.Counts(results)));
     }
 
     private static string[] Report(IReadOnlyCollection<TestCaseResult> results)

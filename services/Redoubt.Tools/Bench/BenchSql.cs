@@ -1,5 +1,4 @@
 using Npgsql;
-using Redoubt.Local;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Tools.Bench;

@@ -1,5 +1,3 @@
-using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Costs;
 using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Usage;

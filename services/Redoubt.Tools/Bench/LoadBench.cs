@@ -1,8 +1,5 @@
 using System.Diagnostics;
-using Npgsql;
-using Redoubt.CommandLine;
 using Redoubt.Control.Postgres;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Queries;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 

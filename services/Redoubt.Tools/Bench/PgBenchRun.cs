@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Redoubt.Local;
 using Redoubt.Local.Children;
 
 namespace Redoubt.Tools.Bench;

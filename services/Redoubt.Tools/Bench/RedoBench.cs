@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Verify.Bench;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Redoubt.Control.Values;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Testing;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Testing;

@@ -40,6 +40,8 @@ internal sealed partial class SuiteProcess(string files, TestTier tier)
     public async Task<IReadOnlyList<TestCaseResult>> RunAsync(
         IReadOnlyList<TestMethod> tests, CancellationToken deadline, CancellationToken cancellation)
     {
+        // The deadline may come before the shell has created the log.
+        await File.WriteAllTextAsync(Log, "", cancellation);
         using var process = Process.Start(StartInfo(tests))!;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline, cancellation);
         stop.CancelAfter(Timeout);

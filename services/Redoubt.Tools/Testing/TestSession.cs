@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Testing;
@@ -50,7 +49,7 @@ internal sealed class TestSession(TestTier tier, string[] filters, (int Number, 
     /// <exception cref="CliException">It does not build.</exception>
     public static async Task BuildAsync(string project, CancellationToken cancellation)
     {
-        await Console.Error.WriteLineAsync($"building {project}");
+        Console.Error.WriteLine($"building {project}");
         string[] arguments = [Path.Combine(RepositoryLayout.Root, project), "-restore", "-p:RunAnalyzers=false"];
         using var build = Process.Start(Path.Combine(RepositoryLayout.Root, "services", "msbuild.sh"), arguments);
         if (await Tool.EndAsync(build, cancellation) != 0)

@@ -1,8 +1,6 @@
-using System.Globalization;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Branches;
 

@@ -1,5 +1,4 @@
 using Npgsql;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Cold;
 

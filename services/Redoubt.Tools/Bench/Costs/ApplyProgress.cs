@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Costs;

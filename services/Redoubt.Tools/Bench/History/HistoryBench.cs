@@ -1,8 +1,5 @@
-using Redoubt.CommandLine;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.History;

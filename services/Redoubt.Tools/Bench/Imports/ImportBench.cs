@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Imports;
-using Redoubt.Local;
 using Redoubt.Local.Imports;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Tools.Bench.Usage;
 

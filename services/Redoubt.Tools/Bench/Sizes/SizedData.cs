@@ -1,4 +1,3 @@
-using Npgsql;
 using NpgsqlTypes;
 using static Redoubt.Tools.Bench.History.HistoryBench;
 

@@ -1,7 +1,4 @@
-using System.Globalization;
-using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Postgres.Queries;
 using Redoubt.Tools.Bench.Usage;
 using Redoubt.Wal;
