@@ -1,8 +1,6 @@
-using System.Globalization;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Branches;
 
@@ -35,8 +33,6 @@ internal sealed class ChangedRowBench(BenchRun run, int mib) : Measurement(run)
     {
         var folders = cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage)
             .Select(p => Path.Combine(p.DataDir, "volumes", volume)).Where(Directory.Exists);
-        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-sk", .. folders], cancellation: Cancellation);
-        return du.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Max(line => long.Parse(line.Split('\t')[0], CultureInfo.InvariantCulture)) << 10;
+        return (await Task.WhenAll(folders.Select(folder => Programs.DiskUsageAsync([folder], Cancellation)))).Max();
     }
 }

@@ -1,4 +1,3 @@
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Disks;
@@ -65,5 +64,5 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
 
-    private static UsageSnapshot TreeOf(ProcessRoot server) => UsageSnapshot.Take([server], new HashSet<int>());
+    private static UsageSnapshot TreeOf(ProcessRoot server) => UsageSnapshot.Take([server]);
 }
