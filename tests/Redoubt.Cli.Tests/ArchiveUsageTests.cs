@@ -5,6 +5,7 @@ using Redoubt.Local.Clusters;
 namespace Redoubt.Cli.Tests;
 
 /// <summary>Stores that are away, empty, somebody else's or torn: one sentence each, and nothing is made.</summary>
+[Full]
 public sealed class ArchiveUsageTests : IDisposable
 {
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-cli-").FullName;

@@ -6,6 +6,7 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Cli.Tests;
 
 /// <summary>The build that a user's first command starts.</summary>
+[Full]
 public sealed class BuildTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-build-").FullName;

@@ -7,6 +7,7 @@ using Redoubt.Tools.Commands;
 namespace Redoubt.Cli.Tests;
 
 /// <summary>What holds for every command and every option, also for those that are added later.</summary>
+[Full]
 public sealed partial class CommandTreeTests : IDisposable
 {
     /// <summary>Some of the bad values are good ones for these, and would start clusters or builds: they are only parsed.</summary>

@@ -9,6 +9,7 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Cli.Tests;
 
 /// <summary><c>list</c>, <c>logs</c>, <c>down</c> and completion, on clusters that do not run.</summary>
+[Full]
 public sealed class InspectionTests : IDisposable
 {
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-cli-'").FullName;

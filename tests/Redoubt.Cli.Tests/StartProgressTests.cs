@@ -46,7 +46,7 @@ public sealed class StartProgressTests
                 Member("storage-0", ProcessRoles.Storage) with
                 {
                     Message = isSeeding ? "restoring" : null,
-                    Seeding = isSeeding ? new SeedingReport() : null,
+                    Seeding = isSeeding ? new SeedingReport(10, 1, 10, 1, null) : null,
                 },
             ],
         };

@@ -29,6 +29,7 @@ public sealed class ToolsProgramTests : IDisposable
     }
 
     [Fact]
+    [Full]
     public async Task Forwarding_leaves_no_temporary_file()
     {
         string temporary = Directory.CreateDirectory(Path.Combine(_home, "tmp")).FullName;
@@ -42,6 +43,7 @@ public sealed class ToolsProgramTests : IDisposable
     [InlineData("--help verify", 0, "Replay the WAL", "")]
     [InlineData("completion bash", 0, "' bench commit --part'", "")]
     [InlineData("bench comit", 2, "", "did you mean commit")]
+    [Full]
     public async Task The_tools_answer_on_the_same_streams_with_their_exit_status(string line, int status, string output, string error)
     {
         var run = await CommandLine.RunAsync(_home, line.Split(' '));

@@ -7,6 +7,7 @@ using Redoubt.Tools.Commands;
 namespace Redoubt.Cli.Tests;
 
 /// <summary>Help, exit status and the one clear sentence of every wrong call.</summary>
+[Full]
 public sealed class UsageTests : IDisposable
 {
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-cli-").FullName;

@@ -135,7 +135,7 @@ public sealed class ArchiveTests : IDisposable
         }
     }
 
-    [Fact, Quick]
+    [Fact, Full]
     public async Task A_cluster_is_put_back_in_its_place_and_what_it_was_is_kept()
     {
         string dir = Path.Combine(_home, "demo");

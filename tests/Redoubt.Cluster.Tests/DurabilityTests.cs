@@ -5,7 +5,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>What was acknowledged stays, whatever dies.</summary>
 public sealed class DurabilityTests
 {
-    [Fact, Quick]
+    [Fact, Full]
     public async Task Acked_commits_survive_random_kills_of_compute_and_storage()
     {
         var random = new Random(Seeds.Choose(1));

@@ -12,7 +12,7 @@ public sealed class LostDiskTests : IDisposable
 
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
-    [Fact, Quick]
+    [Fact, Full]
     public async Task After_the_loss_of_all_disks_no_empty_database_starts_and_the_disks_can_be_put_back()
     {
         string dir = Path.Combine(_home, "demo");

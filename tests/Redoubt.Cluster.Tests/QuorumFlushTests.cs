@@ -135,7 +135,7 @@ public sealed class QuorumFlushTests
         await cluster.ExecuteAsync("SELECT 1");
     }
 
-    [Fact, Quick]
+    [Fact, Full]
     public async Task An_isolated_primary_stops_answering_and_says_why()
     {
         const int leaseSeconds = 6;

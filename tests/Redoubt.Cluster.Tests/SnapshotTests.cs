@@ -177,7 +177,7 @@ public sealed class SnapshotTests : IDisposable
         }
     }
 
-    [Fact, Quick]
+    [Fact, Full]
     public async Task A_cluster_that_is_copied_from_cannot_be_destroyed_by_mistake()
     {
         string old = Folder("old"), made = Folder("made");

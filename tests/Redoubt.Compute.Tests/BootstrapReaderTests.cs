@@ -10,6 +10,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Every start reads the catalog of files from one copy, and that may be any.</summary>
+[Full]
 public sealed class BootstrapReaderTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Computes whose certificates are of no use, and servers that are none, as real processes and sockets.</summary>
+[Full]
 public sealed class TlsTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using NpgsqlTypes;
 namespace Redoubt.Shim.Tests;
 
 /// <summary>Flushes that give <c>WALWriteLock</c> up while they wait for the quorum (overlap.c).</summary>
+[Full]
 public sealed class OverlapTests
 {
     private const string Waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'WalSync' AND backend_type = 'client backend'";

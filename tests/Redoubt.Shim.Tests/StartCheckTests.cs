@@ -4,6 +4,7 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Shim.Tests;
 
 /// <summary>What pgshim does in a PostgreSQL that is not as it assumes (checks.c).</summary>
+[Full]
 public sealed class StartCheckTests
 {
     private const string State = "SELECT current_setting('redoubt.session_state', true)";

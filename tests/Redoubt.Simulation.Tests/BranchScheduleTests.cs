@@ -14,6 +14,7 @@ using static Redoubt.Simulation.Tests.BranchScript;
 namespace Redoubt.Simulation.Tests;
 
 /// <summary>The traps in joining a branch (docs/decisions/0143), each as a script.</summary>
+[Full]
 public sealed class BranchScheduleTests
 {
     [Theory]

@@ -6,6 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests;
 
 /// <summary>A disk that flips bits in all files of a copy while it serves: nothing wrong is returned, and everything is repaired.</summary>
+[Full]
 public sealed class FlipTests
 {
     private const int Pages = 300;

@@ -13,6 +13,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests;
 
 /// <summary>What keeps a restore short, and what a long one shows.</summary>
+[Full]
 public sealed class RestoreTimeTests : IDisposable
 {
     private const uint FirstXid = 1000;

@@ -11,6 +11,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
 
+[Full]
 public sealed class StartupTests
 {
     [Theory]

@@ -11,6 +11,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests;
 
 /// <summary>Only processes of the same volume are served, in every format of the port, and renewed certificates disturb nobody.</summary>
+[Full]
 public sealed class TlsTests
 {
     private const ulong Epoch = 1;

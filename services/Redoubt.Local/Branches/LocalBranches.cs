@@ -43,7 +43,7 @@ internal sealed class LocalBranches : IAsyncDisposable
         Computes.Changed += _routing.StartWanted;
 
         // It may be a gateway, which has no list yet.
-        host.Cluster.Spawner.Started += _changed.Raise;
+        host.Spawner.Started += _changed.Raise;
     }
 
     public BranchComputes Computes { get; }

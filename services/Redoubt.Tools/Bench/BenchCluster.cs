@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using Npgsql;
 using Redoubt.Archive;
 using Redoubt.Control.Status;
@@ -65,7 +66,8 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false,
         string suffix = "", Action<ClusterPaths>? prepare = null)
     {
-        var spec = SpecOf(options, archive is null ? suffix : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
+        var spec = SpecOf(options, archive is null ? suffix : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive };
+        spec = hasGateway ? spec.WithGateway() : spec;
         var cluster = await StartAsync(spec, ClusterPaths.Of(spec.Name, null), options, cancellation, prepare);
         try
         {
@@ -91,15 +93,15 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         return await StartAsync(spec, paths, options, cancellation);
     }
 
-    private static ClusterSpec SpecOf(BenchOptions options, string suffix) => new()
+    private static ClusterSpec SpecOf(BenchOptions options, string suffix) => new ClusterSpec
     {
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = options.HasDefaults ? null : LeaseMs,
         Trusts = true, // as the stock servers beside it
         Router = options.Zones?.Links.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards, HasDefaultHistory = options.HasDefaults,
-        History = options.History, Settings = options.Tuning, LoadHistory = options.LoadHistory, StoragePool = options.StoragePool,
+        Settings = options.Tuning, StoragePool = options.StoragePool,
         Archive = options.SharedArchive, Peer = options.SharedArchive is { } url ? new LocalPeerSpec(url, KeyFile: null) : null,
-    };
+    }.WithOption("history", JsonSerializer.SerializeToNode(options.History)).WithOption("monitoring.loadHistory", options.LoadHistory);
 
     private static async Task<BenchCluster> StartAsync(
         ClusterSpec spec, ClusterPaths paths, BenchOptions options, CancellationToken cancellation, Action<ClusterPaths>? prepare = null)

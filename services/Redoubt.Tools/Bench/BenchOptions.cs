@@ -1,3 +1,4 @@
+using Redoubt.Control.Resources;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench.Disks;
 using Redoubt.Tools.Bench.Zones;
@@ -27,7 +28,7 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     public string? SharedArchive { get; init; }
 
     /// <summary>Redoubt's history window; null: none.</summary>
-    public LocalHistorySpec? History { get; init; }
+    public HistorySpec? History { get; init; }
 
     /// <summary>Redoubt's load history; null: the default.</summary>
     public string? LoadHistory { get; init; }

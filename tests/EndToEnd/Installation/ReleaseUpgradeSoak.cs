@@ -47,7 +47,8 @@ public sealed class ReleaseUpgradeSoak(InstalledFixture installed) : IDisposable
         try
         {
             await kubernetes.RunAsync(
-                $"helm install redoubt '{release}/source/charts/redoubt' --set replicas=1,image.tag={Released},computeImage.tag={Released}");
+                $"helm install redoubt '{release}/source/charts/redoubt' "
+                + $"--set replicas=1,image.tag={Released},computeImage.tag={Released}");
             await kubernetes.RunAsync("kubectl apply -f - && kubectl wait dbc/shop --for=condition=Ready --timeout=7m", Manifest);
             await RunsAsync(kubernetes, database: Released, gateway: Released);
             await UpgradeAsync(kubernetes);

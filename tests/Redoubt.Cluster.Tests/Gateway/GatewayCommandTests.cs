@@ -9,7 +9,7 @@ public sealed class GatewayCommandTests
 {
     private const string Name = "source";
 
-    [Quick]
+    [Full]
     [Fact]
     public async Task A_session_of_the_gateway_outlives_a_sleep()
     {

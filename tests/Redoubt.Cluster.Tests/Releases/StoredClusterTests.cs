@@ -24,7 +24,7 @@ public sealed class StoredClusterTests : IAsyncLifetime
         _fixture?.Dispose();
     }
 
-    [Fact, Quick]
+    [Fact, Full]
     public Task One_copy_of_0a67590_opens_after_a_kill() => OpensAsync("0a67590", "1-killed");
 
     [Fact]

@@ -8,6 +8,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>A new primary fetches the WAL that replication slots need from storage.</summary>
+[Full]
 public sealed class EarlierLogTests
 {
     private const int MessageBytes = 8 << 20;

@@ -8,6 +8,7 @@ namespace Redoubt.Gateway.Tests.Sessions;
 /// </summary>
 [CollectionDefinition(nameof(IdleMemoryTests), DisableParallelization = true)]
 [Collection(nameof(IdleMemoryTests))]
+[Full]
 public sealed class IdleMemoryTests
 {
     [Fact]

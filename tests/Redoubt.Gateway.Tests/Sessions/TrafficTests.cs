@@ -5,6 +5,7 @@ using static Redoubt.Gateway.Tests.Sessions.Requests;
 namespace Redoubt.Gateway.Tests.Sessions;
 
 /// <summary>The relay under COPY, pipelines, long messages and bad ones, and what a drain makes of traffic.</summary>
+[Full]
 public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(databases, 18)
 {
     [Theory]

@@ -4,6 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Tests.Log;
 
+[Full]
 public sealed class CatalogIndexTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Tests.Log;
 
+[Full]
 public sealed class HistoryListTests
 {
     private static readonly HistoryRequest All = new(HistoryVerb.List) { Limit = 0 };

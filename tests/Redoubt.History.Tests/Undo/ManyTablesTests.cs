@@ -3,6 +3,7 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Tests.Undo;
 
+[Full]
 public sealed class ManyTablesTests(StockServers servers)
 {
     private const int Tables = 300, Columns = 100;

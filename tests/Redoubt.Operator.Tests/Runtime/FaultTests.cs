@@ -6,6 +6,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>What the operator does when the API server, the network or it itself fails.</summary>
+[Full]
 public sealed class FaultTests
 {
     /// <summary>Kills the operator after its n-th write, with the answer lost or the write not sent, and starts another.</summary>

@@ -5,6 +5,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Leader election, with the rights that the chart gives for its Lease.</summary>
+[Full]
 public sealed class LeaderGuardTests
 {
     /// <summary>The release of the Lease gives each request three seconds.</summary>

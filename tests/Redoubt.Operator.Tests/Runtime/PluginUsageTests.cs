@@ -4,6 +4,7 @@ using Redoubt.Control.Values;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
+[Full]
 public sealed class PluginUsageTests
 {
     private const string Verbs =

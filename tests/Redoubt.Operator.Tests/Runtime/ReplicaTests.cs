@@ -4,6 +4,7 @@ using Redoubt.Operator.Planning;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Replicas come and go, and take over.</summary>
+[Full]
 public sealed class ReplicaTests
 {
     private static string? Selected(OperatorHarness harness, string service, string label) =>

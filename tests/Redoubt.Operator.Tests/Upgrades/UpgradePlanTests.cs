@@ -15,6 +15,7 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Tests.Upgrades;
 
 /// <summary>A cluster's plans from a raised <c>spec.postgres.version</c> to the new volume, and every way out of that.</summary>
+[Full]
 public sealed class UpgradePlanTests
 {
     private static RestoreToSpec Back => new() { Id = "back", Snapshot = "demo-before-18" };

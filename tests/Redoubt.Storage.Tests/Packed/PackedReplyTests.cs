@@ -5,6 +5,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests.Packed;
 
 /// <summary>Packed replies of a running storage server. Its plain replies are the oracle.</summary>
+[Full]
 public sealed class PackedReplyTests : IAsyncLifetime
 {
     private const int Blocks = 80;

@@ -13,6 +13,7 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Tests.Shards;
 
 /// <summary>What real copies report of their branches, snapshots and WAL, and how they get what they lack (docs/decisions/0227).</summary>
+[Full]
 public sealed class InventoryTests
 {
     private static readonly HttpClient Http = new();

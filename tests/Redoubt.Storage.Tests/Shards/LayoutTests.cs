@@ -9,6 +9,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests.Shards;
 
 /// <summary>Six real storage servers whose layout of pages changes.</summary>
+[Full]
 public sealed class LayoutTests
 {
     private const int Copies = 6, Stripes = 8;

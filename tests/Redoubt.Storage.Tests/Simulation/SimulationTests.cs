@@ -2,6 +2,7 @@ using Redoubt.Storage.Chain;
 
 namespace Redoubt.Storage.Tests.Simulation;
 
+[Full]
 public sealed class SimulationTests
 {
     private const int Steps = 4000;

@@ -4,6 +4,7 @@ using Redoubt.Streaming.Tests.Events;
 namespace Redoubt.Streaming.Tests.Engine;
 
 /// <summary>Which migrations need a new snapshot. The oracle is a snapshot before and after.</summary>
+[Full]
 public sealed class LayoutTests(EventServers servers)
 {
     private const string Schema = """

@@ -1,6 +1,7 @@
 namespace Redoubt.Wal.Tests.IndexAccess;
 
 /// <summary>Redo of index pages against PostgreSQL itself.</summary>
+[Full]
 public sealed class IndexRedoTests
 {
     /// <summary>Every kind and block reference of index records that redo acts on without an image and that a server of moderate size

@@ -5,6 +5,7 @@ using Redoubt.Verify;
 namespace Redoubt.Wal.Tests.Reading;
 
 /// <summary>What ControlState says about a crashed log is enough for a stock PostgreSQL to start from it, without recovery.</summary>
+[Full]
 public sealed class ColdStartTests
 {
     public static MatrixTheoryData<PgVersion, bool> Crossings => new(TierVersions.All, [false, true]);

@@ -17,8 +17,8 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
     public async Task RunAsync()
     {
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
-        var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
-        await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = Backends });
+        var plain = cluster.Supervisor.Host.Spec;
+        await cluster.Supervisor.Host.SetGatewayAsync(plain.WithOption("gateway.pool.size", Backends));
         foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
         {
             await CompareAsync(usesTls);

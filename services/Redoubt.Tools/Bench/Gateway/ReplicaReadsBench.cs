@@ -55,7 +55,7 @@ internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Me
 
     private async Task SetAsync(GatewayReads mode)
     {
-        await cluster.Supervisor.Host.SetGatewayAsync(new LocalGatewaySpec(GatewayBench.PortOf(cluster)) { Reads = mode });
+        await cluster.Supervisor.Host.SetGatewayAsync(cluster.Supervisor.Host.Spec.WithOption("gateway.reads", $"{mode}"));
         await Polling.UntilAsync(
             async () => (await cluster.StatusAsync()).Reads is not { Replicas: [] },
             intervalMs: 50, LinkTimeout, "The replica took no reads from the gateway within a minute; report this as a bug.", Cancellation);

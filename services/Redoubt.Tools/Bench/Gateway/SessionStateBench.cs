@@ -30,12 +30,12 @@ internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Me
     public async Task RunAsync()
     {
         await ExecuteAsync(cluster, Schema);
-        var plain = new LocalGatewaySpec(GatewayBench.PortOf(cluster));
+        var plain = cluster.Supervisor.Host.Spec;
         try
         {
-            await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = 1 });
+            await cluster.Supervisor.Host.SetGatewayAsync(plain.WithOption("gateway.pool.size", 1));
             await CompareStatementsAsync();
-            await cluster.Supervisor.Host.SetGatewayAsync(plain with { PoolSize = Backends });
+            await cluster.Supervisor.Host.SetGatewayAsync(plain.WithOption("gateway.pool.size", Backends));
             await CompareTenantsAsync();
         }
         finally

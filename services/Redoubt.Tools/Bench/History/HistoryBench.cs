@@ -1,3 +1,4 @@
+using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Processes;
@@ -45,7 +46,7 @@ internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal
             + "window: commits and cold reads with a full window and without one.");
 
     /// <summary>A window that loses nothing during a benchmark.</summary>
-    public static LocalHistorySpec Unlimited { get; } = new((long)TimeSpan.FromDays(1).TotalMilliseconds, 1L << 40);
+    public static HistorySpec Unlimited { get; } = new() { Window = "1d", MaxSize = "1Ti" };
 
     public static Benchmark Declaration => new("history", run => new HistoryBench(run).RunAsync())
     {

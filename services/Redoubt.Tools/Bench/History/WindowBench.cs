@@ -17,7 +17,8 @@ internal sealed class WindowBench(BenchRun run, int fillSeconds, int? limitMiB, 
         // Any cluster keeps a minute, which is as long as the window that a benchmark can fill.
         var none = Options with { Tuning = new Dictionary<string, int> { ["REDOUBT_HORIZON_AGE_MS"] = HorizonAgeMs } };
         int windowSeconds = limitMiB is null ? Math.Max(ShortestWindowSeconds, fillSeconds) : (int)HistorySpec.DefaultLength.TotalSeconds;
-        var window = none with { History = new LocalHistorySpec(windowSeconds * 1000L, ((long?)limitMiB << 20) ?? Unlimited.MaxBytes) };
+        string? maxSize = limitMiB is null ? Unlimited.MaxSize : $"{limitMiB}Mi";
+        var window = none with { History = new() { Window = $"{windowSeconds}s", MaxSize = maxSize } };
         await using var with = await StartRedoubtAsync(window, suffix: "-window");
         await using var without = await StartRedoubtAsync(none);
         List<BenchCluster> sides = [with, without];

@@ -62,7 +62,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
 
     private async Task<BenchCluster> StartAsync(string? pool)
     {
-        var own = Options with { StoragePool = pool, History = new LocalHistorySpec(TimeSpan.MillisecondsPerDay) };
+        var own = Options with { StoragePool = pool, History = new() { Window = "1d" } };
         _clusters.Add(await StartRedoubtAsync(own, hasGateway: true, suffix: $"-{_clusters.Count}"));
         await ExecuteAsync(_clusters[^1], "CREATE TABLE first AS SELECT 1 AS n");
         return _clusters[^1];

@@ -5,6 +5,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime.Secrets;
 
 /// <summary>A plan may run at any moment, and makes a new password if it finds neither the Secret nor what that held.</summary>
+[Full]
 public sealed class LostPasswordTests
 {
     [Fact]

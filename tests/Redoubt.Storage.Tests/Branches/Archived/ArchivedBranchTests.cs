@@ -130,6 +130,7 @@ public sealed class ArchivedBranchTests
     }
 
     [Fact]
+    [Full]
     public async Task A_copy_that_finds_the_base_backup_gone_halfway_is_rebuilt_from_a_peer()
     {
         await using var volume = await ArchivedVolume.StartAsync(3);
@@ -153,6 +154,7 @@ public sealed class ArchivedBranchTests
     }
 
     [Fact]
+    [Full]
     public async Task The_branch_has_the_shards_of_its_root()
     {
         await using var volume = await ArchivedVolume.StartAsync(6);
@@ -202,6 +204,7 @@ public sealed class ArchivedBranchTests
     }
 
     [Fact]
+    [Full]
     public async Task A_repeated_request_continues_a_search_of_the_archive_that_takes_longer_than_a_call()
     {
         await using var volume = await ArchivedVolume.StartAsync(1);
