@@ -29,7 +29,9 @@ public sealed class ReadLoadTests
             counted.Start();
             await Wait.UntilAsync("further pairs", () => done >= target || clients.Any(client => client.IsCompleted), () => done);
             counted.Stop();
-            await (round < failovers ? reads.Cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: round % 2 == 1) : over.CancelAsync());
+            await (round < failovers
+                ? reads.Cluster.Supervisor.Failover.RunAsync(to: null, isPlanned: round % 2 == 1)
+                : over.CancelAsync());
         }
 
         await Task.WhenAll(clients);

@@ -51,7 +51,8 @@ internal sealed class TestPair : IAsyncDisposable
         UntilAsync(name, peer => (peer.Role, peer.Term) == (role, term));
 
     /// <summary>Asks the supervisor for what the command would, without the cost of a process.</summary>
-    public Task DemoteAsync(string name) => ControlClient.AskAsync(new ClusterPaths(Clusters.Dir(name)), new ControlRequest.Demote(), default);
+    public Task DemoteAsync(string name) =>
+        ControlClient.AskAsync(new ClusterPaths(Clusters.Dir(name)), new ControlRequest.Demote(), default);
 
     public Task<string> RefusedAsync(string name, params string[] arguments) =>
         StoragePools.TestPool.FailAsync([.. arguments, "--name", name, "--dir", Clusters.Dir(name)]);

@@ -14,8 +14,6 @@ namespace Redoubt.Storage.Tests.Branches.Versions;
 /// <summary>The major version in the catalog of real storage servers.</summary>
 public sealed class BranchVersionTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Children_and_resets_inherit_it_and_the_format_is_11_while_it_is_stored()
     {
