@@ -31,16 +31,12 @@ public sealed class NodeMetrics
 
     public CollectorRegistry Registry { get; } = Metrics.NewCustomRegistry();
 
-    /// <summary>A connection was closed before it was served.</summary>
     public void Refused(string reason) => _refused.WithLabels(reason).Inc();
 
-    /// <summary>How many were, for a reason.</summary>
     public double RefusedFor(string reason) => _refused.WithLabels(reason).Value;
 
-    /// <summary>Connections that are served now.</summary>
     public void Connections(int count) => _connections.Set(count);
 
-    /// <summary>Free space on the disk.</summary>
     internal void Disk(DiskRoom room)
     {
         _diskTotal.Set(room.Total);

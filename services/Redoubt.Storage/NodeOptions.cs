@@ -4,7 +4,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Storage;
 
-/// <summary>The settings of a storage node: its disk, ports, caches and pace. None of them says anything of a volume.</summary>
+/// <summary>The settings of a storage node: disk, ports, caches and rates. None of them depends on a volume.</summary>
 public record NodeOptions
 {
     public required string Name { get; init; }
@@ -28,7 +28,6 @@ public record NodeOptions
     /// <summary>Log that is kept after it is applied and stored, for peers that are behind (bytes, per segment).</summary>
     public long LogRetentionBytes { get; init; } = 1L << 30;
 
-    /// <summary>Bytes of one log file.</summary>
     public int LogFileBytes { get; init; } = 16 << 20;
 
     /// <summary>The smallest log file that can be configured. The longest frame fits it.</summary>
@@ -73,7 +72,7 @@ public record NodeOptions
     /// <summary>Rate of a bulk rebuild (bytes per second); 0: as fast as it goes.</summary>
     public long RebuildBytesPerSecond { get; init; } = 512L << 20;
 
-    /// <summary>Of the files into which a restore copies pages: as large as the store's files of images.</summary>
+    /// <summary>The size of the files into which a restore copies pages, equal to that of the store's image files.</summary>
     public long HydrationFileBytes { get; init; } = 64 << 20;
 
     /// <summary>Rate at which pages are copied from an archive (bytes per second); 0: as fast as it goes.</summary>
@@ -88,7 +87,7 @@ public record NodeOptions
     /// <summary>From one round of maintenance to the next while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>It has many tenants: unused ones park (docs/decisions/0280), and none may occupy all applying threads.</summary>
+    /// <summary>The node has many tenants: unused ones park (docs/decisions/0280), and none may occupy all applying threads.</summary>
     internal bool IsShared { get; init; }
 
     /// <summary>The longest pause of a parked tenant's scrub.</summary>
@@ -106,13 +105,13 @@ public record NodeOptions
     /// <summary>A closed branch that has a folder is scrubbed and garbage-collected so often.</summary>
     public TimeSpan BranchVisitEvery { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>Connections that have said who they are: raw streams and gRPC together.</summary>
+    /// <summary>The most authenticated connections, raw streams and gRPC together.</summary>
     public int MaxConnections { get; init; } = 4096;
 
-    /// <summary>Connections that have not said who they are, of either kind; a new one takes the place of the oldest.</summary>
+    /// <summary>The most connections that have not authenticated yet. A new one replaces the oldest.</summary>
     public int MaxUnauthenticated { get; init; } = 256;
 
-    /// <summary>A connection says who it is within this time.</summary>
+    /// <summary>A connection must authenticate within this time.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The port's clock for <see cref="HelloTimeout"/>. A jump of <see cref="Time"/> closes no connection.</summary>
@@ -138,8 +137,6 @@ public record NodeOptions
     /// <summary>The disk's reserve and the limits on open files are sized for so many root segments under load.</summary>
     internal int ActiveSegments { get; init; } = 1;
 
-    /// <summary>Adds the optional settings of a node.</summary>
-    /// <exception cref="ConfigurationException">A value is wrong.</exception>
     private protected static T WithSettings<T>(Settings s, T options)
         where T : NodeOptions
     {

@@ -8,38 +8,31 @@ internal sealed record VolumeOptions
 {
     private const long BranchLogRetentionBytes = 128 << 20;
 
-    /// <summary>A log file takes at most one part of so many of a size limit.</summary>
+    /// <summary>A log file takes at most the size limit divided by this.</summary>
     private const int LogFileParts = 64;
 
     public required NodeOptions Node { get; init; }
 
     public required TenantOptions Tenant { get; init; }
 
-    /// <summary>The volume's id.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>The volume's folder.</summary>
     public required string DataDir { get; init; }
 
-    /// <summary>A branch that has been upgraded has a newer one than its root.</summary>
+    /// <summary>An upgraded branch has a newer version than its root.</summary>
     public required PgVersion PgVersion { get; init; }
 
-    /// <inheritdoc cref="NodeOptions.LogFileBytes"/>
     public required int LogFileBytes { get; init; }
 
     /// <summary>Under load the log files grow up to so many bytes, and no spares are kept. 0: all have one size.</summary>
     public int LogFilesGrowTo { get; init; }
 
-    /// <inheritdoc cref="NodeOptions.LogRetentionBytes"/>
     public required long LogRetentionBytes { get; init; }
 
-    /// <inheritdoc cref="NodeOptions.QuarantineAfter"/>
     public required int QuarantineAfter { get; init; }
 
-    /// <inheritdoc cref="TenantOptions.RestoreFile"/>
     public string? RestoreFile { get; init; }
 
-    /// <summary>The node's name, for messages.</summary>
     public string Name => Node.Name;
 
     public TimeProvider Time => Node.Time;

@@ -14,13 +14,13 @@ namespace Redoubt.Storage.Archiving;
 internal sealed class ArchiveAuditor(
     SegmentContext context, SegmentLedger ledger, LogArchiver log, VolumeArchive archive, ArchiveOptions options)
 {
-    /// <summary>An audit that makes more requests comes that much less often.</summary>
+    /// <summary>An audit that needs more requests than this runs proportionally less often.</summary>
     private const double RequestsPerInterval = 100;
 
     /// <summary>While something is wrong, audits are this many turns apart, and make about one request a turn.</summary>
     private const int TurnsWhileUnhealthy = 10;
     private readonly LogCutter _cutter = new(context, ledger);
-    private long _audited;
+    private long _auditedAt;
     private long _requests;
     private bool _isHealthy;
     private bool _awaitsBase;
@@ -28,20 +28,19 @@ internal sealed class ArchiveAuditor(
     private bool _wasDamaged;
     private ulong _from;
 
-    /// <summary>The result of the last audit.</summary>
     public ArchiveHealth Health { get; private set; } = new(null, null);
 
-    /// <summary>Only a new base backup makes this group's newest log restorable from a whole one.</summary>
+    /// <summary>True when the group's newest WAL cannot be restored until a new base backup is taken.</summary>
     public bool NeedsBase { get; private set; }
 
-    /// <summary>Whether it is time for an audit.</summary>
-    /// <param name="isBaseUnderWay">A base backup is being written, whose end is awaited.</param>
+    /// <param name="isBaseUnderWay">A base backup is being written. An unhealthy archive is audited again when it ends.</param>
     public bool IsDue(bool isBaseUnderWay)
     {
-        var elapsed = context.Time.GetElapsedTime(_audited);
+        var elapsed = context.Time.GetElapsedTime(_auditedAt);
         _awaitsBase |= isBaseUnderWay && !_isHealthy;
-        return elapsed > options.AuditEvery * Math.Max(1, _requests / RequestsPerInterval)
-            || (!isBaseUnderWay && !_isHealthy && (_awaitsBase || elapsed > options.Every * Math.Max(TurnsWhileUnhealthy, _requests)));
+        bool isRegularDue = elapsed > options.AuditEvery * Math.Max(1, _requests / RequestsPerInterval);
+        bool mayRetry = !isBaseUnderWay && !_isHealthy;
+        return isRegularDue || (mayRetry && (_awaitsBase || elapsed > options.Every * Math.Max(TurnsWhileUnhealthy, _requests)));
     }
 
     /// <summary>Audits, and writes lost log again.</summary>
@@ -57,7 +56,8 @@ internal sealed class ArchiveAuditor(
         if (hadGaps)
         {
             // Also when nothing was written: a listing that meets a merge of pieces may show a gap where there is none.
-            (requests, audit) = (audit.Requests, new ArchiveAudit(archive));
+            requests = audit.Requests;
+            audit = new ArchiveAudit(archive);
         }
 
         var own = await audit.RunAsync(context.Group, archived.End, cancellation).ConfigureAwait(false);
@@ -89,10 +89,15 @@ internal sealed class ArchiveAuditor(
                 : $"{refilled + (isLoss ? 1 : 0)} object(s) were written again"));
         }
 
-        (_audited, _requests, _awaitsBase) = (context.Time.GetTimestamp(), requests + audit.Requests, false);
-        (_isHealthy, _wasDamaged) = (own.IsHealthy && volume.IsHealthy && !mayBeMixed, isDamaged);
-        (_hadBase, _from) = (_hadBase || own.Bases > 0, window?.From ?? _from);
-        (Health, NeedsBase) = (new ArchiveHealth(window, problem), !own.IsHealthy || mayBeMixed);
+        _auditedAt = context.Time.GetTimestamp();
+        _requests = requests + audit.Requests;
+        _awaitsBase = false;
+        _isHealthy = own.IsHealthy && volume.IsHealthy && !mayBeMixed;
+        _wasDamaged = isDamaged;
+        _hadBase |= own.Bases > 0;
+        _from = window?.From ?? _from;
+        Health = new ArchiveHealth(window, problem);
+        NeedsBase = !own.IsHealthy || mayBeMixed;
         var start = newest?.LogStart ?? new LogObject(context.Group, 0, 0, 0, 0);
         return (newest, parts, lost, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
     }
@@ -131,7 +136,8 @@ internal sealed class ArchiveAuditor(
             while (last.To < to && to <= ledger.Chain.Durable().GroupEnd && _cutter.Next(last, end) is var (piece, frames))
             {
                 log.Stored(await archive.PutLogAsync(piece, frames, cancellation).ConfigureAwait(false));
-                (last, pieces) = (piece, pieces + 1);
+                last = piece;
+                pieces++;
             }
         }
 

@@ -4,8 +4,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>What can be restored of a group, as its writer knows.</summary>
-/// <param name="Window">Null: nothing can.</param>
+/// <summary>The restore window of a group, as the copy that writes its archive knows it.</summary>
+/// <param name="Window">Null: nothing can be restored.</param>
 /// <param name="Problem">What endangers or limits a restore; null: nothing, or the first base backup is being written.</param>
 internal sealed record ArchiveHealth(RestoreWindow? Window, string? Problem)
 {
@@ -15,7 +15,6 @@ internal sealed record ArchiveHealth(RestoreWindow? Window, string? Problem)
     /// <summary>True when the newest archived commit can be restored, and nothing is wrong.</summary>
     public bool IsRestorable => this is { Window.IsOpen: true, Problem: null };
 
-    /// <summary>As the status says it.</summary>
     public WindowReport ToReport() => Window is not { } window ? new WindowReport { Problem = Problem } : new WindowReport
     {
         From = new Lsn(window.From).ToString(),

@@ -18,13 +18,10 @@ internal sealed class ArchiveNotes(
     private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive, term) { MayWrite = log.HasClaimAsync };
     private readonly Repeated _repeated = new();
 
-    /// <inheritdoc cref="LineageWriter.IsStored"/>
     public bool HasLineage => _lineage.IsStored;
 
     private bool IsWriter => log.State is { IsWriter: true, Problem: null };
 
-    /// <summary>Goes on until cancelled.</summary>
-    /// <param name="archiving">The log's archiver, which ends when it has archived the rest.</param>
     public async Task RunAsync(Task archiving, CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)
@@ -35,7 +32,8 @@ internal sealed class ArchiveNotes(
                 await TryAsync(_heartbeat.TurnAsync(log.State.Time, cancellation)).ConfigureAwait(false);
             }
 
-            var whileIdle = IsWriter && _heartbeat.DueIn is var dueIn && dueIn < WhileIdle ? dueIn : WhileIdle;
+            var dueIn = IsWriter ? _heartbeat.DueIn : WhileIdle;
+            var whileIdle = dueIn < WhileIdle ? dueIn : WhileIdle;
             await context.Budget.PauseAsync(Interval, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -2,7 +2,6 @@ using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
@@ -26,10 +25,10 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
     /// <summary>This copy's segments of all groups. One group's archive may end before two histories part, and another's after.</summary>
     public IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> Groups { get; set; } = [(context, ledger)];
 
-    /// <summary>Keeps a proof valid.</summary>
+    /// <summary>Writes and checks the claim that keeps a proof valid.</summary>
     public ClaimWriter Claim { get; } = new(context, ledger, archive);
 
-    /// <summary>After a proof that could not tell: of which group, and where its archived WAL ends.</summary>
+    /// <summary>After an inconclusive proof: the group whose WAL this copy waits for, and where its archived WAL ends.</summary>
     public (int Group, ulong End) Awaited { get; private set; }
 
     /// <summary>Proves the key alone, and stores the object <c>volume</c> if it is not there.</summary>
@@ -84,7 +83,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
     private static ArchiveException WrongKey(ArchiveException e) =>
         Mismatch($"the archive cannot be opened ({e.Message}); use the key that it was created with, or {Remedy}");
 
-    /// <returns>Null: this copy cannot tell now.</returns>
+    /// <returns>Null: this copy cannot decide yet.</returns>
     private async Task<HistoryProof?> ProveHistoryAsync(int group, Evidence evidence, CancellationToken cancellation)
     {
         var (ofGroup, log) = Groups.Single(other => other.Context.Group == group);
@@ -110,7 +109,12 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         bool waits = verdict == HistoryVerdict.NotYet || (verdict == HistoryVerdict.NoEvidence && log.Chain.LogStart > proof.NeedsFrom
             && (await peers.StatesAsync(group, cancellation).ConfigureAwait(false))
                 .Exists(other => other.State.Joined && other.State.LogStart <= proof.NeedsFrom));
-        return waits ? null : throw Mismatch($"{proof.Explain(verdict)}; {Remedy}");
+        if (waits)
+        {
+            return null;
+        }
+
+        throw Mismatch($"{proof.Explain(verdict)}; {Remedy}");
     }
 
     private async Task<bool> ReadMarkerAsync(Evidence evidence, CancellationToken cancellation) =>
@@ -164,7 +168,13 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         ulong theirs = 0;
         StoreRows.ForEach(
             rows, (key, value) => theirs = key[0] == StoreKeys.Control ? ControlState.Decode(value).SystemIdentifier : theirs);
-        if (theirs != 0 && SystemIdentifier() is var own && own != theirs)
+        if (theirs == 0)
+        {
+            return;
+        }
+
+        ulong own = SystemIdentifier();
+        if (own != theirs)
         {
             throw own == 0
                 ? new ArchiveException("this copy has not applied its system identifier yet")
@@ -172,7 +182,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         }
     }
 
-    /// <summary>What the objects that were read say about the key.</summary>
+    /// <summary>Records whether the objects that were read could be opened with this copy's key.</summary>
     private sealed class Evidence(VolumeArchive archive)
     {
         public bool HasSeen { get; private set; }

@@ -12,7 +12,7 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 internal sealed class ArchiveTrimmer(SegmentContext context, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
 {
-    /// <summary>Often enough that not much more is kept than has to be.</summary>
+    /// <summary>Retention runs this many times per retention period, so that little is kept longer than needed.</summary>
     private const int TrimsInRetention = 24;
     private readonly (DateTimeOffset Date, long Timestamp) _began = (context.Time.GetUtcNow(), context.Time.GetTimestamp());
     private long _trimmed;
@@ -20,7 +20,6 @@ internal sealed class ArchiveTrimmer(SegmentContext context, SnapshotMaker snaps
     public bool IsDue => options.Retention > TimeSpan.Zero
         && (_trimmed == 0 || context.Time.GetElapsedTime(_trimmed) > options.Retention / TrimsInRetention);
 
-    /// <returns>As <see cref="ArchiveRetention.TrimAsync"/>.</returns>
     /// <exception cref="SnapshotException">Too few copies answer to know all snapshots and branches.</exception>
     public async Task<(long Objects, Lsn From)> TrimAsync(LogArchiver log, CancellationToken cancellation)
     {

@@ -19,10 +19,10 @@ internal sealed class BaseObjects(VolumeArchive archive, int group, Action<Task>
     /// <summary>Objects of the newest base backup that are missing or damaged. Their contents are stored again.</summary>
     public HashSet<string> Lost { get; } = [];
 
-    /// <summary>By all attempts at this LSN.</summary>
+    /// <summary>Ids of the objects that any attempt at this LSN has uploaded.</summary>
     public HashSet<string> Uploaded { get; private set; } = [];
 
-    /// <summary>What this attempt has made, whether or not the store had it.</summary>
+    /// <summary>Ids of the objects that this attempt has produced, whether or not the store had them already.</summary>
     public HashSet<string> Made { get; private set; } = [];
 
     /// <summary>Bytes that this attempt has uploaded.</summary>
@@ -40,7 +40,9 @@ internal sealed class BaseObjects(VolumeArchive archive, int group, Action<Task>
         });
     }
 
-    /// <summary>Offers objects of the parent for equal contents. No other base backup's are safe (<see cref="BaseDrafts"/>).</summary>
+    /// <summary>
+    /// Offers the parent's objects for reuse. Those of other base backups are not safe to reuse (<see cref="BaseDrafts"/>).
+    /// </summary>
     public void Share(IEnumerable<string> ids)
     {
         foreach (string id in ids)
@@ -70,17 +72,16 @@ internal sealed class BaseObjects(VolumeArchive archive, int group, Action<Task>
         return loading.Result;
     }
 
-    /// <inheritdoc cref="PartUploads.Finish"/>
     public void Finish() => _uploads!.Finish();
 
-    /// <summary>The object cannot be read back.</summary>
+    /// <summary>Records that an object cannot be read back, so that it is uploaded again.</summary>
     public void Lose(string id)
     {
         Lost.Add(id);
         Uploaded.Remove(id);
     }
 
-    /// <summary>The base backup is published.</summary>
+    /// <summary>Resets the state after the base backup is published.</summary>
     public void End()
     {
         (Uploaded, Made, _shared) = ([], [], []);

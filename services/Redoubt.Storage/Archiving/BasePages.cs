@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Some relation pages at a pin, in key order; perhaps none.</summary>
+/// <summary>A batch of relation pages at a pin, in key order. It may be empty.</summary>
 /// <param name="Keys">n × 17 bytes.</param>
 /// <param name="Pages">n × 8192 bytes.</param>
 /// <param name="ChangedAt">

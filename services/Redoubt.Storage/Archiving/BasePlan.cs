@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Which packs and change sets of the previous base backup the next one takes over unread (docs/decisions/0183).</summary>
+/// <summary>Decides which packs and change sets of the previous base backup the next one reuses (docs/decisions/0183).</summary>
 /// <remarks>
 /// A pack answers for all keys from its first one to the next pack's, so a new page always falls into some pack's range. A pack and the
 /// change sets up to one of them give its pages as of that set's LSN. So the newest sets can be left out and merged into the next one,
@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Archiving;
 /// </remarks>
 internal sealed class BasePlan
 {
-    /// <summary>Change sets that stay beside a new one. Who reads a page looks into each of them.</summary>
+    /// <summary>The most change sets that are kept beside a new one. Reading a page searches each of them.</summary>
     private const int MostKept = 4;
 
     /// <summary>A base backup reads up to so many times the packs that it must, to merge more change sets.</summary>
@@ -31,8 +31,7 @@ internal sealed class BasePlan
     private ulong[] _changedAt = [];
 
     /// <param name="before">The previous base backup; null: there is none.</param>
-    /// <param name="marks">Of the WAL up to the next one; null: anything may have changed.</param>
-    /// <param name="objects">Loads sections, and knows what is lost.</param>
+    /// <param name="marks">The changes in the WAL up to the next base backup; null: anything may have changed.</param>
     public BasePlan(BaseManifest? before, ChangeMarks? marks, BaseObjects objects, CancellationToken cancellation)
     {
         (_marks, _lost) = (marks, objects.Lost);
@@ -64,16 +63,20 @@ internal sealed class BasePlan
         void Open(Func<int, PartSection, bool> opens) => Take([.. _parts.SelectMany((part, i) =>
             _closed.TryGetValue(part.Id, out var section) && opens(i, section) ? objects.Load(packs, section, cancellation) : [part])]);
 
-        ulong EndOf(int count) => count == sets.Count ? before.At : count == 0 ? 0 : sets[count - 1].At;
+        ulong EndOf(int count) => count switch
+        {
+            _ when count == sets.Count => before.At,
+            0 => 0,
+            _ => sets[count - 1].At,
+        };
     }
 
     /// <summary>The loaded packs that the archive still has, by their first keys.</summary>
     public Dictionary<string, PagePart> Stored { get; } = [];
 
-    /// <summary>Of the loaded packs, lost ones too.</summary>
+    /// <summary>Ids of the loaded packs, including lost ones.</summary>
     public IEnumerable<string> Ids => _parts.Select(part => part.Id);
 
-    /// <summary>The change sets that stay.</summary>
     public IReadOnlyList<PageChanges> Kept { get; } = [];
 
     /// <summary>A pack's changes up to this LSN are in <see cref="Kept"/>. Later ones go into the new change set.</summary>
@@ -131,7 +134,7 @@ internal sealed class BasePlan
 
     private void Take(PagePart[] parts)
     {
-        // The applier marks on meanwhile. What it adds is after the pin, and must not turn a closed section into a range to read.
+        // The applier keeps adding marks. They lie after the pin, and must not turn a closed section into a range to read.
         var known = _parts.Zip(_changedAt).Where(pair => _closed.ContainsKey(pair.First.Id)).ToDictionary();
         (_parts, _ranges) = RangesOf(parts) is { } ranges ? (parts, ranges) : ([], []);
         ulong[]? marked = _marks?.LastChanges(_ranges);

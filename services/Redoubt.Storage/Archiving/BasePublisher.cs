@@ -14,10 +14,10 @@ internal sealed class BasePublisher(
     private long _failedAt;
     private TimeSpan _pause;
 
-    /// <summary>A holder has contradicted the last attempt, so the next one takes no pack over.</summary>
+    /// <summary>True after a holder has contradicted the last attempt. The next attempt then reuses no pack.</summary>
     public bool MustReadAll { get; private set; }
 
-    /// <summary>A holder has contradicted an attempt that read every page; null: none has.</summary>
+    /// <summary>The error message after a holder has contradicted an attempt that read every page; otherwise null.</summary>
     public string? Dispute { get; private set; }
 
     /// <summary>False for a while after a base backup was disputed or left unconfirmed: the next one is compared whole.</summary>
@@ -87,6 +87,7 @@ internal sealed class BasePublisher(
     private void BackOff()
     {
         long ticks = Math.Max(options.Every.Ticks * TurnsToFirstRetry, Math.Min(2 * _pause.Ticks, options.AuditEvery.Ticks));
-        (_failedAt, _pause) = (context.Time.GetTimestamp(), TimeSpan.FromTicks(ticks));
+        _failedAt = context.Time.GetTimestamp();
+        _pause = TimeSpan.FromTicks(ticks);
     }
 }

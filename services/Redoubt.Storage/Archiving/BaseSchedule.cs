@@ -3,31 +3,29 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>Decides when the WAL since the last base backup is worth another one (docs/decisions/0094 and 0184).</summary>
-/// <param name="baseBytes"><see cref="ArchiveOptions.BaseBytes"/>.</param>
 /// <param name="readBytes">What a base backup would read now of what the last one has. It takes time in proportion to the volume.</param>
 internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
 {
-    /// <summary>WAL of this part of the stored data is worth a base backup at any cost.</summary>
+    /// <summary>A base backup is due at any cost once the WAL exceeds the stored data divided by this.</summary>
     private const int VolumeParts = 4;
 
-    /// <summary>Less WAL than this part of the volume is not worth a whole manifest and a listing of all packs.</summary>
+    /// <summary>WAL below the volume's size divided by this is not worth a new manifest and a listing of all packs.</summary>
     private const int LeastVolumeParts = 256;
 
     /// <summary>A base backup is cheap when the changed pages, and those that it reads, are at most so many times the WAL.</summary>
     private const int MostForLog = 4;
 
-    /// <summary>The end of a load is worth a base backup after this part of the usual WAL.</summary>
+    /// <summary>At the end of a bulk load, the usual WAL threshold is divided by this.</summary>
     private const int EndOfLoadParts = 8;
     private readonly Quiet _rest = new(1 << 20);
 
-    /// <summary>A load is over although its table is being vacuumed.</summary>
+    /// <summary>Tolerates more WAL, so that a bulk load counts as over while its table is still being vacuumed.</summary>
     private readonly Quiet _lull = new((ulong)baseBytes / 16);
     private long? _rowsBefore;
     private (ulong Newest, long Bytes) _read;
     private bool _isLoading;
 
-    /// <summary>It is asked once in every turn.</summary>
-    /// <param name="isOld">The retention asks for a base backup.</param>
+    /// <param name="isOld">Retention needs a newer base backup.</param>
     public bool IsDue(in Facts now, bool isOld)
     {
         _rest.Note(now.End);
@@ -54,7 +52,7 @@ internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
         return _read.Bytes < most;
     }
 
-    /// <summary>A base backup is complete, at whose beginning the applier had written so many rows.</summary>
+    /// <summary>Records a finished base backup, and the applier's row count when it began.</summary>
     public void Written(long rows) => (_rowsBefore, _isLoading) = (rows, _isLoading && !_lull.IsOn);
 
     /// <remarks>The count of rows begins anew with each page store.</remarks>
@@ -62,15 +60,15 @@ internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
         (now.Rows - (_rowsBefore <= now.Rows ? _rowsBefore.Value : 0)) * PageRedo.PageSize < now.LogBytes * MostForLog;
 
     /// <param name="Newest">LSN of the newest base backup.</param>
-    /// <param name="VolumeBytes">Of the relation pages in the newest base backup, all groups together.</param>
-    /// <param name="StoredBytes">Of the page stores, all groups together.</param>
-    /// <param name="Rows">That the applier has written.</param>
+    /// <param name="VolumeBytes">Size of the relation pages in the newest base backup, all groups together.</param>
+    /// <param name="StoredBytes">Size of the page stores, all groups together.</param>
+    /// <param name="Rows">Count of the rows that the applier has written.</param>
     internal readonly record struct Facts(ulong Newest, ulong End, long VolumeBytes, long StoredBytes, long Rows)
     {
         public long LogBytes => (long)(End - Math.Min(End, Newest));
     }
 
-    /// <summary>Tells when five turns have brought no more than some WAL.</summary>
+    /// <summary>Detects five turns in a row that together add at most the given bytes of WAL.</summary>
     private sealed class Quiet(ulong bytes)
     {
         private ulong _end;

@@ -5,7 +5,7 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>Keeps an <see cref="ArchiveClaim"/> of the present epoch in an archive that was proved to be this copy's own.</summary>
-/// <remarks>The log's archiver changes it; any thread may ask.</remarks>
+/// <remarks>Only the WAL archiver changes it; any thread may read it.</remarks>
 internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, VolumeArchive archive)
 {
     /// <summary>A copy that has not heard of the newest claim proves the WAL before it by an older one.</summary>
@@ -14,12 +14,10 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
     private HistoryToken? _unstored;
     private ulong _reach;
 
-    /// <summary>Null before the first proof.</summary>
     public ArchiveClaim? Own => _own;
 
     /// <summary>Claims the archive after a proof, unless another copy has done so for this epoch.</summary>
-    /// <param name="epoch">Of the newest truncation before the proof.</param>
-    /// <param name="own">The proof of this group.</param>
+    /// <param name="epoch">The epoch of the newest truncation before the proof.</param>
     /// <param name="reach">The highest volume LSN in the archive, of all groups.</param>
     /// <returns>False: another writer has come between, and the proof is made again.</returns>
     public async Task<bool> TryBeginAsync(ulong epoch, HistoryProof own, ulong reach, CancellationToken cancellation)
@@ -29,7 +27,7 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
         return await TryClaimAsync(own.Claims, epoch, from, own.End, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Claims a newer epoch, if there is one. It comes after the durable position is read, and before that is archived.</summary>
+    /// <summary>Claims a newer epoch, if there is one. Call it between reading the durable position and archiving up to it.</summary>
     /// <returns>False: the proof holds no longer, because the claim is lost, or a recovery has cut off WAL that the archive has.</returns>
     public async Task<bool> TryKeepAsync(LogObject last, bool isUploadDue, CancellationToken cancellation)
     {

@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, StoredTerm term)
 {
-    /// <summary>The interval is this part of the time since the last transaction.</summary>
+    /// <summary>The interval is the time since the last transaction divided by this.</summary>
     private const int IntervalDivisor = 3;
     private static readonly TimeSpan ApplyPoll = TimeSpan.FromMilliseconds(10);
     private long _newestTransaction = -1;
@@ -25,7 +25,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     /// <summary>Comes before each write. False: the archive is not the one that was proved.</summary>
     public Func<CancellationToken, Task<bool>> MayWrite { get; init; } = static _ => Task.FromResult(true);
 
-    /// <summary>Time until the next one is due; zero or less: it is, or it waits for WAL.</summary>
+    /// <summary>Time until the next heartbeat. Zero or less: it is due, or waits for WAL.</summary>
     public TimeSpan DueIn => _due - context.Time.GetUtcNow();
 
     /// <param name="newestTransaction">When the newest archived transaction ended (<c>TimestampTz</c>).</param>
@@ -51,7 +51,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
         }
     }
 
-    /// <summary>The process stops, and has archived the rest. If too many others have stopped, the last heartbeat stays.</summary>
+    /// <summary>Writes a last heartbeat at shutdown, after the remaining WAL is archived, unless too many copies have stopped.</summary>
     public async Task FinishAsync(CancellationToken cancellation)
     {
         var now = context.Time.GetUtcNow();

@@ -17,15 +17,15 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive)
 {
-    /// <summary>Of an archive without claims. Its last object alone may have only records that two histories write alike.</summary>
+    /// <summary>Objects to compare in an archive without claims. The last one alone may be equal in two histories.</summary>
     private const int PiecesWithoutClaim = 16;
     private const ulong TailBytes = 4 << 20;
 
-    /// <summary>The time at which an archive begins is the storage's, and that of a commit the compute's.</summary>
+    /// <summary>Allowance for two clocks: storage dates the start of an archive, and the compute dates commits.</summary>
     private const long ClockSkewMicroseconds = 5_000_000;
     private readonly LogCutter _cutter = new(context, ledger);
 
-    /// <summary>The highest volume LSN of which the group's archive says anything; 0: it is empty.</summary>
+    /// <summary>The highest volume LSN that the group's archive covers; 0: it is empty.</summary>
     public ulong Reach { get; private set; }
 
     /// <summary>Where the group's archived WAL or its newest base backup ends.</summary>
@@ -34,7 +34,6 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     /// <summary>A copy whose log begins at or below this position has the evidence that is missing here.</summary>
     public ulong NeedsFrom { get; private set; }
 
-    /// <summary>As they were listed.</summary>
     public List<ArchiveClaim> Claims { get; private set; } = [];
 
     /// <summary>Why some object could not be compared; null: all could.</summary>
@@ -43,7 +42,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     public static bool Knows(SegmentLedger ledger, ArchiveClaim claim) =>
         ledger.Archive.Tokens.Contains(new HistoryToken(claim.Epoch, claim.Token));
 
-    /// <summary>Why a verdict refuses the archive, for people.</summary>
+    /// <summary>The error message for a verdict that refuses the archive.</summary>
     public string Explain(HistoryVerdict verdict) => verdict == HistoryVerdict.Differs
         ? $"the archived WAL up to {new Lsn(Reach)} differs from this volume's: the volume's disks were rolled back, or another "
             + "cluster has the same volume id"
@@ -125,7 +124,8 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
 
         // Releases up to 0.3.0 write without a claim.
         ulong epoch = LogFrames.Split(last ?? default).Select(frame => LogFrame.Checked(frame.Span).Epoch).DefaultIfEmpty().Max();
-        bool isVouched = vouched >= Reach && Claims.Exists(claim => claim.Epoch >= epoch), isEndEqual = false;
+        bool isVouched = vouched >= Reach && Claims.Exists(claim => claim.Epoch >= epoch);
+        bool isEndEqual = false;
         if (last is not null && ledger.Epochs.Truncations.Limit(epoch) is var limit && limit < pieces[^1].To)
         {
             // The archive has more of that epoch than the volume: the disks were copied while it ran.
@@ -142,7 +142,8 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
                 continue;
             }
 
-            if (Compare(frames, from, to) is not HistoryVerdict.Same and var verdict)
+            var verdict = Compare(frames, from, to);
+            if (verdict != HistoryVerdict.Same)
             {
                 return verdict;
             }
@@ -190,7 +191,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         return Entries(frames, from, durable).SequenceEqual(Entries(own, from, durable)) ? HistoryVerdict.NotYet : HistoryVerdict.Differs;
     }
 
-    /// <summary>Of an archive for whose end no claim vouches, and in which no difference was found.</summary>
+    /// <summary>Judges an archive in which no difference was found, but whose end no claim vouches for.</summary>
     private HistoryVerdict JudgeEnd(LogObject end, bool isEndEqual, IReadOnlyList<SegmentLedger> volume)
     {
         if (ledger.Scl < end.To || volume.Max(group => Math.Max(group.Scl, group.Chain.Durable().At)) < end.At)
@@ -200,7 +201,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
 
         if (ledger.Chain.LogStart > NeedsFrom)
         {
-            // This process has seen it archived, so no disk was put back since.
+            // This process has seen that WAL archived, so no disk was rolled back since.
             return ledger.Archive.Archived == end.To && end.To > 0 ? HistoryVerdict.Same : HistoryVerdict.NoEvidence;
         }
 
@@ -216,7 +217,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
 
     /// <summary>
     /// For an end without readable WAL, as retention leaves it of an idle volume: an entry ends exactly there, and no transaction before
-    /// it is newer than the archive's newest. Disks that were put back have written theirs later.
+    /// it is newer than the archive's newest. Disks that were rolled back have written theirs later.
     /// </summary>
     private bool HasEnd(LogObject end)
     {

@@ -4,7 +4,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Where a base backup gets all its relation pages.</summary>
+/// <summary>The source of a base backup's relation pages.</summary>
 internal interface IBasePages
 {
     /// <summary>The pages that a pin has in a key range, in key order. It throws rather than leave one out.</summary>

@@ -6,7 +6,7 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Sees to it that a volume's archive has its <see cref="VolumeRecord"/>.</summary>
+/// <summary>Writes the <see cref="VolumeRecord"/> to a volume's archive if it is missing there.</summary>
 internal sealed class LineageWriter(
     SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveIdentity identity)
 {
@@ -15,7 +15,7 @@ internal sealed class LineageWriter(
     /// <summary>When a forked volume began. The volume that it replaces may go on writing heartbeats after that.</summary>
     private readonly DateTimeOffset _opened = context.Time.GetUtcNow();
 
-    /// <summary>Whether the volume may have commits from before <see cref="_opened"/>; null: the other copies must tell.</summary>
+    /// <summary>Whether the volume may have commits from before <see cref="_opened"/>; null: ask the other copies.</summary>
     private bool? _isLate = ledger.Epoch > 0 ? true : null;
     private DateTimeOffset _due;
     private bool _hasTriedEarly;
@@ -66,7 +66,8 @@ internal sealed class LineageWriter(
             return;
         }
 
-        (_due, IsStored) = (now + CheckInterval, true);
+        _due = now + CheckInterval;
+        IsStored = true;
     }
 
     /// <summary>A writer has its epoch on a write quorum before it commits, so every read quorum knows of it.</summary>

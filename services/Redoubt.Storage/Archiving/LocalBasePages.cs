@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Redoubt.Protocol;
-using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Pages.Bases;
@@ -24,7 +23,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         ReadAsync(pin, range, partitions, only: null, waitsForBase: true, cancellation);
 
     /// <summary>The pages of some partitions that also meet a condition.</summary>
-    /// <remarks>A root's base backup follows the copying of a remote base, which saves a second download. Others read through.</remarks>
+    /// <remarks>A root's base backup waits for a remote base to be copied, to save a download. Other reads fetch pages.</remarks>
     /// <exception cref="SegmentNotReadyException">The store lacks a partition, is behind the pin, or its source is away.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
         string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, bool waitsForBase,

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>What this copy has at a pin, for the confirmation of a base backup.</summary>
+/// <summary>Computes digests of this copy's data at a pin, to confirm a base backup.</summary>
 internal sealed class LocalHolder(BaseSource source) : IHolder
 {
     private const int MostPages = 65_536;
@@ -17,7 +17,7 @@ internal sealed class LocalHolder(BaseSource source) : IHolder
 
     public async Task<PinDescription> DescribeAsync(DescribePinRequest request, CancellationToken cancellation)
     {
-        // The rows wait for the applier, and so for its marks.
+        // Read the rows first: that waits for the applier, so the change marks are complete afterwards.
         var (reply, end) = (new PinDescription(), 0UL);
         var rows = new GetBaseRequest { Pin = request.Pin, OwnOnly = true, Rows = BaseRows.WithoutFreeSpace };
         await foreach (var chunk in source.Rows.BaseAsync(rows, cancellation).ConfigureAwait(false))
@@ -40,10 +40,15 @@ internal sealed class LocalHolder(BaseSource source) : IHolder
 
     public async Task<PageDigests> DigestAsync(DigestPagesRequest request, CancellationToken cancellation)
     {
-        var range = request.Range.Length == KeyRange.EncodedLength
-            ? KeyRange.Read(request.Range.Span)
-            : throw new RpcException(new Status(StatusCode.InvalidArgument, $"a key range has {KeyRange.EncodedLength} bytes"));
-        var (reply, keys, partitions) = (new PageDigests(), new List<byte>(), Partitions.AllBut(request.SkippedPartitions));
+        if (request.Range.Length != KeyRange.EncodedLength)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, $"a key range has {KeyRange.EncodedLength} bytes"));
+        }
+
+        var range = KeyRange.Read(request.Range.Span);
+        var partitions = Partitions.AllBut(request.SkippedPartitions);
+        var reply = new PageDigests();
+        List<byte> keys = [];
         await foreach (var chunk in source.Pages.ReadOwnAsync(request.Pin, range, partitions, cancellation).ConfigureAwait(false))
         {
             keys.AddRange(chunk.Keys.Span);

@@ -5,15 +5,14 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>
-/// Looks after the log that a restore would have to apply, in the copy that writes a group's archive: merges its small objects, and
+/// Maintains the log that a restore would have to apply, in the copy that writes a group's archive: merges its small objects, and
 /// estimates how long the restore takes. It makes no request while nothing is archived, and its failures never hold up archiving.
 /// </summary>
-/// <param name="state">How far the archive is.</param>
 internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> state, VolumeArchive archive, ArchiveOptions options)
 {
     private const int TurnsAfterFailure = 30;
 
-    /// <summary>Credentials without the right to delete are no rarity.</summary>
+    /// <summary>A long pause, because credentials often lack the right to delete.</summary>
     private const int TurnsAfterFailedDeletion = 600;
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(1);
     private volatile Measurement? _measured;
@@ -48,7 +47,6 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
         }
     }
 
-    /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
@@ -120,7 +118,8 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
         }
 
         var estimate = await RestoreEstimate.MeasureAsync(archive, _base, context.Time, cancellation).ConfigureAwait(false);
-        (_measured, _isOutdated) = (new Measurement(at, _stored, estimate), false);
+        _measured = new Measurement(at, _stored, estimate);
+        _isOutdated = false;
     }
 
     private async Task MergeAsync(LogMerger merger, CancellationToken cancellation)

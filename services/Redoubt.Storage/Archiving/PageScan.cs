@@ -5,12 +5,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Reads some relation pages of a store forwards, past the block cache, each with the LSN of its version.</summary>
+/// <summary>Scans a batch of relation pages in key order, bypassing the block cache. Each comes with the LSN of its version.</summary>
 internal sealed class PageScan
 {
     private const int MostPages = 128;
 
-    /// <summary>Keys that are looked at before the store is let go again: pages that are newer than the pin may be many.</summary>
+    /// <summary>Limits how long the store is held, as many keys may belong to pages that are newer than the pin.</summary>
     private const int MostLooked = 4096;
     private readonly List<PageKey> _keys = [];
     private readonly ulong _at;
@@ -44,12 +44,14 @@ internal sealed class PageScan
     /// <summary>What is left of the range; null: nothing.</summary>
     public KeyRange? Rest { get; }
 
-    /// <summary>Makes the listed pages.</summary>
+    /// <summary>Reconstructs the listed pages.</summary>
     /// <returns>Those whose rows are damaged, for <see cref="RepairAsync"/>.</returns>
     public List<int> Read(PageStore store, PgVersion version)
     {
         (_pages, _versions) = (GC.AllocateUninitializedArray<byte>(_keys.Count * PageRedo.PageSize), new ulong[_keys.Count]);
-        var (reader, damaged, isAtNext) = (new PageReader(version), new List<int>(), false);
+        var reader = new PageReader(version);
+        var damaged = new List<int>();
+        bool isAtNext = false;
         using var view = new PageView(store, scan: true, fetched: _fetched);
         for (int i = 0; i < _keys.Count; i++)
         {
@@ -68,7 +70,7 @@ internal sealed class PageScan
         return damaged;
     }
 
-    /// <summary>Takes a damaged page from a reader that repairs it, and says whether it exists.</summary>
+    /// <summary>Reads a damaged page again through a function that repairs it and returns whether the page exists.</summary>
     public async Task RepairAsync(int index, Func<PageKey, Memory<byte>, Task<bool>> read) =>
         _versions[index] = await read(_keys[index], Page(index)).ConfigureAwait(false) ? ulong.MaxValue : 0;
 

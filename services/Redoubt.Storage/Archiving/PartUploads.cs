@@ -2,7 +2,7 @@ using Redoubt.Archive.Stores;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>The uploads of a base that are in flight: its next pages are read and packed while the store takes the last ones.</summary>
+/// <summary>Tracks a base backup's uploads in flight, so that the next pages are read and packed meanwhile.</summary>
 /// <param name="wait">Blocks until a task is done, and throws its error.</param>
 /// <param name="stored">Gets the id and the stored bytes of each object, once the store has it.</param>
 internal sealed class PartUploads(Action<Task> wait, Action<string, long> stored)
@@ -12,7 +12,7 @@ internal sealed class PartUploads(Action<Task> wait, Action<string, long> stored
     private readonly Queue<(string Id, int Bytes, Task<long> Upload)> _started = [];
     private long _bytes;
 
-    /// <summary>Takes an upload that has been started, and waits until there is room for another.</summary>
+    /// <summary>Adds a started upload, and waits until the limits allow another.</summary>
     public void Add(string id, int bytes, Task<long> upload)
     {
         _started.Enqueue((id, bytes, upload));

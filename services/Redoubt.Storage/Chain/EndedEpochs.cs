@@ -1,7 +1,7 @@
 namespace Redoubt.Storage.Chain;
 
 /// <summary>
-/// Where the last few writers said that their WAL ends. A truncation at or above the end of the epoch before it voids nothing on any
+/// Remembers where the WAL of the last few writers ends. A truncation at or above the end of the previous epoch voids nothing on any
 /// disk, so the history means the same without it (docs/decisions/0140). Kept in memory only. Not thread-safe.
 /// </summary>
 public sealed class EndedEpochs

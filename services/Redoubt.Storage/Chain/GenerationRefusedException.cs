@@ -1,4 +1,4 @@
 namespace Redoubt.Storage.Chain;
 
-/// <summary>The caller counts under another configuration than this copy has, or takes it for another disk.</summary>
+/// <summary>The caller has another configuration than this copy, or mistakes this copy for another disk.</summary>
 internal sealed class GenerationRefusedException(string message) : Exception(message);

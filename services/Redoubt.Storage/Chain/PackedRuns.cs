@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Chain;
 
-/// <summary>Runs without loss, each as its differences from the one before: about 8 bytes, not 56. In memory only. Immutable.</summary>
+/// <summary>Compresses log runs in memory by delta encoding, from 56 bytes to about 8 each. Immutable.</summary>
 internal sealed class PackedRuns
 {
     private const int Fields = 8;
@@ -22,13 +22,14 @@ internal sealed class PackedRuns
             before = run;
         }
 
-        (_bytes, _count, LastTo) = (bytes[..at].ToArray(), runs.Length, before.To);
+        _bytes = bytes[..at].ToArray();
+        _count = runs.Length;
+        LastTo = before.To;
     }
 
-    /// <summary>End of the last run.</summary>
     public ulong LastTo { get; }
 
-    /// <summary>Of all runs; null: they differ.</summary>
+    /// <summary>The epoch that all runs share; null: they differ.</summary>
     public ulong? Epoch { get; }
 
     public LogRun[] Unpack()

@@ -3,8 +3,8 @@ using System.Collections;
 namespace Redoubt.Storage.Chain;
 
 /// <summary>
-/// The runs of a chain, in chunks, of which the older ones are packed. A history window has millions, and acknowledgements wait while the
-/// list is used: neither growing nor removing from the front may copy them, and a search unpacks few. Not thread-safe.
+/// Stores the runs of a chain in chunks, and packs the older chunks. A history window has millions of runs, and acknowledgements wait
+/// for this list, so growing and trimming never copy it, and a search unpacks few chunks. Not thread-safe.
 /// </summary>
 /// <param name="plainChunks">So many of the newest chunks, at least one, are not packed.</param>
 internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
@@ -122,7 +122,8 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
 
             for (int i = StartOf(chunk), end = isPacked ? StartOf(chunk + 1) : Count; i < end; i++)
             {
-                if (this[i] is var run && run.To > history.Limit(run.Epoch))
+                var run = this[i];
+                if (run.To > history.Limit(run.Epoch))
                 {
                     return i;
                 }
@@ -176,7 +177,13 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
         }
 
         var packed = _packed[chunk];
-        return (_lastRead is { } last && last.Of == packed ? last : _lastRead = new Unpacked(packed, packed.Unpack())).Runs;
+        var last = _lastRead;
+        if (last is null || last.Of != packed)
+        {
+            _lastRead = last = new Unpacked(packed, packed.Unpack());
+        }
+
+        return last.Runs;
     }
 
     private sealed record Unpacked(PackedRuns Of, LogRun[] Runs);

@@ -146,10 +146,13 @@ internal sealed class BaseComparison(WrittenBase written, ReadBack store, List<(
         var encoded = UnsafeByteOperations.UnsafeWrap(PageKeys.Encode(range.First, range.End));
         var request = new DigestPagesRequest { Pin = written.Pin, Range = encoded, SkippedPartitions = partitions.Absent };
         var reply = await holder.DigestAsync(request, cancellation).ConfigureAwait(false);
-        return reply.HasMore
-            ? throw new HolderException(holder, $"has more pages from {range.First} on", differs: true)
-            : Enumerable.Range(0, reply.Crc32C.Count).ToDictionary(
-                i => PageKey.Read(reply.Keys.Span[(i * PageKey.EncodedLength)..]), i => new Page(reply.Crc32C[i], reply.ChangedAt[i]));
+        if (reply.HasMore)
+        {
+            throw new HolderException(holder, $"has more pages from {range.First} on", differs: true);
+        }
+
+        return Enumerable.Range(0, reply.Crc32C.Count).ToDictionary(
+            i => PageKey.Read(reply.Keys.Span[(i * PageKey.EncodedLength)..]), i => new Page(reply.Crc32C[i], reply.ChangedAt[i]));
     }
 
     private readonly record struct Page(uint Crc, ulong ChangedAt);

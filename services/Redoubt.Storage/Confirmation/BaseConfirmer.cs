@@ -45,7 +45,7 @@ internal sealed class BaseConfirmer(SegmentContext context, SegmentLedger ledger
         return difference is null ? problem : throw difference;
     }
 
-    /// <summary>One holder of each partition. Two of those that the writer lacks, because one of them may have sent the pages.</summary>
+    /// <summary>Chooses one holder of each partition, and two where the writer lacks it, as one of them may have sent the pages.</summary>
     /// <returns>Null: there are too few.</returns>
     internal static List<(IHolder, Partitions)>? Choose(List<(IHolder Holder, Partitions Held)> candidates, Partitions own)
     {

@@ -5,7 +5,7 @@ using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Confirmation;
 
-/// <summary>Another copy. A call that fails is a <see cref="HolderException"/>.</summary>
+/// <summary>Asks another copy for its digests. A failed call throws <see cref="HolderException"/>.</summary>
 internal sealed class PeerHolder(Peer peer, SegmentId segment, TimeProvider time) : IHolder
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);

@@ -40,7 +40,6 @@ internal sealed class ReadBack(VolumeArchive archive, int group)
         }
     }
 
-    /// <summary>The CRC-32C of each page of a pack.</summary>
     public async Task<Dictionary<PageKey, uint>> PackAsync(string id, CancellationToken cancellation)
     {
         var pack = PagePack.Parse(await ObjectAsync(id, cancellation).ConfigureAwait(false));
@@ -55,7 +54,7 @@ internal sealed class ReadBack(VolumeArchive archive, int group)
         return pages;
     }
 
-    /// <summary>The same, shared with other callers, who must not change it.</summary>
+    /// <summary>As <see cref="PackAsync"/>, but cached. Callers must not change the result.</summary>
     public Task<Dictionary<PageKey, uint>> SharedPackAsync(string id, CancellationToken cancellation)
     {
         lock (_gate)

@@ -4,15 +4,15 @@ using Redoubt.Processes;
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
-/// A file without contents that holds disk space for the work that frees space: segment files, log files, and the page store's flushes and
-/// merges. It shrinks only when that work is about to write, so that a program that fills the file system gets ENOSPC first
+/// An empty file that reserves disk space for the work that frees space: segment files, log files, and the page store's flushes and
+/// merges. It shrinks only when that work is about to write, so another program that fills the file system gets ENOSPC first
 /// (decision 0116). A ballast that cannot be allocated stays empty; no method throws. Thread-safe.
 /// </summary>
 internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
 {
     public const string FileName = "ballast";
 
-    /// <summary>Bytes that only small files get, so that an epoch is granted and a snapshot deleted whatever a merge has taken.</summary>
+    /// <summary>Bytes reserved for small files, so that an epoch can be granted and a snapshot deleted even after a large merge.</summary>
     private const long ForSmallFiles = 4 << 20;
 
     /// <summary>Bytes that stay free beside a new file: for folder entries, log indexes and RocksDB's manifest.</summary>

@@ -1,8 +1,8 @@
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
-/// The space of one branch: the worse of what its size limit leaves and what the root can spare. Branches are tight before the root's disk
-/// is low, full when it is low, and write nothing at all well before it is tight. Thread-safe; it may be asked under a ledger's lock.
+/// Computes the free space of one branch from its size limit and from what the root can spare. Branches become tight before the root's
+/// disk is low, full when it is low, and stop writing well before it is tight. Thread-safe; it may be called under a ledger's lock.
 /// </summary>
 /// <param name="root">The file system or the quota, as the root sees it.</param>
 internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskSpace(options, static () => null)
@@ -26,7 +26,6 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     private long _countedAt = long.MinValue / 2;
     private volatile bool _isNear = true;
 
-    /// <summary>The branch's size limit in bytes.</summary>
     public long Limit
     {
         get => Volatile.Read(ref _limit);
@@ -44,7 +43,6 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     /// <summary>Bytes of its log files and temporary files.</summary>
     public Func<long> OtherBytes { get; set; } = static () => 0;
 
-    /// <summary>Bytes that count against the limit.</summary>
     public long Used => StoreBytes + OtherBytes();
 
     /// <summary>False when what is left of the disk is the root's alone.</summary>
@@ -63,7 +61,6 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
         }
     }
 
-    /// <inheritdoc/>
     public override DiskRoom Room
     {
         get
@@ -80,11 +77,12 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
         }
     }
 
-    /// <inheritdoc/>
-    internal override string? StoreRefusal => !HasSpaceForPages
-        ? NoSpace
-        : IsFarOverLimit ? $"No space left within the branch's limit of {Limit >> 20} MiB: raise the limit, or reset the branch"
-        : null;
+    internal override string? StoreRefusal => HasSpaceForPages switch
+    {
+        false => NoSpace,
+        true when IsFarOverLimit => $"No space left within the branch's limit of {Limit >> 20} MiB: raise the limit, or reset the branch",
+        true => null,
+    };
 
     /// <summary>Copying can wait, so it stops first, and leaves the branch and its root the space to go on.</summary>
     internal override string? CopyRefusal => StoreRefusal ?? (IsDiskLow() ? NoSpace : null);
@@ -94,7 +92,7 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     /// <summary>Where acknowledgements stop.</summary>
     private long Ceiling => Limit + Math.Max(Limit / 4, SmallestMargin);
 
-    /// <summary>Keeps a pool's quota told of this branch, which a file system does by itself. It comes before any other use.</summary>
+    /// <summary>Charges this branch to a pool's quota; a file system needs no such help. Call it before any other member.</summary>
     /// <param name="pageBytes">Adds up the files of its page stores, also of those that are being seeded, copied or rebuilt.</param>
     /// <param name="charge">Gets all that the branch takes. It must not block.</param>
     public void CountAgainstQuota(Func<long?> pageBytes, Action<long> charge)
@@ -116,16 +114,23 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     /// A peer's WAL is within that peer's limit, and a copy that refused it would never catch up. A writer gets an allowance in each
     /// epoch, so something must also bound a writer that keeps opening epochs.
     /// </summary>
-    internal override bool? AdmitsWhenFull(bool isFromWriter) =>
-        !HasSpace ? false : !isFromWriter ? true : IsFarOverLimit ? false : null;
+    internal override bool? AdmitsWhenFull(bool isFromWriter) => HasSpace switch
+    {
+        false => false,
+        true when !isFromWriter => true,
+        true => IsFarOverLimit ? false : null,
+    };
 
     /// <summary>The highest state whose bound a value has passed. A state is left a little later than it is entered.</summary>
     private static DiskState Judge(DiskState was, long value, long low, long tight, long full)
     {
-        return Passed(DiskState.Full, full) ? DiskState.Full
-            : Passed(DiskState.Tight, tight) ? DiskState.Tight
-            : Passed(DiskState.Low, low) ? DiskState.Low
-            : DiskState.Ample;
+        return value switch
+        {
+            _ when Passed(DiskState.Full, full) => DiskState.Full,
+            _ when Passed(DiskState.Tight, tight) => DiskState.Tight,
+            _ when Passed(DiskState.Low, low) => DiskState.Low,
+            _ => DiskState.Ample,
+        };
 
         bool Passed(DiskState state, long bound) => value > (was >= state ? bound - (Math.Abs(bound) / 16) : bound);
     }

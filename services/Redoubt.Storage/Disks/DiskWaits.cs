@@ -4,10 +4,10 @@ using Redoubt.Processes;
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
-/// How long a storage process's recent page requests have waited for its disk. Computes divide their reads among the copies by it.
+/// Measures how long recent page requests have waited for the disk. Computes use it to divide their reads among the copies.
 /// Thread-safe: a race loses at most a sample.
 /// </summary>
-/// <param name="readAhead">Is told of each request that has read from the disk.</param>
+/// <param name="readAhead">Is notified of each request that has read from the disk.</param>
 internal sealed class DiskWaits(ReadAhead? readAhead = null)
 {
     /// <summary>A throttled disk answers most reads at once and a few after 100 ms, so the mean needs many samples.</summary>

@@ -2,7 +2,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Storage.Disks;
 
-/// <summary>Tells a file or folder from another of the same name. An open file still takes writes after it has lost its name.</summary>
+/// <summary>Identifies a file or folder by inode and birth time, because an open file still takes writes after it is unlinked.</summary>
 internal readonly record struct FileIdentity(ulong Inode, long Born)
 {
     /// <summary>Null when the file system cannot tell; the default when nothing has the name.</summary>

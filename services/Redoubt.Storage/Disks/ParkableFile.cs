@@ -1,7 +1,6 @@
 namespace Redoubt.Storage.Disks;
 
 /// <summary>A file whose descriptor can be closed between two calls. The next call opens it again. Thread-safe.</summary>
-/// <param name="file">Open.</param>
 /// <param name="reopen">Opens it under its present name.</param>
 internal sealed class ParkableFile(IDiskFile file, Func<IDiskFile> reopen) : IDiskFile
 {

@@ -36,7 +36,6 @@ internal sealed class ReadAhead(string folder)
 
     public bool IsOff => _isOff;
 
-    /// <summary>A page request has read from the disk.</summary>
     public void NoteDiskRead()
     {
         int needed = Math.Max(LeastScattered, _descriptors / DescriptorsPerRequest) * (_isOff ? RepeatAfter : 1);
@@ -46,7 +45,7 @@ internal sealed class ReadAhead(string folder)
         }
     }
 
-    /// <summary>Pages are being read in key order. A scan says so for each page, so that other reads do not turn it off halfway.</summary>
+    /// <summary>Notes a read in key order. A scan calls it for each page, so that other reads do not turn read-ahead off halfway.</summary>
     public void NoteScan() => KeepOn(requests: 0);
 
     /// <summary>A compaction is moving images. That is known only once a second.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Storage.Disks;
 
-/// <summary>The smallest direct write that a device takes without reading first.</summary>
+/// <summary>Finds a device's sector size: the smallest direct write that it takes without reading first.</summary>
 internal static class Sectors
 {
     public const int Small = 512, Large = 4096;

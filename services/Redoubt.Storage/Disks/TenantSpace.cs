@@ -1,8 +1,8 @@
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
-/// The space of a tenant in a pool. Its quota acts as a disk of that size does, with the same reserve and shares, unless the node's disk
-/// is fuller. Thread-safe; it may be asked under a ledger's lock.
+/// Computes the free space of a tenant in a pool. Its quota acts like a disk of that size, with the same reserve and shares, unless the
+/// node's disk is fuller. Thread-safe; it may be called under a ledger's lock.
 /// </summary>
 /// <param name="quota">Bytes; 0: none.</param>
 internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<long> quota) : DiskSpace(options, static () => null)
@@ -16,10 +16,8 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
     /// <summary>Bytes of the lasting branches, open or closed.</summary>
     public Func<long> BranchBytes { get; set; } = static () => 0;
 
-    /// <summary>Bytes that count against the quota.</summary>
     public long Used => StoreBytes + OtherBytes() + BranchBytes();
 
-    /// <inheritdoc/>
     public override DiskRoom Room
     {
         get
@@ -33,7 +31,6 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
         }
     }
 
-    /// <inheritdoc/>
     internal override string? StoreRefusal =>
         IsFarOverQuota ? $"No space left within the quota of {quota() >> 20} MiB: raise the storage size" : null;
 

@@ -5,8 +5,8 @@ using Redoubt.Storage.Chain;
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
-/// The lists of pages from which new computes warm their caches: the primary's, and one that the replicas share. They are advice, so they
-/// are not synced, and their reader checks them. Thread-safe.
+/// Stores the lists of pages from which new computes warm their caches: one for the primary, and one for all replicas. The lists are
+/// only hints, so they are not synced, and their reader checks them. Thread-safe.
 /// </summary>
 internal sealed class WorkingSetFiles(string folder)
 {
@@ -17,7 +17,6 @@ internal sealed class WorkingSetFiles(string folder)
 
     private readonly Lock _gate = new();
 
-    /// <summary>Replaces a list.</summary>
     /// <param name="currentEpoch">Asked under the lock, so that a fenced primary's list never lands on its successor's.</param>
     /// <returns>False when the disk does not take it; the old list stays.</returns>
     /// <exception cref="ArgumentException">There is no list, or it is too long.</exception>

@@ -1,7 +1,6 @@
 namespace Redoubt.Storage.History;
 
-/// <summary>The summaries from a base backup on, without a gap, for one query.</summary>
-/// <param name="wal">The WAL from there on.</param>
+/// <summary>The unbroken sequence of summaries from a base backup on, which one query reads.</summary>
 internal sealed class ArchivedChain(SummaryObjects objects, ChainStart start, DurableWal wal, CancellationToken cancellation) : ISummaries
 {
     private Dictionary<ulong, SummaryName>? _byEnd;
@@ -10,15 +9,15 @@ internal sealed class ArchivedChain(SummaryObjects objects, ChainStart start, Du
 
     public DurableWal Wal => wal;
 
-    /// <summary>Those that the archive has, oldest first.</summary>
+    /// <summary>The summaries that the archive has, oldest first.</summary>
     public List<SummaryName> Stored { get; } = [];
 
-    /// <summary>Those after them, which are in memory.</summary>
+    /// <summary>The newer summaries, which are only in memory.</summary>
     public List<Summary> Recent { get; } = [];
 
     public ulong End => Recent is [.., var last] ? last.To : Math.Max(start.At, Stored.LastOrDefault().To);
 
-    /// <summary>The heads of all, which are fetched at the first use.</summary>
+    /// <summary>The heads of all summaries, fetched at first use.</summary>
     public List<Summary> Heads => field ??= [.. objects.Heads(Stored, cancellation), .. Recent];
 
     public TransactionQueries Queries => new(this, Heads, cancellation);

@@ -6,8 +6,8 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.History;
 
 /// <summary>
-/// The root's history from its oldest base backup on (docs/decisions/0275). The archive's writer stores a summary for each 16 MiB of
-/// LSNs, and whoever finds one missing makes it from the WAL. Thread-safe.
+/// Answers queries on the root's history from its oldest base backup on (docs/decisions/0275). The archive's writer stores a summary
+/// for each 16 MiB of LSNs, and any copy that finds one missing rebuilds it from the WAL. Thread-safe.
 /// </summary>
 internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeArchive archive)
 {
@@ -38,11 +38,15 @@ internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeAr
     /// <exception cref="ArchiveUnreadableException">The archive cannot tell.</exception>
     public async Task<T> QueryAsync<T>(ulong upTo, Func<ArchivedChain, T> query, CancellationToken cancellation)
     {
-        for (long begun = _time.GetTimestamp(); Archived == 0;)
+        long begun = _time.GetTimestamp();
+        while (Archived == 0)
         {
-            await (_time.GetElapsedTime(begun) < ProofTimeout
-                ? Pause.ForAsync(ProofPoll, _time, cancellation)
-                : throw new ArchiveUnreadableException("storage has not verified that it has this volume's WAL")).ConfigureAwait(false);
+            if (_time.GetElapsedTime(begun) >= ProofTimeout)
+            {
+                throw new ArchiveUnreadableException("storage has not verified that it has this volume's WAL");
+            }
+
+            await Pause.ForAsync(ProofPoll, _time, cancellation).ConfigureAwait(false);
         }
 
         return await Task.Factory.StartNew(
@@ -50,7 +54,7 @@ internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeAr
             .ConfigureAwait(false);
     }
 
-    /// <summary>A turn of the writer. It makes no request unless the archive has grown by a summary's WAL. It blocks.</summary>
+    /// <summary>Stores new summaries. It blocks, and makes no request until the archive has grown by one summary's WAL.</summary>
     public void Store(ulong applied, CancellationToken cancellation)
     {
         ulong upTo = Math.Min(applied, Archived) / Summaries.Stride * Summaries.Stride;

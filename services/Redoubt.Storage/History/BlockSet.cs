@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>Blocks of main forks, in words of 64. It leaves out shared catalogs.</summary>
+/// <summary>A set of changed blocks of main forks, as a bitmap in 64-bit words. Its message leaves out shared catalogs.</summary>
 internal sealed class BlockSet
 {
     /// <summary><c>MaxBlockNumber</c> (storage/block.h).</summary>

@@ -8,12 +8,11 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.History;
 
 /// <summary>The base backup at which the archived history begins.</summary>
-/// <param name="At">Its LSN.</param>
 /// <param name="Time">No transaction in it ended later.</param>
 /// <param name="Gap">Why no earlier one serves; null: it is the first.</param>
 internal sealed record ChainStart(VolumeArchive Archive, ulong At, long Time, string? Gap)
 {
-    /// <summary>What the first summary begins with.</summary>
+    /// <summary>Reads the transaction counters with which the first summary begins.</summary>
     /// <exception cref="ArchiveException">The base backup has no exact counters.</exception>
     public OpenTransactions Open(CancellationToken cancellation)
     {

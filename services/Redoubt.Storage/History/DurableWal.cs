@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>The durable WAL of all groups of this copy, as one log. No truncation can void what it reads.</summary>
+/// <summary>Reads this copy's durable WAL of all groups as one log. No truncation can void what it reads.</summary>
 internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
 {
     /// <summary>Runs are listed under the lock that acknowledgements take, so few at a time.</summary>

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.History;
 
-/// <summary>What an entry of a summary is. Without <see cref="Commit"/> and <see cref="Prepare"/>, it is an abort.</summary>
+/// <summary>Describes a transaction's entry in a summary. Without <see cref="Commit"/> and <see cref="Prepare"/>, it is an abort.</summary>
 [Flags]
 internal enum EndingFlags
 {

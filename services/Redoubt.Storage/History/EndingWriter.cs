@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>Writes the ends of transactions into a summary, and keeps its head true. Numbers are distances from the last entry's.</summary>
+/// <summary>Writes transaction ends into a summary and updates its head. Numbers are deltas from the previous entry.</summary>
 internal sealed class EndingWriter(Summary summary)
 {
     private readonly NumberWriter _endings = new();
@@ -38,7 +38,8 @@ internal sealed class EndingWriter(Summary summary)
 
         summary.MinXid = Math.Min(summary.MinXid, xid);
         summary.MaxXid = Math.Max(summary.MaxXid, subxids.Count > 0 ? subxids.Max() : xid);
-        (summary.MinTime, summary.MaxTime) = (Math.Min(summary.MinTime, time), Math.Max(summary.MaxTime, time));
+        summary.MinTime = Math.Min(summary.MinTime, time);
+        summary.MaxTime = Math.Max(summary.MaxTime, time);
         summary.HasDrops |= drops;
         summary.HasPartials |= (flags & EndingFlags.Partial) != 0;
         summary.HasUndos |= work.Undoes is not null;
@@ -58,7 +59,8 @@ internal sealed class EndingWriter(Summary summary)
 
     public Summary Finish(OpenTransactions open, RecordMark lastRecord, RecordMark lastEnding)
     {
-        (summary.LastRecord, summary.LastEnding) = (lastRecord, lastEnding);
+        summary.LastRecord = lastRecord;
+        summary.LastEnding = lastEnding;
         summary.Sections = [summary.Encode(), _catalogChanges.Bytes.ToArray(), open.Encode(), _endings.Bytes.ToArray()];
         return summary;
     }

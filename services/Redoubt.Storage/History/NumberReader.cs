@@ -35,7 +35,7 @@ internal sealed class NumberReader(byte[] bytes)
 
     public RelFileLocator NextFile() => new((uint)Next(), (uint)Next(), (uint)Next());
 
-    /// <summary>Appends a list, and makes the target if the list is not empty.</summary>
+    /// <summary>Appends a stored list to a target, which is created if it is null and the list is not empty.</summary>
     public List<ulong>? NextList(List<ulong>? into = null)
     {
         ulong value = 0;

@@ -46,7 +46,8 @@ internal sealed class OpenTransactions
         if (Work.Count > MostPassedOn)
         {
             Work.Clear();
-            (WholeFrom, RestartXid) = (NextXid, 0);
+            WholeFrom = NextXid;
+            RestartXid = 0;
         }
 
         var to = new NumberWriter();

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>What the records of one XID have done so far. A subtransaction has its own.</summary>
+/// <summary>The changes that one open transaction has made so far. A subtransaction has its own.</summary>
 internal sealed class OpenWork
 {
     /// <summary>Start of its first record.</summary>
@@ -23,19 +23,23 @@ internal sealed class OpenWork
 
     public List<ulong>? DroppedDatabases { get; set; }
 
-    /// <summary>XIDs of the transactions that it says it undoes.</summary>
+    /// <summary>XIDs of the transactions that it is marked as undoing.</summary>
     public List<ulong>? Undoes { get; set; }
 
     public static OpenWork Read(NumberReader from)
     {
         var work = new OpenWork { First = from.Next() };
-        (work.Last, work.Database, work.IsPrepared) = (work.First + from.Next(), (uint)from.Next(), from.NextFlag());
+        work.Last = work.First + from.Next();
+        work.Database = (uint)from.Next();
+        work.IsPrepared = from.NextFlag();
         for (int left = from.NextCount(); left > 0; left--)
         {
             work.Rows.Add((from.NextFile(), from.NextSigned(), from.NextSigned(), from.NextSigned()));
         }
 
-        (work.Locked, work.DroppedDatabases, work.Undoes) = (from.NextList(), from.NextList(), from.NextList());
+        work.Locked = from.NextList();
+        work.DroppedDatabases = from.NextList();
+        work.Undoes = from.NextList();
         return work;
     }
 
@@ -81,16 +85,17 @@ internal sealed class OpenWork
         Rows.Insert(low, (file, inserted, updated, deleted));
     }
 
-    /// <summary>Takes over a subtransaction's work.</summary>
     public void Add(OpenWork other)
     {
-        (First, Database) = (Math.Min(First, other.First), Database == 0 ? other.Database : Database);
+        First = Math.Min(First, other.First);
+        Database = Database == 0 ? other.Database : Database;
         foreach (var (file, inserted, updated, deleted) in other.Rows)
         {
             Count(file, inserted, updated, deleted);
         }
 
-        (Locked, DroppedDatabases) = (Join(Locked, other.Locked), Join(DroppedDatabases, other.DroppedDatabases));
+        Locked = Join(Locked, other.Locked);
+        DroppedDatabases = Join(DroppedDatabases, other.DroppedDatabases);
         Undoes = Join(Undoes, other.Undoes);
     }
 

@@ -2,7 +2,7 @@ using Redoubt.Archive;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>The base backups that have only the history of their archive's end. An instance lists the archive once.</summary>
+/// <summary>Finds the base backups that have the same history as their archive's end. An instance lists the archive once.</summary>
 internal sealed class OwnBases
 {
     private readonly ArchiveAudit _audit;

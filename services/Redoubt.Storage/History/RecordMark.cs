@@ -3,12 +3,15 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>Tells a record from another one at the same LSN, which storage gets after its disks were put back.</summary>
-/// <param name="End">Of the record; 0: there is none.</param>
+/// <summary>Distinguishes a WAL record from another one at the same LSN, which a rollback of the disks can cause.</summary>
+/// <param name="End">The record's end; 0: there is no record.</param>
 /// <param name="Crc">Its <c>xl_crc</c>.</param>
 internal readonly record struct RecordMark(ulong End, uint Crc)
 {
-    public static RecordMark Of(in WalRecord record) => new(record.End.Value, BinaryPrimitives.ReadUInt32LittleEndian(record.Bytes[20..]));
+    private const int CrcOffset = 20;
+
+    public static RecordMark Of(in WalRecord record) =>
+        new(record.End.Value, BinaryPrimitives.ReadUInt32LittleEndian(record.Bytes[CrcOffset..]));
 
     /// <summary>True when the kept, durable WAL has this record. Throws as <see cref="DurableWal.Read"/>.</summary>
     public bool IsIn(DurableWal wal, CancellationToken cancellation)

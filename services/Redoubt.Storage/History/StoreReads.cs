@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>What the history reads from the page stores of all groups.</summary>
+/// <summary>Reads past pages and changed blocks from the page stores of all groups, for history commands.</summary>
 internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
 {
     /// <summary>Reads at an LSN that is durable here.</summary>
@@ -75,9 +75,12 @@ internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
 
     private static PageKey[] KeysOf(ReadOnlySpan<byte> bytes)
     {
-        var keys = bytes.Length % PageKey.EncodedLength == 0 && bytes.Length <= PageReads.MaxPages * PageKey.EncodedLength
-            ? new PageKey[bytes.Length / PageKey.EncodedLength]
-            : throw new ArgumentException($"{bytes.Length} bytes are not at most {PageReads.MaxPages} page keys");
+        if (bytes.Length % PageKey.EncodedLength != 0 || bytes.Length > PageReads.MaxPages * PageKey.EncodedLength)
+        {
+            throw new ArgumentException($"{bytes.Length} bytes are not at most {PageReads.MaxPages} page keys");
+        }
+
+        var keys = new PageKey[bytes.Length / PageKey.EncodedLength];
         for (int i = 0; i < keys.Length; i++)
         {
             keys[i] = PageKey.Read(bytes[(i * PageKey.EncodedLength)..]);

@@ -15,7 +15,7 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
     private readonly Lock _gate = new();
     private Summary[]? _finished;
 
-    /// <summary>Of the WAL behind the last finished one, as far as the last query needed it.</summary>
+    /// <summary>The summary of the WAL after the last finished summary, as far as the last query needed it.</summary>
     private volatile Summary? _tail;
 
     private Summary[] Finished
@@ -51,7 +51,6 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
     /// <summary>Makes the finished ones that are missing up to a durable LSN. Throws as <see cref="Query"/>.</summary>
     public void Extend(ulong upTo, CancellationToken cancellation) => Cover(wal.Start, upTo, withTail: false, cancellation);
 
-    /// <summary>Removes those whose WAL is gone.</summary>
     public void Trim()
     {
         ulong start = wal.Start;
@@ -83,7 +82,13 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
         for (ulong at = start; at < upTo; at = chain[^1].To)
         {
             // Another thread may have made more meanwhile.
-            (known, next) = next == known.Length && Finished is var newer && newer != known ? (newer, 0) : (known, next);
+            var newer = next == known.Length ? Finished : known;
+            if (newer != known)
+            {
+                known = newer;
+                next = 0;
+            }
+
             while (next < known.Length && known[next].To <= at)
             {
                 next++;
@@ -121,7 +126,7 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
         return chain;
     }
 
-    /// <summary>A file may have outlived its WAL: disks that are put back get other records at the same LSNs.</summary>
+    /// <summary>A file may have outlived its WAL: disks that are rolled back get other records at the same LSNs.</summary>
     private bool IsOfThisWal(Summary summary, CancellationToken cancellation)
     {
         if (summary.IsUnchecked && summary.LastRecord.IsIn(wal, cancellation)
@@ -144,7 +149,7 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
         return builder.Finish();
     }
 
-    /// <summary>One that the disk does not take stays in memory.</summary>
+    /// <summary>Writes a new summary to the disk. If that fails, its sections stay in memory.</summary>
     private Summary Keep(Summary made)
     {
         lock (_gate)

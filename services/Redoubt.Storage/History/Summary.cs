@@ -2,9 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>
-/// The head of the summary of a range of WAL: enough to tell that a query need not read the rest. It does not change once it is made.
-/// </summary>
+/// <summary>The head of a summary of a range of WAL, from which a query decides whether to read the rest. It never changes.</summary>
 /// <param name="from">It has the transactions that end above this LSN.</param>
 /// <param name="to">And at or below this one.</param>
 internal sealed class Summary(ulong from, ulong to)
@@ -27,7 +25,7 @@ internal sealed class Summary(ulong from, ulong to)
 
     public long MaxTime { get; set; } = long.MinValue;
 
-    /// <summary>Of one transaction.</summary>
+    /// <summary>The most rows that one transaction changed.</summary>
     public long MaxRows { get; set; }
 
     public bool HasDrops { get; set; }
@@ -38,10 +36,9 @@ internal sealed class Summary(ulong from, ulong to)
 
     public bool HasPartials { get; set; }
 
-    /// <summary>The last record in its range.</summary>
     public RecordMark LastRecord { get; set; }
 
-    /// <summary>The last one that ends or prepares a transaction. It has a time, so no other history repeats it.</summary>
+    /// <summary>The last record that ends or prepares a transaction. It has a time, so no other history repeats it.</summary>
     public RecordMark LastEnding { get; set; }
 
     /// <summary>True for one from a file of an earlier run, until its marks were found in the WAL.</summary>

@@ -165,7 +165,8 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
     private OpenWork WorkOf(in WalRecord record, uint xid, uint database)
     {
         var work = CollectionsMarshal.GetValueRefOrAddDefault(open.Work, open.Widen(xid), out _) ??= NewWork();
-        (work.First, work.Last) = (Math.Min(work.First, record.Start.Value), Math.Max(work.Last, record.End.Value));
+        work.First = Math.Min(work.First, record.Start.Value);
+        work.Last = Math.Max(work.Last, record.End.Value);
         work.Database = work.Database != 0 ? work.Database : database;
         return work;
     }

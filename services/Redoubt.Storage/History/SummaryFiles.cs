@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>The files of summaries. They are never needed, so nothing is synced, and one that fails its check counts as missing.</summary>
+/// <summary>Stores summaries in files. They are a cache, so nothing is synced, and a corrupt file counts as missing.</summary>
 /// <remarks>Little-endian: magic <c>RED_SUM1</c>, u32 length and u32 CRC-32C of each <see cref="SummarySection"/>, the sections.</remarks>
 internal sealed class SummaryFiles(IDisk disk, string folder)
 {

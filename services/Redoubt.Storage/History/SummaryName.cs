@@ -3,7 +3,6 @@ using System.Globalization;
 namespace Redoubt.Storage.History;
 
 /// <summary>Names the two objects of an archived summary: its head, and its other sections.</summary>
-/// <param name="From">As in <see cref="Summary"/>, and so is the next.</param>
 /// <param name="To">A multiple of <see cref="Summaries.Stride"/>, unless the summary is only in memory.</param>
 /// <param name="Origin">It knows all that its transactions wrote from this LSN on.</param>
 internal readonly record struct SummaryName(ulong From, ulong To, ulong Origin)

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>The summaries in an archive, and the heads that were read. Thread-safe; its methods block.</summary>
+/// <summary>Reads and writes the summaries in an archive, and caches their heads. Thread-safe; its methods block.</summary>
 /// <remarks>A body has the sections after the head, each after its length as a little-endian u32.</remarks>
 internal sealed class SummaryObjects(VolumeArchive archive)
 {
@@ -43,7 +43,7 @@ internal sealed class SummaryObjects(VolumeArchive archive)
         gone.ToList().ForEach(name => _known.TryRemove(name, out _));
     }
 
-    /// <summary>Stores one that was just made. The head comes last, and makes it count.</summary>
+    /// <summary>Stores a new summary. The head is written last, because a summary counts as stored once its head is.</summary>
     public void Write(SummaryName name, byte[][] sections, CancellationToken cancellation)
     {
         var body = new byte[sections.Skip(1).Sum(section => sizeof(int) + section.Length)];
@@ -55,7 +55,8 @@ internal sealed class SummaryObjects(VolumeArchive archive)
 
         archive.PutAsync(name.Body, body, cancellation).GetAwaiter().GetResult();
         archive.PutAsync(name.Head, sections[0], cancellation).GetAwaiter().GetResult();
-        (_known[name], _lastRead) = (null, new Body(name, body));
+        _known[name] = null;
+        _lastRead = new Body(name, body);
     }
 
     /// <exception cref="SummaryLostException">Some are missing or corrupt, and are forgotten.</exception>

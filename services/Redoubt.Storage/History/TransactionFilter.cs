@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>Which commits a request for a list means.</summary>
+/// <summary>Selects the commits that match a <see cref="ListTransactionsRequest"/>.</summary>
 internal sealed class TransactionFilter(ListTransactionsRequest request, ulong upTo)
 {
     private readonly long _since = request.HasSince ? request.Since : long.MinValue;
@@ -32,7 +32,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
             : entry => Passes(entry, wanted, counted);
     }
 
-    /// <summary>Nothing tells how many rows a drop removed or a partial transaction changed, so no minimum hides those.</summary>
+    /// <summary>A minimum never hides a drop or a partial transaction, because their row counts are unknown.</summary>
     private bool IsEnough(long rows, bool isUncounted, bool isUndo) => isUncounted || (rows >= _minRows && (rows > 0 || isUndo));
 
     private bool Passes(EndingReader entry, bool[] wanted, bool[] counted)

@@ -3,15 +3,16 @@ using Redoubt.Storage.Chain;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>Questions about transactions, answered from summaries alone.</summary>
-/// <param name="chain">Those of the kept WAL, oldest first.</param>
+/// <summary>Answers queries about transactions from summaries alone.</summary>
+/// <param name="chain">The summaries of the kept WAL, oldest first.</param>
 internal sealed class TransactionQueries(ISummaries summaries, List<Summary> chain, CancellationToken cancellation)
 {
     private const int MostListed = 10_000;
 
     public ListTransactionsReply List(ListTransactionsRequest request, ulong upTo)
     {
-        var (reply, filter) = (new ListTransactionsReply(), new TransactionFilter(request, upTo));
+        var reply = new ListTransactionsReply();
+        var filter = new TransactionFilter(request, upTo);
         int left = request.Limit is 0 or > MostListed ? MostListed : (int)request.Limit;
         for (int i = chain.Count - 1; i >= 0 && left > 0; i--)
         {
@@ -161,9 +162,12 @@ internal sealed class TransactionQueries(ISummaries summaries, List<Summary> cha
         }
 
         var open = summaries.OpenAfter(chain[^1]);
-        return open.Work.TryGetValue(xid, out var work) ? work.IsPrepared ? TransactionFate.Prepared : TransactionFate.Open
-            : xid < chain[0].FirstNewXid ? TransactionFate.TooOld
-            : xid < open.RestartXid ? TransactionFate.Aborted
-            : TransactionFate.Open;
+        return open.Work.GetValueOrDefault(xid) switch
+        {
+            { IsPrepared: true } => TransactionFate.Prepared,
+            null when xid < chain[0].FirstNewXid => TransactionFate.TooOld,
+            null when xid < open.RestartXid => TransactionFate.Aborted,
+            _ => TransactionFate.Open,
+        };
     }
 }

@@ -9,10 +9,11 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.History;
 
-/// <summary>What this copy tells of a volume's past (docs/internals/history-log.md).</summary>
+/// <summary>Answers history queries on this copy of a volume (docs/internals/history-log.md).</summary>
 internal sealed class VolumeHistory
 {
     public static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
+
     /// <summary>Comparing whole tables is taken to be cheaper than downloading more WAL than this.</summary>
     private const ulong MostArchivedBytes = 4UL << 30;
 
@@ -31,8 +32,11 @@ internal sealed class VolumeHistory
     public VolumeHistory(IReadOnlyList<GroupParts> groups, SnapshotMaker snapshots, VolumeArchive? archive)
     {
         _archived = archive is null ? null : new ArchivedHistory(groups, archive);
-        (_groups, _context, _snapshots) = (groups, groups[0].Context, snapshots);
-        (_wal, _stores) = (new DurableWal(groups), new StoreReads(groups));
+        _groups = groups;
+        _context = groups[0].Context;
+        _snapshots = snapshots;
+        _wal = new DurableWal(groups);
+        _stores = new StoreReads(groups);
         _summaries = new Summaries(_wal, new SummaryFiles(_context.Disk, Path.Combine(_context.Folder, "summaries")));
     }
 
@@ -79,7 +83,8 @@ internal sealed class VolumeHistory
             return await _archived!.QueryAsync(end, chain =>
             {
                 var further = chain.Start.At < oldest ? ReachOf(chain.Heads, chain.Start.At, end, chain.Start.Time) : reach;
-                (further.IsArchived, further.ArchiveProblem) = (chain.Start.At < oldest, chain.Start.Gap ?? "");
+                further.IsArchived = chain.Start.At < oldest;
+                further.ArchiveProblem = chain.Start.Gap ?? "";
                 return further;
             }, timeout.Token).ConfigureAwait(false);
         }
@@ -147,9 +152,12 @@ internal sealed class VolumeHistory
 
     public async Task<FindTimeReply> FindTimeAsync(FindTimeRequest request, CancellationToken cancellation)
     {
-        ulong end = _context.Window is not null
-            ? await EndAsync(request.UpTo, cancellation).ConfigureAwait(false)
-            : throw new SegmentNotReadyException(NotReadyReason.NotApplied, "there are no summaries without a history window");
+        if (_context.Window is null)
+        {
+            throw new SegmentNotReadyException(NotReadyReason.NotApplied, "there are no summaries without a history window");
+        }
+
+        ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
         return Ask(request.After, end, queries => queries.FindTime(request.Time, request.After, end), cancellation);
     }
 
@@ -254,12 +262,15 @@ internal sealed class VolumeHistory
             ledger.Appends.HearDurable(epoch, new GroupPosition(pins[0].At, pins[context.Group].GroupEnd));
         }
 
-        for (long begun = time.GetTimestamp(); _wal.End < pins[0].At;)
+        long begun = time.GetTimestamp();
+        while (_wal.End < pins[0].At)
         {
-            await (time.GetElapsedTime(begun) < CatchUpTimeout
-                ? Pause.ForAsync(CatchUpPoll, time, cancellation)
-                : throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"it lacks the WAL up to {new Lsn(pins[0].At)}"))
-                .ConfigureAwait(false);
+            if (time.GetElapsedTime(begun) >= CatchUpTimeout)
+            {
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"it lacks the WAL up to {new Lsn(pins[0].At)}");
+            }
+
+            await Pause.ForAsync(CatchUpPoll, time, cancellation).ConfigureAwait(false);
         }
 
         // The first summary needs the counters at its beginning.

@@ -13,7 +13,7 @@ internal sealed class WalBlocks(DurableWal wal, ISummaries summaries, Cancellati
 {
     private readonly BlockSet _blocks = new();
 
-    /// <summary>Only records of these count; null: all do.</summary>
+    /// <summary>Only the records of these transactions count; null: all records do.</summary>
     private HashSet<uint>? _xids;
 
     /// <exception cref="HorizonException">The WAL between is not kept, or an import lies there.</exception>

@@ -4,7 +4,7 @@ using Redoubt.Storage.Branches.Catalog;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The gRPC face of <see cref="RootBranches"/>.</summary>
+/// <summary>Serves branch.proto by forwarding to <see cref="RootBranches"/>.</summary>
 internal sealed class BranchGrpcService : BranchService.BranchServiceBase
 {
     public override Task<Branch> Create(CreateBranchRequest request, ServerCallContext context) =>

@@ -7,8 +7,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>
-/// Which volume a gRPC call or a raw stream is for, and who may make it. The root's certificate may make all. A branch's may make only
-/// those that are listed here for it, and only for that branch (docs/decisions/0145).
+/// Decides which volume a gRPC call or a raw stream is for, and who may make it. The root's certificate may make all calls. A branch's
+/// certificate may make only the calls that are listed here, and only for that branch (docs/decisions/0145).
 /// </summary>
 internal static class CallRules
 {
@@ -30,12 +30,10 @@ internal static class CallRules
     /// <summary>True when a branch's certificate may request a path at all.</summary>
     public static bool IsForBranches(string path) => OfComputes.Contains(path) || OfBoth.Contains(path) || OfRestores.Contains(path);
 
-    /// <summary>True for the calls that manage tenants.</summary>
     public static bool IsForPool(string path) => path.StartsWith("/redoubt.pool.v1.PoolService/", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Why a caller may not make a call; null: it may.</summary>
     /// <param name="caller">Null without TLS.</param>
-    /// <param name="volume">As <see cref="VolumeOf"/> says.</param>
     public static string? Forbids(CertifiedIdentity? caller, string method, string? volume) =>
         caller?.Branch is null ? null : Forbids(caller, IsForBranches(method), volume);
 
@@ -50,7 +48,7 @@ internal static class CallRules
     public static bool IsOfOtherNamespace(string calledHost, string ownHost) =>
         calledHost.Split('.') is [_, _, var called, "svc", ..] && ownHost.Split('.') is [_, _, var own, "svc", ..] && called != own;
 
-    /// <summary>What is said to a branch's certificate about a request that only the cluster's may make.</summary>
+    /// <summary>The error for a branch's certificate on a request that needs the cluster's.</summary>
     public static string OnlyForCluster(CertifiedIdentity caller) =>
         $"the certificate of {caller} does not allow this request; use the cluster's certificate";
 
@@ -114,11 +112,16 @@ internal static class CallRules
         _ => null,
     };
 
-    private static string? Forbids(CertifiedIdentity branch, bool isForBranches, string? volume) =>
-        !isForBranches || volume is null ? OnlyForCluster(branch)
-        : !branch.Opens(volume) || string.Equals(volume, branch.Root, StringComparison.OrdinalIgnoreCase)
-            ? $"the certificate of {branch} opens no other volume"
-        : null;
+    private static string? Forbids(CertifiedIdentity branch, bool isForBranches, string? volume)
+    {
+        if (!isForBranches || volume is null)
+        {
+            return OnlyForCluster(branch);
+        }
+
+        bool isOwnVolume = branch.Opens(volume) && !string.Equals(volume, branch.Root, StringComparison.OrdinalIgnoreCase);
+        return isOwnVolume ? null : $"the certificate of {branch} opens no other volume";
+    }
 
     private static IEnumerable<string> Names(string service, params string[] methods) => methods.Select(method => service + method);
 }

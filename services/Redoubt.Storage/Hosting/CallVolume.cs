@@ -5,25 +5,21 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>How a gRPC method gets at the volume that <see cref="GuardInterceptor"/> has checked and holds open for its call.</summary>
+/// <summary>Gives a gRPC method the volume that <see cref="GuardInterceptor"/> has checked and holds open for its call.</summary>
 internal static class CallVolume
 {
     /// <summary>The tenant to which the call's connection belongs.</summary>
     public static OpenTenant Tenant(this ServerCallContext context) => Checked<OpenTenant>(context);
 
-    /// <summary>The segment that a request names.</summary>
     /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
     public static Segment Segment(this ServerCallContext context, SegmentId? id) => Checked<VolumeHost>(context).Find(id);
 
-    /// <summary>The volume that a request names.</summary>
-    /// <exception cref="UnknownSegmentException">It is another.</exception>
     public static VolumeHost Volume(this ServerCallContext context, string id)
     {
         _ = context.Segment(new SegmentId { Volume = id });
         return Checked<VolumeHost>(context);
     }
 
-    /// <summary>Streams what the volume answers.</summary>
     public static async Task SendAsync<T>(this ServerCallContext context, IServerStreamWriter<T> stream, IAsyncEnumerable<T> chunks)
     {
         await foreach (var chunk in chunks.ConfigureAwait(false))

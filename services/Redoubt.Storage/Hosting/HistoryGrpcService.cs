@@ -4,7 +4,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The gRPC face of the history. Thin, as <see cref="SegmentGrpcService"/>.</summary>
+/// <summary>Serves history queries over gRPC by forwarding to <see cref="History.VolumeHistory"/>.</summary>
 internal sealed class HistoryGrpcService : HistoryService.HistoryServiceBase
 {
     public override Task<HistoryReach> GetReach(ReachRequest request, ServerCallContext context) =>

@@ -8,7 +8,7 @@ using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The gRPC face of the load history. Thin, as <see cref="SegmentGrpcService"/>.</summary>
+/// <summary>Serves the load history over gRPC.</summary>
 internal sealed class LoadGrpcService : LoadService.LoadServiceBase
 {
     public override Task<PutLoadReply> PutLoad(PutLoadRequest request, ServerCallContext context)

@@ -33,7 +33,7 @@ internal static class NodeApplication
         logging.SetMinimumLevel(LogLevel.Information);
         logging.AddEventLines(options.JsonLogs);
 
-        // A port in use is told in one sentence by Program.
+        // Program reports a port in use, in one sentence.
         logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         logging.AddFilter("Grpc", LogLevel.Critical);
         logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Critical);

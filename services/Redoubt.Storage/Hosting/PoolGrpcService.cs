@@ -27,7 +27,8 @@ internal sealed class PoolGrpcService(PoolNode node, IHostApplicationLifetime li
         var slot = node.SlotOf(request.Id);
         while (!end.IsCancellationRequested)
         {
-            var (changed, now) = (slot.NextChange, slot.Status);
+            var changed = slot.NextChange;
+            var now = slot.Status;
             if ((now.Phase, now.Message, now.Revision) != (request.Phase, request.Message, request.Revision))
             {
                 return now;

@@ -52,7 +52,7 @@ internal sealed class SeedingServer : IAsyncDisposable
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Frees the port, and starts the server that stays.</summary>
+    /// <summary>Frees the port, and starts the permanent server.</summary>
     /// <exception cref="OperationCanceledException">The process was asked to stop meanwhile.</exception>
     public async Task HandOverAsync(WebApplication successor, CancellationToken cancellation)
     {
@@ -69,7 +69,6 @@ internal sealed class SeedingServer : IAsyncDisposable
         await successor.StartAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         _stopping.Dispose();

@@ -9,7 +9,7 @@ using Redoubt.Storage.Peers;
 namespace Redoubt.Storage.Load;
 
 /// <summary>Tidies the load histories, and fetches what other copies have and this one lacks. That also fills a rebuilt copy.</summary>
-/// <param name="budget">Says when the process is idle, or short of space.</param>
+/// <param name="budget">Reports when the process is idle, or short of space.</param>
 internal sealed partial class LoadKeeper(
     LoadStore store, BranchCatalog catalog, PeerSet peers, WorkBudget budget, TimeProvider time, ILogger logger)
 {
@@ -17,10 +17,8 @@ internal sealed partial class LoadKeeper(
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), Every = TimeSpan.FromMinutes(10), Idle = TimeSpan.FromHours(1);
     private readonly WakeUp _changed = new(time);
 
-    /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(RepeatAsync(cancellation), RemoveGoneAsync(cancellation));
 
-    /// <summary>One round.</summary>
     /// <returns>False when it should be repeated soon: a peer did not answer, or has a branch that is unknown here.</returns>
     public async Task<bool> SyncAsync(bool scrubs, CancellationToken cancellation)
     {

@@ -5,7 +5,7 @@ using Redoubt.Storage.Branches.Catalog;
 namespace Redoubt.Storage.Load;
 
 /// <summary>
-/// This copy's load histories, in <c>load/VOLUME</c>. A branch's is outside its folder, so that reading it does not open the branch.
+/// Keeps load histories in <c>load/VOLUME</c>. That is outside a branch's folder, so that reading one does not open the branch.
 /// Thread-safe.
 /// </summary>
 internal sealed class LoadStore(VolumeOptions options, BranchCatalog catalog)
@@ -13,7 +13,6 @@ internal sealed class LoadStore(VolumeOptions options, BranchCatalog catalog)
     private readonly string _parent = Path.Combine(options.DataDir, "load");
     private readonly ConcurrentDictionary<string, LoadFolder> _folders = [];
 
-    /// <summary>The volumes that have a folder.</summary>
     public IEnumerable<string> Volumes => (Directory.Exists(_parent) ? Directory.GetDirectories(_parent) : [])
         .Select(path => Path.GetFileName(path));
 
@@ -33,7 +32,6 @@ internal sealed class LoadStore(VolumeOptions options, BranchCatalog catalog)
         }
     }
 
-    /// <inheritdoc cref="LoadFolder.Tidy"/>
     public void Tidy(bool scrubs)
     {
         foreach (var folder in Volumes.Select(Open))

@@ -8,7 +8,7 @@ internal sealed class LogGrowth(Func<int> largest, TimeProvider time)
     private static readonly TimeSpan Slowly = TimeSpan.FromSeconds(20);
     private long? _beganAt;
 
-    /// <summary>A file of a size begins.</summary>
+    /// <summary>Notes that a log file of the given size has begun.</summary>
     /// <returns>Bytes of the file to prepare meanwhile; null: none, and the smallest is made when it is needed.</returns>
     public int? SizeAfter(int size)
     {

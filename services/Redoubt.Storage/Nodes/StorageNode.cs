@@ -63,7 +63,6 @@ internal sealed class StorageNode : IDisposable
 
     public Ballast Ballast { get; }
 
-    /// <summary>The block cache of all page stores.</summary>
     public RocksCache Cache { get; }
 
     public HotPages Hot { get; }
@@ -107,12 +106,12 @@ internal sealed class StorageNode : IDisposable
 
     private void ReportDisk()
     {
-        var room = Space.Room;
-        Metrics.Disk(room);
-        if (room.State != _loggedState)
+        var space = Space.Room;
+        Metrics.Disk(space);
+        if (space.State != _loggedState)
         {
-            _loggedState = room.State;
-            Logger.DiskChanged(room.State == DiskState.Ample ? "the volume has free space again" : room.Message);
+            _loggedState = space.State;
+            Logger.DiskChanged(space.State == DiskState.Ample ? "the volume has free space again" : space.Message);
         }
     }
 

@@ -3,7 +3,7 @@ using Redoubt.Processes;
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// Threads for jobs that block. A job never waits for another, so one tenant's dead bucket delays no other tenant. A thread that gets
+/// Runs blocking jobs on threads. A job never waits for another, so one tenant's dead bucket delays no other tenant. A thread that gets
 /// no job for a few seconds ends. Thread-safe.
 /// </summary>
 internal sealed class ElasticThreads(string name, int nice)

@@ -1,11 +1,10 @@
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// The pauses of a tenant's or a node's periodic tasks, which are much longer while it is idle (docs/decisions/0140).
+/// Times the pauses of a tenant's or a node's periodic tasks, and makes them much longer while it is idle (docs/decisions/0140).
 /// Thread-safe; it may be called under any other lock.
 /// </summary>
 /// <remarks>When idleness ends, each waiter takes one usual pause more, so that a waking database does not compete with them all.</remarks>
-/// <param name="time">What it goes by.</param>
 /// <param name="after">How long nothing must have happened.</param>
 /// <param name="node">The pauses of a tenant's node, whose idleness ends with the tenant's.</param>
 internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? node = null)
@@ -29,14 +28,14 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     /// <summary>True when nothing but <see cref="KeepPace"/> has happened for long enough.</summary>
     public bool IsUnused => time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= after;
 
-    /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
+    /// <summary>Ends idleness: periodic tasks return to their usual pace.</summary>
     public void End()
     {
         Volatile.Write(ref _usedAt, time.GetTimestamp());
         KeepPace();
     }
 
-    /// <summary>There is no work, but a reason to look for it at the usual pace.</summary>
+    /// <summary>Keeps the usual pace without counting as a use.</summary>
     public void KeepPace()
     {
         lock (_gate)
@@ -64,16 +63,20 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     }
 
     /// <summary>The length of a pause that begins now.</summary>
-    public TimeSpan Choose(TimeSpan usual, TimeSpan whileIdle) =>
-        !_isQuiet || whileIdle <= usual ? usual : _hasWriter && usual * QuietSlowdown < whileIdle ? usual * QuietSlowdown : whileIdle;
+    public TimeSpan Choose(TimeSpan usual, TimeSpan whileIdle)
+    {
+        if (!_isQuiet || whileIdle <= usual)
+        {
+            return usual;
+        }
 
-    /// <summary>Pauses a task.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+        return _hasWriter && usual * QuietSlowdown < whileIdle ? usual * QuietSlowdown : whileIdle;
+    }
+
     public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _isQuiet ? WaitAsync(new WakeUp(time), usual, whileIdle, cancellation) : Pause.ForAsync(usual, time, cancellation);
 
     /// <summary>Pauses a task, at most until it is wanted.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
     public async Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation)
     {
         Task waiting;
@@ -99,7 +102,7 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
         }
     }
 
-    /// <summary>Pauses a thread, by the machine's clock. Who cancels must call <see cref="End"/> afterwards.</summary>
+    /// <summary>Pauses a thread by the machine's clock. A caller that cancels it must call <see cref="End"/> afterwards.</summary>
     /// <returns>False: it was cancelled.</returns>
     public bool Sleep(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation)
     {

@@ -1,10 +1,10 @@
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// Says when a process gives back the memory that a load has left: once it has grown and is quiet again (decision 0218). A connected
-/// writer does not matter. Not thread-safe.
+/// Decides when the process returns memory to the system: once it has grown and is quiet again (decision 0218). A connected writer
+/// does not prevent that. Not thread-safe.
 /// </summary>
-/// <param name="cpuTime">Of the process so far.</param>
+/// <param name="cpuTime">Reads the CPU time that the process has used so far.</param>
 internal sealed class MemoryReturn(TimeProvider time, Func<TimeSpan> cpuTime, Func<long> residentBytes)
 {
     /// <summary>Less growth (bytes) is not worth the pause of a garbage collection.</summary>

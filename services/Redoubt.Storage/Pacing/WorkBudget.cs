@@ -3,7 +3,7 @@ using Redoubt.Storage.Disks;
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// How much background work a volume may do now: the one policy that every background task asks (docs/decisions/0145). Thread-safe; it may
+/// Decides how much background work a volume may do now. Every background task follows it (docs/decisions/0145). Thread-safe; it may
 /// be called under any other lock.
 /// </summary>
 /// <remarks>
@@ -44,7 +44,6 @@ internal sealed class WorkBudget
     private bool _hasRestEnded;
     private long? _endedRestOfRoot;
 
-    /// <summary>The budget of a tenant's root.</summary>
     public WorkBudget(VolumeOptions options, TimeProvider time, DiskSpace space, IdlePauses? node = null)
         : this(time, space, new IdlePauses(time, options.Node.IdleAfter, node), options.Shape.Groups, root: null)
     {
@@ -62,7 +61,6 @@ internal sealed class WorkBudget
     /// <summary>The same, or its writers send only heartbeats.</summary>
     public bool IsQuiet => _pauses.IsQuiet;
 
-    /// <inheritdoc cref="IdlePauses.IsUnused"/>
     public bool IsUnused => _pauses.IsUnused;
 
     /// <summary>True while work that frees space goes at full pace.</summary>
@@ -84,7 +82,7 @@ internal sealed class WorkBudget
         }
     }
 
-    /// <summary>By what work that neither a read nor free space depends on divides its pace: 1 or <see cref="BusySlowdown"/>.</summary>
+    /// <summary>The divisor of the pace of work that neither a read nor free space depends on: 1 or <see cref="BusySlowdown"/>.</summary>
     public int Slowdown => WasBusyWithin(looks: 1) || IsDiskBusy ? BusySlowdown : _root?.Slowdown ?? 1;
 
     private bool IsDiskBusy
@@ -110,30 +108,25 @@ internal sealed class WorkBudget
         }
     }
 
-    /// <summary>The budget of a branch of this root.</summary>
     public WorkBudget ForBranch(DiskSpace space) => new(_time, space, _pauses, _loads.Length, this);
 
-    /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
+    /// <summary>Ends idleness: periodic tasks return to their usual pace.</summary>
     public void Wake() => _pauses.End();
 
-    /// <inheritdoc cref="IdlePauses.KeepPace"/>
     public void KeepPace() => _pauses.KeepPace();
 
     /// <summary>There is no work now: the tenant is idle if nothing has happened for long enough.</summary>
     public void BeginIdleIfDue(bool hasWriter) => _pauses.BeginIfDue(hasWriter);
 
-    /// <inheritdoc cref="IdlePauses.Choose"/>
     public TimeSpan ChoosePause(TimeSpan usual, TimeSpan whileIdle) => _pauses.Choose(usual, whileIdle);
 
-    /// <inheritdoc cref="IdlePauses.PauseAsync"/>
     public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _pauses.PauseAsync(usual, whileIdle, cancellation);
 
-    /// <inheritdoc cref="IdlePauses.WaitAsync"/>
     public Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _pauses.WaitAsync(wanted, usual, whileIdle, cancellation);
 
-    /// <summary>A group's WAL ends there at this time of a steady clock, in ms.</summary>
+    /// <summary>Notes where a group's WAL ends at a time of a monotonic clock, to measure its rate.</summary>
     public void NoteLog(int group, ulong scl, long nowMs)
     {
         lock (_gate)
@@ -147,7 +140,7 @@ internal sealed class WorkBudget
         }
     }
 
-    /// <summary>A page request has ended, and <see cref="DiskWaits.MeanMs"/> is this.</summary>
+    /// <summary>Notes <see cref="DiskWaits.MeanMs"/> after a page request.</summary>
     public void NoteRead(double diskMs)
     {
         if (diskMs > BusyDiskMs)
@@ -159,7 +152,7 @@ internal sealed class WorkBudget
         }
     }
 
-    /// <summary>A writer has gone, or another one has come. Little WAL leaves little work that would be in its way.</summary>
+    /// <summary>Begins a rest when a writer leaves or arrives, unless there was too little WAL for background work to matter.</summary>
     public void ExpectWriter()
     {
         if (!WasBusyWithin(QuietLooks) || MustFreeSpace)
@@ -171,18 +164,20 @@ internal sealed class WorkBudget
         {
             if (!RestBeganWithin(RestsApart))
             {
-                (_restBeganAt, _hasRestEnded) = (_time.GetTimestamp(), false);
+                _restBeganAt = _time.GetTimestamp();
+                _hasRestEnded = false;
             }
         }
     }
 
-    /// <summary>This volume's work cannot wait any longer.</summary>
+    /// <summary>Ends the rest, because this volume's work cannot wait any longer.</summary>
     public void EndRest()
     {
         long? ofRoot = _root?.RestUnderWay;
         lock (_gate)
         {
-            (_hasRestEnded, _endedRestOfRoot) = (true, ofRoot);
+            _hasRestEnded = true;
+            _endedRestOfRoot = ofRoot;
         }
     }
 

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// <see cref="StoreRows"/> in a base backup of format 4. The LSN in a key is stored XOR the base backup's, so that an unchanged row has
-/// the same bytes in every base backup.
+/// Converts <see cref="StoreRows"/> to and from a base backup of format 4. The LSN in a key is stored XOR the base backup's LSN, so
+/// that an unchanged row has the same bytes in every base backup.
 /// </summary>
 internal static class ArchivedRows
 {

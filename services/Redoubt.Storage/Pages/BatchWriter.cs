@@ -14,7 +14,7 @@ internal sealed class BatchWriter(PageStore store) : IDisposable
     private Contents? _handedOver;
     private Task _writing = Task.CompletedTask;
 
-    /// <summary>Of the batch that is being filled.</summary>
+    /// <summary>The rows of the batch that is being filled.</summary>
     public WriteBatch Rows => _filled.Rows;
 
     /// <summary>The blocks whose free space that batch makes stale.</summary>
@@ -43,7 +43,8 @@ internal sealed class BatchWriter(PageStore store) : IDisposable
     public void ReleaseMemory()
     {
         Dispose();
-        (_filled, _handedOver) = (new Contents(), null);
+        _filled = new Contents();
+        _handedOver = null;
     }
 
     public void Dispose()

@@ -3,8 +3,7 @@ using System.Text;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>The row by which a store says that it is a branch's, and lacks the pages that the branch has not written.</summary>
-/// <param name="At">Its LSN.</param>
+/// <summary>The row that marks a store as a branch's, which lacks the pages that the branch has not written.</summary>
 internal sealed record BranchMark(string PinId, ulong At)
 {
     public static readonly byte[] Key = "Mbranch"u8.ToArray();

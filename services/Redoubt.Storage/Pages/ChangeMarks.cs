@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Where one unbroken stretch of WAL has changed, added or removed relation pages: key ranges, each with the LSN of its last change. A
-/// mark may say too much, never too little (docs/decisions/0183). Thread-safe.
+/// Records which relation pages an unbroken stretch of WAL has changed, added or removed, as key ranges with the LSN of their last
+/// change. A mark may cover too much, never too little (docs/decisions/0183). Thread-safe.
 /// </summary>
 /// <remarks>
 /// Marks say what the WAL does, not what a store holds, and no reader clears them. So they stay true whichever pages this copy keeps, and
@@ -21,13 +21,11 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
     private Dictionary<KeyRange, ulong>? _unsaved;
     private ulong _through = since;
 
-    /// <summary>Where the stretch begins.</summary>
     public ulong Since { get; } = since;
 
     /// <summary>Where the stretch ends: every change up to here is marked.</summary>
     public ulong Through { get => Volatile.Read(ref _through); set => Volatile.Write(ref _through, value); }
 
-    /// <summary>Marks that are kept now.</summary>
     public int Count
     {
         get
@@ -49,13 +47,17 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
     }
 
     /// <summary>Marks what a cut hides, as <see cref="CutTable.With"/> takes it.</summary>
-    public void MarkCut(in RelFileLocator rel, in PageCut cut) => Mark(
-        rel.RelNumber == 0 ? KeyRange.Of(rel.Database)
-        : cut.Fork == PageCut.AllForks ? KeyRange.Of(rel)
-        : KeyRange.From(new PageKey(rel, (Fork)cut.Fork, cut.Blocks)),
-        cut.Lsn);
+    public void MarkCut(in RelFileLocator rel, in PageCut cut)
+    {
+        var range = (rel.RelNumber, cut.Fork) switch
+        {
+            (0, _) => KeyRange.Of(rel.Database),
+            (_, PageCut.AllForks) => KeyRange.Of(rel),
+            _ => KeyRange.From(new PageKey(rel, (Fork)cut.Fork, cut.Blocks)),
+        };
+        Mark(range, cut.Lsn);
+    }
 
-    /// <summary>Marks a range.</summary>
     public void Mark(in KeyRange range, ulong lsn)
     {
         lock (_gate)

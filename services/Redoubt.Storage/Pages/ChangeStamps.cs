@@ -3,12 +3,13 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// For each page of a store, an LSN at or above its last applied change. Pages share slots, which only makes a page look changed. One
-/// thread writes, before it tells anybody that the change is applied.
+/// Keeps for each page of a store an LSN at or above its last applied change. Pages share slots, which can only make a page look
+/// changed. One thread writes it, before it publishes the change as applied.
 /// </summary>
 internal sealed class ChangeStamps
 {
     private const int SlotBits = 15;
+
     /// <summary>After <see cref="ReleaseMemory"/>, all pages share one.</summary>
     private volatile ulong[] _slots = new ulong[1 << SlotBits];
 

@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>The cuts of one fork, or those of all forks of a relation, by LSN. A look-up does not visit each of them. Immutable.</summary>
+/// <summary>Indexes the cuts (truncations and drops) of one fork, or of all forks of a relation, by LSN. Immutable.</summary>
 internal sealed class ForkCuts
 {
     private readonly PageCut[] _cuts;
@@ -13,7 +13,8 @@ internal sealed class ForkCuts
     /// <param name="cuts">At least one, all of the same fork, with ascending LSNs.</param>
     public ForkCuts(PageCut[] cuts)
     {
-        (_cuts, _wider) = (cuts, new int[cuts.Length]);
+        _cuts = cuts;
+        _wider = new int[cuts.Length];
         bool wraps = Fork is >= (byte)Wal.Fork.SlruXact and not PageCut.AllForks;
         for (int i = 0; i < cuts.Length; i++)
         {
@@ -31,7 +32,7 @@ internal sealed class ForkCuts
 
     public IReadOnlyList<PageCut> All => _cuts;
 
-    /// <summary>With a cut more, in place of any at its LSN.</summary>
+    /// <summary>Adds a cut, replacing any at the same LSN.</summary>
     public ForkCuts With(PageCut cut)
     {
         int upTo = CountUpTo(cut.Lsn), below = upTo > 0 && _cuts[upTo - 1].Lsn == cut.Lsn ? upTo - 1 : upTo;

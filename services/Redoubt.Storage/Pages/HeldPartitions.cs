@@ -5,27 +5,22 @@ using Redoubt.Storage.Rocks;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>
-/// The partitions whose pages a store has, and may serve. While a store is in use they only become fewer. Thread-safe.
-/// </summary>
+/// <summary>Tracks the partitions whose pages a store has and may serve. While it is in use they only shrink. Thread-safe.</summary>
 /// <remarks>
 /// They narrow in memory first. <see cref="Record"/> precedes every write that leaves a page out or deletes one, and a crash leaves a
 /// prefix of the writes, so the row is always true.
 /// </remarks>
-internal sealed class HeldPartitions
+/// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
+internal sealed class HeldPartitions(IRowStore rows, string? folder)
 {
     /// <summary>u64 partitions, u8 1 while rows of others are left. Without it the store holds all.</summary>
     private static readonly byte[] Key = "Mpartitions"u8.ToArray();
     private readonly Lock _recording = new();
-    private readonly IRowStore _rows;
-    private readonly string? _folder;
+    private readonly IRowStore _rows = rows;
     private ulong _bits = Partitions.All.Bits;
     private ulong _recorded = Partitions.All.Bits;
     private volatile bool _hasLeftovers;
     private bool _hasLateRows;
-
-    /// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
-    public HeldPartitions(IRowStore rows, string? folder) => (_rows, _folder) = (rows, folder);
 
     /// <summary>A reader asks after it has taken its view: rows are deleted only afterwards.</summary>
     public Partitions Now => new(Volatile.Read(ref _bits));
@@ -33,11 +28,9 @@ internal sealed class HeldPartitions
     /// <summary>True while rows of other partitions may be left. They are outdated, and never read.</summary>
     public bool HasLeftovers => _hasLeftovers || Now.Bits != Volatile.Read(ref _recorded);
 
-    /// <summary>The refusal of pages that are not held.</summary>
     public static SegmentNotReadyException Refusal(Partitions held, object wanted) =>
         new(NotReadyReason.NotHeld, $"this copy holds {held}, and not {wanted}; ask another copy");
 
-    /// <summary>Reads the row, when the store opens.</summary>
     public void Load()
     {
         if (_rows.Get(Key) is { } row)
@@ -56,7 +49,8 @@ internal sealed class HeldPartitions
     {
         lock (_recording)
         {
-            if (Now is var now && now.Bits != _recorded)
+            var now = Now;
+            if (now.Bits != _recorded)
             {
                 Write(now, hasLeftovers: true);
             }
@@ -100,22 +94,22 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary>Of a store that is not in use yet: it has all rows of these partitions, and of no other.</summary>
+    /// <summary>Sets the partitions of a store that is not in use yet. It must have all their rows, and no others.</summary>
     public void Widen(Partitions held)
     {
         Write(held, hasLeftovers: false);
         _bits = held.Bits;
-        if (held == Partitions.All && _folder is not null)
+        if (held == Partitions.All && folder is not null)
         {
-            StoreFormat.MarkFull(_folder);
+            StoreFormat.MarkFull(folder);
         }
     }
 
     private void Write(Partitions held, bool hasLeftovers)
     {
-        if (_folder is not null)
+        if (folder is not null)
         {
-            StoreFormat.Mark(_folder, StoreFormat.Current);
+            StoreFormat.Mark(folder, StoreFormat.Current);
         }
 
         byte[] row = [.. new byte[sizeof(ulong)], hasLeftovers ? (byte)1 : (byte)0];

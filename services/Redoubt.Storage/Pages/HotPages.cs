@@ -3,7 +3,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Pages that computes have read lately, packed as they are sent, for all stores of a process. They fill a ring of slabs, and the oldest
+/// Caches recently read pages, packed as they are sent, for all stores of a process. The pages fill a ring of slabs, and the oldest
 /// slab is emptied when the ring is full. Thread-safe.
 /// </summary>
 /// <remarks>
@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Pages;
 /// cut hides it.
 /// </remarks>
 /// <param name="mostBytes">Memory for pages and their index.</param>
-/// <param name="grown">Is told the memory in use whenever that grows.</param>
+/// <param name="grown">Gets the memory in use whenever that grows.</param>
 internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
 {
     private const int SlabBytes = 256 << 10;
@@ -108,30 +108,23 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     }
 
     /// <summary>What a read knows of its store before it looks at any row.</summary>
-    internal readonly struct View
+    /// <param name="applied">The store has all changes up to here.</param>
+    internal readonly struct View(PageStore store, ulong readPoint, ulong applied)
     {
-        /// <param name="applied">The store has all changes up to here.</param>
-        public View(PageStore store, ulong readPoint, ulong applied)
-        {
-            // The cuts first: the era changes before a cut is forgotten.
-            (Store, ReadPoint, Applied, Cuts) = (store, readPoint, applied, store.Cuts);
-            Era = store.Era;
-        }
+        public PageStore Store { get; } = store;
 
-        public PageStore Store { get; }
+        public ulong ReadPoint { get; } = readPoint;
 
-        public ulong ReadPoint { get; }
+        public ulong Applied { get; } = applied;
 
-        public ulong Applied { get; }
+        // The cuts are read before the era, because the era changes before a cut is forgotten.
+        public CutTable Cuts { get; } = store.Cuts;
 
-        public CutTable Cuts { get; }
-
-        public long Era { get; }
+        public long Era { get; } = store.Era;
     }
 
     private readonly record struct Name(long Era, PageKey Key);
 
-    /// <param name="Length">Its bytes.</param>
     /// <param name="Version">LSN of its last change.</param>
     /// <param name="KnownUpTo">It has no other change up to here.</param>
     private readonly record struct Entry(Slab Slab, int Offset, int Length, ulong Version, ulong KnownUpTo);

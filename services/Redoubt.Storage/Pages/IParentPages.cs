@@ -17,7 +17,6 @@ internal interface IParentPages
     /// <summary>What lies under the parent's own rows.</summary>
     IPageBase Base { get; }
 
-    /// <summary>Major version of the parent's WAL.</summary>
     PgVersion Version { get; }
 
     /// <summary>Where the branch's own WAL begins, if that is above the pin. Its rows up to here are made of the parent's WAL.</summary>
@@ -36,7 +35,7 @@ internal interface IParentPages
     {
     }
 
-    /// <summary>Tells the parent that its store is corrupt. It repairs itself in the background.</summary>
+    /// <summary>Reports corruption in the parent's store, which the parent then repairs in the background.</summary>
     /// <param name="key">The page that could not be made; null: none in particular.</param>
     void FoundCorruption(PageKey? key, StoreCorruptException error);
 }

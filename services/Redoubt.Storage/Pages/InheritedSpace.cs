@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>Free space on the heap pages that a branch has from its parent.</summary>
+/// <summary>Reads the free space of the heap pages that a branch inherits from its parent.</summary>
 /// <remarks>
 /// Free space has no versions, so this is what the parent has now, not at the pin. It is limited to blocks that the heap had at the pin and
 /// that the branch has not cut off: parent and branch give the same relation numbers to the different relations that they make later.
@@ -12,7 +12,7 @@ internal static class InheritedSpace
     /// <summary>As <see cref="FreeSpaceTable.ReadBlocks"/>, into spans that are all zero.</summary>
     public static bool ReadBlocks(
         PageStore branch, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known,
-        TimeSpan patience, CancellationToken cancellation)
+        TimeSpan timeout, CancellationToken cancellation)
     {
         if (branch.Parent is not { } parent)
         {
@@ -27,7 +27,7 @@ internal static class InheritedSpace
             // The parent's scrub finds its damaged pages.
             return count > 0
                 && lease.Store.FreeSpace.ReadBlocks(
-                    parent.Version, rel, first, categories[..count], known[..count], [], patience, cancellation);
+                    parent.Version, rel, first, categories[..count], known[..count], [], timeout, cancellation);
         }
         catch (StoreCorruptException e)
         {

@@ -7,7 +7,6 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
 {
     public const int EncodedLength = 2 * PageKey.EncodedLength;
 
-    /// <summary>Every page.</summary>
     public static KeyRange All => new(default, After(new RelFileLocator(uint.MaxValue, uint.MaxValue, uint.MaxValue)));
 
     /// <summary>The pages of all SLRUs. They come before those of relations.</summary>
@@ -19,7 +18,6 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
     public static PageKey Next(in PageKey key) =>
         key.Block < uint.MaxValue ? key with { Block = key.Block + 1 } : key with { Fork = key.Fork + 1, Block = 0 };
 
-    /// <summary>All forks of a relation.</summary>
     public static KeyRange Of(in RelFileLocator rel) => new(new PageKey(rel, Fork.Main, 0), After(rel));
 
     /// <summary>All relations of a database in one tablespace.</summary>
@@ -40,10 +38,8 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
 
     public bool Contains(in PageKey key) => First.CompareTo(key) <= 0 && key.CompareTo(End) < 0;
 
-    /// <summary>The part at or above a key.</summary>
     public KeyRange NotBelow(in PageKey key) => First.CompareTo(key) < 0 ? this with { First = key } : this;
 
-    /// <summary>The part below a key.</summary>
     public KeyRange Below(in PageKey key) => key.CompareTo(End) < 0 ? this with { End = key } : this;
 
     /// <summary>The part above a key; all of it for null.</summary>

@@ -32,7 +32,8 @@ internal sealed class MarkJournal
     public MarkJournal(PageStore store, ulong applied)
     {
         var loaded = TryLoad(store, applied);
-        (Marks, IsKept) = (loaded ?? new ChangeMarks(applied), loaded is not null);
+        Marks = loaded ?? new ChangeMarks(applied);
+        IsKept = loaded is not null;
         Marks.Through = applied;
         if (IsKept)
         {
@@ -56,7 +57,9 @@ internal sealed class MarkJournal
                 batch.Delete(KeyOf(--_rows));
             }
 
-            (_cost, _crc, IsKept) = (0, Crc32C.Initial, true);
+            _cost = 0;
+            _crc = Crc32C.Initial;
+            IsKept = true;
         }
 
         foreach (var marks in Marks.TakeUnsaved(all: beginsAnew).Chunk(MarksPerRow))

@@ -6,8 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Makes the pages of a packed reply (<see cref="PageStream.Packed"/>). Keeps its buffers; one at a time per instance.</summary>
-/// <param name="version">Of the pages.</param>
-/// <param name="longChain">How many changes make one.</param>
+/// <param name="longChain">A page with more changes than this is marked as hot.</param>
 internal sealed class PackedReader(PgVersion version, PageHeat heat, int longChain)
 {
     /// <summary>After so many pages with many old versions, the rest of a request is read page by page.</summary>
@@ -25,10 +24,8 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
     /// <summary>Reads pages. Consecutive ones are a scan's: they take one pass of the iterator, and are not kept.</summary>
     /// <param name="at">Which store, at which read point.</param>
     /// <param name="hot">Null when no page is kept in memory.</param>
-    /// <param name="keys">Of the pages.</param>
     /// <param name="reply">Gets them: <see cref="PageStream.MostPackedBytes"/> for each.</param>
     /// <param name="misses">If it has any afterwards, the reply is void.</param>
-    /// <returns>Bytes of the reply.</returns>
     /// <exception cref="StoreCorruptException">A page cannot be made.</exception>
     public int Read(in HotPages.View at, HotPages? hot, ReadOnlySpan<PageKey> keys, Span<byte> reply, ref BaseMisses misses)
     {
@@ -41,10 +38,11 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
             for (int i = 0; i < keys.Length; i++)
             {
                 var key = keys[i];
-                bool follows = i > 0 && IsNext(keys[i - 1], key), isScan = follows || (i + 1 < keys.Length && IsNext(key, keys[i + 1]));
+                bool follows = i > 0 && IsNext(keys[i - 1], key);
+                bool isScan = follows || (i + 1 < keys.Length && IsNext(key, keys[i + 1]));
                 var packed = reply.Slice(length + PageStream.PackedPrefixLength, PackedPage.MostBytes);
 
-                // A page in memory is not told of changes once its partition is given up.
+                // A cached page is not invalidated any more once its partition is given up.
                 int size = isScan || !at.Store.Held.Now.Holds(key) ? 0 : hot?.TryGet(at, key, packed) ?? 0;
                 if (size > 0)
                 {

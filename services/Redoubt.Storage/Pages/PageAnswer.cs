@@ -6,7 +6,6 @@ internal enum PageAnswer
     /// <summary>The page has no version at the read point, so it reads as zeros.</summary>
     Absent,
 
-    /// <summary>The page was made.</summary>
     Page,
 
     /// <summary>The answer depends on a page of a remote base. Leave the view, fetch the page, and read again.</summary>

@@ -3,13 +3,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>Pages of relations that follow each other.</summary>
+/// <summary>A chunk of relation pages in key order.</summary>
 /// <param name="Keys">n × 17 bytes.</param>
 /// <param name="Pages">As many, as <see cref="PackedPage"/> has them: as they are, or packed.</param>
 /// <param name="IsLast">There are no more behind them.</param>
 internal readonly record struct PageImages(ReadOnlyMemory<byte> Keys, ReadOnlyMemory<ReadOnlyMemory<byte>> Pages, bool IsLast)
 {
-    /// <summary>Those of some partitions.</summary>
+    /// <summary>Keeps only the pages of some partitions.</summary>
     public PageImages Only(Partitions partitions)
     {
         if (partitions == Partitions.All)
@@ -17,7 +17,8 @@ internal readonly record struct PageImages(ReadOnlyMemory<byte> Keys, ReadOnlyMe
             return this;
         }
 
-        var (keys, pages) = (new List<byte>(), new List<ReadOnlyMemory<byte>>());
+        var keys = new List<byte>();
+        var pages = new List<ReadOnlyMemory<byte>>();
         for (int i = 0; i < Pages.Length; i++)
         {
             var key = Keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);

@@ -5,7 +5,6 @@ namespace Redoubt.Storage.Pages;
 /// <summary>Page keys as requests and chunks carry them.</summary>
 internal static class PageKeys
 {
-    /// <summary>The keys in a row, <see cref="PageKey.EncodedLength"/> bytes each.</summary>
     public static byte[] Encode(params ReadOnlySpan<PageKey> keys)
     {
         var encoded = new byte[keys.Length * PageKey.EncodedLength];

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Pages;
 
-/// <summary>The last answer to a question that polls or maintenance repeat, so that it opens no parked store. Thread-safe.</summary>
+/// <summary>Caches the last result of a repeated query, so that polls and maintenance open no parked store. Thread-safe.</summary>
 /// <param name="read">Depends only on the store's rows and on an LSN.</param>
 internal sealed class ParkedAnswer<T>(Func<PageStore, ulong, T> read)
 {

@@ -20,7 +20,7 @@ internal static class PartitionRows
     };
 
     /// <summary>Deletes the rows outside a store's partitions.</summary>
-    /// <param name="deleted">Is told of each slice; it may wait, or throw.</param>
+    /// <param name="deleted">Gets the number of rows deleted in each slice; it may wait, or throw.</param>
     /// <returns>The partitions whose rows are left.</returns>
     public static Partitions DeleteLeftovers(PageStore store, Action<long> deleted)
     {
@@ -58,9 +58,9 @@ internal static class PartitionRows
     }
 
     /// <summary>Copies the rows of some partitions, and all cuts: the other store may have collected one that hides a row.</summary>
-    /// <param name="rows">Of the store that has them.</param>
+    /// <param name="rows">An iterator over the source store.</param>
     /// <param name="into">Has applied as much WAL.</param>
-    /// <param name="copied">Is told the bytes of each batch; it may throw.</param>
+    /// <param name="copied">Gets the bytes of each batch; it may throw.</param>
     public static void Copy(Iterator rows, Partitions partitions, PageStore into, Action<int> copied)
     {
         using var batch = new WriteBatch();

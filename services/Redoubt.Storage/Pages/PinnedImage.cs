@@ -6,8 +6,8 @@ namespace Redoubt.Storage.Pages;
 /// <summary>Stores a peer's image of a page at a pin, in place of rows that do not read back.</summary>
 /// <remarks>
 /// A read stops at the newest image, so an image in the middle of a run would hide the rest of that run. A run that reaches across the pin
-/// is therefore split. Of a corrupt run nobody knows how far it reaches: a row that is corrupt on purpose stands behind the image, so
-/// that reads above the pin go on failing until they are repaired themselves.
+/// is therefore split. The end of a corrupt run is unknown, so a deliberately corrupt row is written after the image: reads above the
+/// pin then keep failing until they are repaired too.
 /// </remarks>
 internal static class PinnedImage
 {
@@ -16,8 +16,6 @@ internal static class PinnedImage
 
     /// <summary>Writes the image, whole or not at all.</summary>
     /// <param name="store">It has all versions up to the pin, as seen under <see cref="PageStore.Rewriting"/>.</param>
-    /// <param name="at">LSN of the pin.</param>
-    /// <param name="page">The page at that LSN.</param>
     /// <returns>False when the store has no row of the page that a read at the pin needs.</returns>
     /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
     public static bool Put(PageStore store, in PageKey key, ulong at, ReadOnlySpan<byte> page)

@@ -8,14 +8,14 @@ namespace Redoubt.Storage.Pages;
 /// </summary>
 /// <remarks>
 /// It is no row, because RocksDB may call the files of a later release corrupt, and a corrupt store is discarded. It has no contents, so
-/// nothing in it can rot.
+/// it cannot be corrupted.
 /// </remarks>
 internal static class StoreFormat
 {
-    /// <summary>Of a store that holds all pages.</summary>
+    /// <summary>The format of a store that holds all pages.</summary>
     public const int Full = 1;
 
-    /// <summary>Of one that holds only some partitions. An earlier program would read the other pages as zeros.</summary>
+    /// <summary>The format of a store that holds only some partitions. An earlier program would read the other pages as zeros.</summary>
     public const int Current = 2;
     private const string Prefix = "format-";
 
@@ -30,7 +30,6 @@ internal static class StoreFormat
     }
 
     /// <summary>Records, durably, that the store in a folder has a format.</summary>
-    /// <exception cref="IOException">The file cannot be made.</exception>
     public static void Mark(string folder, int format = Full)
     {
         string path = Path.Combine(folder, $"{Prefix}{format}");

@@ -6,22 +6,22 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>Store rows on their way: u16 key length, u32 value length, key, value.</summary>
+/// <summary>Encodes store rows for transfer: u16 key length, u32 value length, key, value.</summary>
 internal sealed class StoreRows
 {
+    private const int HeaderLength = sizeof(ushort) + sizeof(int);
     private readonly List<byte[]> _rows = [];
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var row = new byte[6 + key.Length + value.Length];
+        var row = new byte[HeaderLength + key.Length + value.Length];
         BinaryPrimitives.WriteUInt16LittleEndian(row, (ushort)key.Length);
         BinaryPrimitives.WriteInt32LittleEndian(row.AsSpan(2), value.Length);
-        key.CopyTo(row.AsSpan(6));
-        value.CopyTo(row.AsSpan(6 + key.Length));
+        key.CopyTo(row.AsSpan(HeaderLength));
+        value.CopyTo(row.AsSpan(HeaderLength + key.Length));
         _rows.Add(row);
     }
 
-    /// <summary>Adds the row of a page's image at an LSN.</summary>
     public void AddImage(in PageKey key, ulong at, ReadOnlySpan<byte> page)
     {
         Span<byte> row = stackalloc byte[StoreKeys.PageLength];
@@ -33,7 +33,7 @@ internal sealed class StoreRows
     public static ReadOnlySpan<byte> ImageOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         key[0] == StoreKeys.Page ? value[RowValue.HeaderLength..] : [];
 
-    /// <summary>All rows, whole ones, in pieces of about so many bytes; one at least.</summary>
+    /// <summary>Splits the rows into at least one piece, each of about the given size. No row is split.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Bytes, bool IsLast)> Pieces(int bytes)
     {
         int next = 0;
@@ -51,7 +51,6 @@ internal sealed class StoreRows
     }
 
     /// <summary>As <see cref="Pieces"/>, with checksums.</summary>
-    /// <param name="bytes">The usual size of one.</param>
     /// <param name="areLast">No rows follow these.</param>
     public IEnumerable<BaseChunk> Chunks(int bytes, bool areLast) => Pieces(bytes).Select(piece => new BaseChunk
     {
@@ -60,7 +59,6 @@ internal sealed class StoreRows
         Last = areLast && piece.IsLast,
     });
 
-    /// <exception cref="StoreCorruptException">The chunk is damaged.</exception>
     public static void RequireSound(BaseChunk chunk)
     {
         if (Crc32C.Compute(chunk.Rows.Span) != chunk.Crc32C)
@@ -69,15 +67,12 @@ internal sealed class StoreRows
         }
     }
 
-    /// <summary>Puts images of pages into a batch.</summary>
-    /// <param name="batch">Gets them.</param>
     /// <param name="at">Their LSN.</param>
     /// <param name="keys">n × 17 bytes.</param>
     /// <param name="pages">As many; empty: there is none.</param>
     public static void PutImages(WriteBatch batch, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) =>
         PutImages(batch.Put, at, keys, pages);
 
-    /// <inheritdoc cref="PutImages(WriteBatch, ulong, ReadOnlySpan{byte}, ReadOnlySpan{ReadOnlyMemory{byte}})"/>
     public static void PutImages(SortedFile file, ulong at, ReadOnlySpan<byte> keys, ReadOnlySpan<ReadOnlyMemory<byte>> pages) =>
         PutImages(file.Put, at, keys, pages);
 
@@ -95,21 +90,21 @@ internal sealed class StoreRows
         }
     }
 
-    /// <summary>Gives rows that came to somebody, one by one: key and value.</summary>
+    /// <summary>Decodes received rows, and passes each key and value to a callback.</summary>
     /// <exception cref="StoreCorruptException">They end in the middle of one.</exception>
     public static void ForEach(ReadOnlySpan<byte> rows, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> take)
     {
         while (rows.Length > 0)
         {
-            int key = rows.Length < 6 ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(rows);
-            int value = rows.Length < 6 ? 0 : BinaryPrimitives.ReadInt32LittleEndian(rows[2..]);
-            if (value < 0 || key == 0 || rows.Length - 6 < (long)key + value)
+            int key = rows.Length < HeaderLength ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(rows);
+            int value = rows.Length < HeaderLength ? 0 : BinaryPrimitives.ReadInt32LittleEndian(rows[2..]);
+            if (value < 0 || key == 0 || rows.Length - HeaderLength < (long)key + value)
             {
                 throw new StoreCorruptException("a chunk of store rows ends in the middle of one");
             }
 
-            take(rows.Slice(6, key), rows.Slice(6 + key, value));
-            rows = rows[(6 + key + value)..];
+            take(rows.Slice(HeaderLength, key), rows.Slice(HeaderLength + key, value));
+            rows = rows[(HeaderLength + key + value)..];
         }
     }
 }

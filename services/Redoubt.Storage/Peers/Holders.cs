@@ -6,20 +6,18 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Storage.Peers;
 
 /// <summary>
-/// What one copy may do, given what the holders of each shard have reported (docs/decisions/0175). A holder that loses both fellows must
-/// find the WAL after its pages on whichever copy has the acknowledged end. No I/O.
+/// Decides what one copy may discard or rely on, from the reports of each shard's holders (docs/decisions/0175). A holder that loses
+/// both other holders must find the WAL after its pages on whichever copy has the acknowledged end. No I/O.
 /// </summary>
 /// <param name="configuration">The newest that the copy has stored.</param>
-/// <param name="report">What another copy has said last; null: it does not answer.</param>
+/// <param name="report">Gives another copy's last state; null: it does not answer.</param>
 internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<int, SegmentState?> report)
 {
-    /// <summary>The same for the answers of one round.</summary>
     public Holders(VolumeConfiguration? configuration, int own, List<(Peer Peer, SegmentState State)> answers)
         : this(configuration, own, copy => answers.Find(a => a.Peer.Index == copy).State)
     {
     }
 
-    /// <summary>True when every other copy answers.</summary>
     public bool AllAnswer => Others.All(copy => report(copy) is not null);
 
     /// <summary>True when some copy has verified the archive.</summary>
@@ -34,7 +32,7 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
         other.PinsHeld >= mine.PinsHeld && other.Pins - other.PinsHeld <= mine.Pins - mine.PinsHeld;
 
     /// <summary>Up to where all holders, and two holders, of each shard that this copy lacks have flushed their pages.</summary>
-    /// <param name="held">By this copy's store.</param>
+    /// <param name="held">The partitions of this copy's store.</param>
     public (ulong All, ulong Two) Flushed(Partitions held)
     {
         var (all, two) = (ulong.MaxValue, ulong.MaxValue);
@@ -56,11 +54,14 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
         ulong logStart = NonHolders(shard).Append(mine).Max(s => s.LogStart);
         foreach (int copy in AssignedTo(shard))
         {
-            string? why = Counted(copy, shard) is not { Joined: true } state || state.State == SegmentStates.Failed ? "is not complete"
-                : state.Hydrating && !mine.Hydrating ? "is still being restored"
-                : state.Flushed < Math.Max(logStart, state.LogStart) ? "has not caught up"
-                : !HoldsPinsOf(state, mine) ? "lacks a snapshot"
-                : null;
+            string? why = Counted(copy, shard) switch
+            {
+                not { Joined: true } or { State: SegmentStates.Failed } => "is not complete",
+                { Hydrating: true } when !mine.Hydrating => "is still being restored",
+                var state when state.Flushed < Math.Max(logStart, state.LogStart) => "has not caught up",
+                var state when !HoldsPinsOf(state, mine) => "lacks a snapshot",
+                _ => null,
+            };
             if (why is not null)
             {
                 return $"keeps {shard} while storage-{copy} {why}";

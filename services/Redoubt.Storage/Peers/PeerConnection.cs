@@ -12,7 +12,6 @@ internal sealed class PeerConnection(Func<(CallInvoker Invoker, IDisposable? Cha
     private long _usedAt;
     private bool _disposed;
 
-    /// <summary>For a call that begins now.</summary>
     /// <exception cref="ObjectDisposedException">The process stops.</exception>
     public CallInvoker Use()
     {
@@ -49,9 +48,10 @@ internal sealed class PeerConnection(Func<(CallInvoker Invoker, IDisposable? Cha
                 Renew();
             }
 
-            for (; _replaced is [var oldest, ..] && oldest.UsedAt <= before; _replaced.RemoveAt(0))
+            while (_replaced is [var oldest, ..] && oldest.UsedAt <= before)
             {
                 oldest.Channel.Dispose();
+                _replaced.RemoveAt(0);
             }
         }
     }

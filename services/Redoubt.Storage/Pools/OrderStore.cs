@@ -10,10 +10,10 @@ using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Pools;
 
-/// <summary>What a node keeps of its tenants beside their data: encrypted orders and tombstones. All changes are durable.</summary>
+/// <summary>Stores the encrypted orders and the tombstones of a pool node's tenants. All changes are durable.</summary>
 internal sealed partial class OrderStore
 {
-    /// <summary>Of <c>node.json</c> and <c>tenant.json</c>.</summary>
+    /// <summary>The format of <c>node.json</c> and <c>tenant.json</c>.</summary>
     private const int Format = 1;
 
     private readonly ObjectSeal _seal;
@@ -84,7 +84,7 @@ internal sealed partial class OrderStore
     /// <summary>Finishes the deletions that an earlier process began.</summary>
     public void EmptyTombstones() => Array.ForEach(Directory.GetDirectories(Folders.Tombstones), Empty);
 
-    /// <summary>Of a tenant that is not open; 0 if its files cannot be listed.</summary>
+    /// <summary>The size of a tenant that is not open; 0 if its files cannot be listed.</summary>
     public long BytesOf(TenantId id)
     {
         try

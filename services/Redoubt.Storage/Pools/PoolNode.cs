@@ -31,7 +31,7 @@ internal sealed class PoolNode
         }
     }
 
-    /// <summary>Once the ports listen.</summary>
+    /// <summary>Resumes the stored tenants. Call it once the ports listen.</summary>
     public void Start(string endpoint, string http)
     {
         _node.Logger.NodeStarted(_options.Name, _options.Pool, _slots.Count, endpoint, http);
@@ -41,7 +41,6 @@ internal sealed class PoolNode
     /// <summary>Closes all tenants. Their orders stay in force.</summary>
     public Task StopAsync() => Task.WhenAll(_slots.Values.Select(slot => slot.CloseAsync()).Append(_starting));
 
-    /// <exception cref="RpcException">The id is malformed.</exception>
     public TenantSlot SlotOf(TenantId? id) => TenantFolders.IsValid(id) && id!.Volume != _options.Pool
         ? _slots.GetOrAdd(id.Volume, volume => new TenantSlot(_tenants, _orders, new TenantFiles(_options, volume)))
         : throw Refusal.Malformed.ToException("a tenant is named by the UUIDs of its volume and its placement, in lower case");

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Pools;
 
-/// <summary>What a tenant has of a pool's node.</summary>
+/// <summary>A tenant's share of a pool node.</summary>
 /// <param name="Node">The node's settings, with the copy's name and the few that a tenant may choose.</param>
 /// <param name="QuotaBytes">The size of its volume now; 0: it has no quota.</param>
 internal sealed record PoolShare(NodeOptions Node, Func<long> QuotaBytes);

@@ -59,7 +59,8 @@ internal sealed class TenantFiles(PoolOptions node, string volume)
         var variables = VariablesOf(order);
         variables[Variables.Volume] = volume;
         variables[Variables.DataDir] = new TenantFolders(node.DataDir).DataOf(order.Id);
-        (variables[Variables.Listen], variables[Variables.HttpListen]) = ($"{node.Listen}", $"{node.HttpListen}");
+        variables[Variables.Listen] = $"{node.Listen}";
+        variables[Variables.HttpListen] = $"{node.HttpListen}";
         var own = StorageOptions.Read([], variables.GetValueOrDefault);
         var seen = node with
         {

@@ -10,7 +10,7 @@ using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Pools;
 
-/// <summary>A node's one place for a copy of a volume. It takes one order at a time, and keeps the tenant as that says.</summary>
+/// <summary>Manages a node's one copy of a volume. It applies one order at a time, and runs or stops the tenant accordingly.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Nobody asks the semaphore for a handle.")]
 internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantFiles files)
 {
@@ -41,8 +41,13 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
             {
                 Id = order.Id,
                 Revision = order.Revision,
-                Phase = open is not null ? TenantPhase.Open : failure is not null ? TenantPhase.Broken
-                    : order.Run == 0 ? TenantPhase.Stopped : TenantPhase.Starting,
+                Phase = (open, failure, order.Run) switch
+                {
+                    (not null, _, _) => TenantPhase.Open,
+                    (_, not null, _) => TenantPhase.Broken,
+                    (_, _, 0) => TenantPhase.Stopped,
+                    _ => TenantPhase.Starting,
+                },
                 Message = failure ?? "",
                 Owner = order.Owner,
                 ReplacedBy = order.ReplacedBy,
@@ -69,7 +74,8 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         }
         catch (InvalidDataException e)
         {
-            (_order, _failure) = (new TenantOrder { Id = id }, e.Message);
+            _order = new TenantOrder { Id = id };
+            _failure = e.Message;
         }
 
         return true;
@@ -82,7 +88,11 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
     {
         RequireCurrent(order);
         files.Check(order);
-        await (_run?.Id == order.Run ? Task.CompletedTask : RunAsync(0)).ConfigureAwait(false);
+        if (_run?.Id != order.Run)
+        {
+            await RunAsync(0).ConfigureAwait(false);
+        }
+
         try
         {
             var earlier = _order;
@@ -119,7 +129,6 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         _order = isHere ? null : _order;
     });
 
-    /// <summary>The node stops.</summary>
     public Task CloseAsync() => ChangeAsync(() =>
     {
         _isClosed = true;
@@ -182,7 +191,8 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
             await old.Stop.CancelAsync().ConfigureAwait(false);
             await old.Ended.ConfigureAwait(false);
             old.Stop.Dispose();
-            (_run, _failure) = (null, null);
+            _run = null;
+            _failure = null;
             files.Remove();
         }
 
@@ -204,7 +214,8 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
                 RestoreOrder();
                 tenant = tenants.Add(files.OptionsOf(WriteFiles(), () => (long)Math.Min(_order?.QuotaBytes ?? 0, long.MaxValue)));
                 await tenant.OpenAsync().WaitAsync(stop).ConfigureAwait(false);
-                (_open, _failure) = (tenant, null);
+                _open = tenant;
+                _failure = null;
                 Announce();
                 _failure = await tenant.Lost.WaitAsync(stop).ConfigureAwait(false);
             }

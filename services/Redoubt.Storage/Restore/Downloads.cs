@@ -1,11 +1,11 @@
 namespace Redoubt.Storage.Restore;
 
 /// <summary>
-/// Objects that are being downloaded, and the few that were used last: a reader of one page soon wants its neighbours. Readers of one
-/// object share a download, and different objects come in parallel. Thread-safe.
+/// Caches running downloads and the few that were used last, because a reader of one page soon wants its neighbours. Readers of one
+/// object share a download, and different objects download in parallel. Thread-safe.
 /// </summary>
 /// <param name="mostKept">Finished downloads that stay in memory.</param>
-/// <param name="time">With a clock, they go when nobody has asked for any for a while.</param>
+/// <param name="time">With a clock, finished downloads expire after a while without requests.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never made.")]
 internal sealed class Downloads<T>(int mostKept = 6, TimeProvider? time = null)
 {

@@ -16,7 +16,6 @@ internal sealed class PackScans
     /// <summary>The one that was used last comes last. <c>Next</c> is the first pack that it has not requested.</summary>
     private readonly List<(int Pack, int Window, int Next)> _scans = [];
 
-    /// <summary>Notes a read.</summary>
     /// <returns>The packs to request now. Their number doubles with each pack of a scan. They may lie beyond the last pack.</returns>
     public IEnumerable<int> Note(int pack)
     {
@@ -32,7 +31,8 @@ internal sealed class PackScans
 
             if (pack > last)
             {
-                (last, window) = (pack, Math.Clamp(2 * window, 1, MostAhead));
+                last = pack;
+                window = Math.Clamp(2 * window, 1, MostAhead);
             }
 
             int first = Math.Max(next, last + 1), end = last + 1 + window;

@@ -3,7 +3,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Restore;
 
-/// <summary>The rows that a volume begins with when it is made from a pin: counters, sizes and small files, but no pages.</summary>
+/// <summary>Reads the rows with which a volume starts from a pin: counters, sizes and small files, but no pages.</summary>
 internal static class PinnedRows
 {
     private static readonly byte[] Kinds =
@@ -18,7 +18,7 @@ internal static class PinnedRows
     {
         if (pin.Control.Length > 0)
         {
-            // Where the log goes on behind it: who applies it begins with these.
+            // The counters are stored where the WAL continues, because the applier starts from them.
             put(StoreKeys.Versioned(StoreKeys.Control, [], pin.GroupEnd), pin.Control);
         }
 

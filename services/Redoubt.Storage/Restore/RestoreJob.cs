@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Restore;
 
-/// <summary>The background job of a restored segment: it has the remote base copied, with a rate limit, retries and metrics.</summary>
+/// <summary>Copies a restored segment's remote base in the background, with a rate limit, retries and metrics.</summary>
 internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, StoreSlot slot, RestoreSource source)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
@@ -48,7 +48,7 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
 
     private bool Copy(RemoteBase remote, IRemotePages pages, CancellationToken cancellation)
     {
-        // Here, so that a lease on the source is renewed meanwhile.
+        // Wait here, inside the request, so that the lease on the source is renewed meanwhile.
         while (slot.Base == remote && LacksSpace())
         {
             cancellation.WaitHandle.WaitOne(RetryAfter);

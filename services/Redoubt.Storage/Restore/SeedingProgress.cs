@@ -2,7 +2,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Storage.Restore;
 
-/// <summary>How far <see cref="Seeding"/> is. It makes the groups one after the other, and each counts for an equal share.</summary>
+/// <summary>Tracks the progress of <see cref="Seeding"/>. Groups are seeded one after the other, and each has an equal share.</summary>
 internal sealed class SeedingProgress(int groups)
 {
     private readonly Lock _gate = new();
@@ -11,7 +11,6 @@ internal sealed class SeedingProgress(int groups)
     private long _pages;
     private string? _problem;
 
-    /// <summary>For <c>/status</c>.</summary>
     public SeedingReport Report
     {
         get
@@ -33,16 +32,17 @@ internal sealed class SeedingProgress(int groups)
         lock (_gate)
         {
             _problem = done > _done ? null : _problem;
-            (_done, _total) = (done, Math.Max(_total, (long)(to - from)));
+            _done = done;
+            _total = Math.Max(_total, (long)(to - from));
         }
     }
 
-    /// <summary>Pages were copied.</summary>
     public void Copied(int pages)
     {
         lock (_gate)
         {
-            (_pages, _problem) = (_pages + pages, null);
+            _pages += pages;
+            _problem = null;
         }
     }
 

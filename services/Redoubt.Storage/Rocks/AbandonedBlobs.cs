@@ -9,7 +9,6 @@ namespace Redoubt.Storage.Rocks;
 internal static class AbandonedBlobs
 {
     /// <summary>Deletes those of an open database. Does nothing while it flushes or merges.</summary>
-    /// <exception cref="IOException">A file cannot be read or deleted.</exception>
     public static void Remove(RocksDb db, string folder)
     {
         // In this order: once no job runs, each file that was listed before is either in the manifest or given up.

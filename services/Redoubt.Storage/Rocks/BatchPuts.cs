@@ -25,7 +25,7 @@ internal ref struct BatchPuts(WriteBatch batch)
         return false;
     }
 
-    /// <summary>A varint, and so many bytes.</summary>
+    /// <summary>Reads a varint length and that many bytes.</summary>
     private ReadOnlySpan<byte> Take()
     {
         int length = 0, used = 0;

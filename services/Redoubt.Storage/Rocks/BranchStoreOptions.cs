@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Rocks;
 
-/// <summary>How the databases of branches and of a pool's tenants differ: they are many, mostly tiny, and limited in size.</summary>
+/// <summary>RocksDB options for branches and pool tenants, whose databases are many, mostly tiny, and limited in size.</summary>
 /// <param name="buffers">Shared by all of their kind.</param>
 /// <param name="refusal">Why nothing may be written now, beginning with "No space left"; null: it may.</param>
 internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<string?> refusal)
@@ -19,7 +19,7 @@ internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<strin
         RocksNative.rocksdb_options_set_write_buffer_manager(options, buffers.Handle);
     }
 
-    /// <summary>Before each write: one short record, such as a copy of a database, can make any amount of pages.</summary>
+    /// <summary>Call it before each write: one short record, such as a database copy, can produce any number of pages.</summary>
     /// <exception cref="RocksDbException">As for a full disk.</exception>
     public void RequireSpace()
     {

@@ -3,7 +3,7 @@ namespace Redoubt.Storage.Rocks;
 /// <summary>The bytes in a database's files. RocksDB adds up all files under its lock, so the sums are kept until one changes.</summary>
 /// <param name="Stamp">Changes with every flush and compaction, and when the last reader of older files leaves.</param>
 /// <param name="All">With the files that only readers still hold.</param>
-/// <param name="Blobs">Of the current blob files.</param>
+/// <param name="Blobs">The size of the current blob files.</param>
 /// <param name="BlobGarbage">The part of those that no row refers to.</param>
 internal sealed record FileSizes((long?, long?) Stamp, long All, long Blobs, long BlobGarbage)
 {

@@ -8,7 +8,6 @@ internal interface IRowStore : IDisposable
     /// <summary>The value of a key; null when there is none.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 
-    /// <summary>Writes one row.</summary>
     void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     /// <summary>Writes a batch, whole or not at all.</summary>

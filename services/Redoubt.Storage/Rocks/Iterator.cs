@@ -26,7 +26,6 @@ internal abstract class Iterator : IDisposable
     /// <exception cref="RocksDbException">A block fails its checksum, or cannot be read.</exception>
     public abstract void ThrowOnError();
 
-    /// <inheritdoc cref="Disks.ReadAhead.NoteScan"/>
     public virtual void NoteScan()
     {
     }

@@ -16,7 +16,8 @@ internal sealed unsafe class RocksHandle : IDisposable
     /// <exception cref="RocksDbException">RocksDB refuses the folder.</exception>
     public RocksHandle(string folder, nint options)
     {
-        (_folder, _options) = (folder, options);
+        _folder = folder;
+        _options = options;
         _handle = Open();
     }
 
@@ -25,7 +26,6 @@ internal sealed unsafe class RocksHandle : IDisposable
     /// <exception cref="RocksDbException">It is parked, and does not open.</exception>
     public nint Value => _handle is not 0 and var handle ? handle : Unpark();
 
-    /// <summary>Closes the database.</summary>
     /// <param name="isUnused">Asked while new uses wait. True promises that no earlier use goes on, and that all is flushed.</param>
     /// <param name="opening">Runs before each attempt to open it again.</param>
     public bool TryPark(Func<nint, bool> isUnused, Action opening)
@@ -39,7 +39,8 @@ internal sealed unsafe class RocksHandle : IDisposable
                 if (handle != 0 && isUnused(handle))
                 {
                     RocksNative.rocksdb_close(handle);
-                    (handle, _opening) = (0, opening);
+                    handle = 0;
+                    _opening = opening;
                     RocksNative.rocksdb_options_set_create_if_missing(_options, 0);
                     _manifest = DescribeManifest();
                 }

@@ -2,8 +2,8 @@ using Redoubt.Storage.Disks;
 
 namespace Redoubt.Storage.Rocks;
 
-/// <summary>An iterator of RocksDB.</summary>
-/// <param name="idle">Gets it afterwards, unless it may have failed; null: nobody does.</param>
+/// <summary>Wraps a <c>rocksdb_iterator_t</c>.</summary>
+/// <param name="idle">The pool that gets the iterator for reuse, unless it may have failed; null: it is destroyed.</param>
 /// <param name="made">See <see cref="IdleIterators.Take"/>.</param>
 internal sealed unsafe class RocksIterator(nint handle, IdleIterators? idle = null, (ulong Sequence, int Round) made = default)
     : Iterator
@@ -12,7 +12,7 @@ internal sealed unsafe class RocksIterator(nint handle, IdleIterators? idle = nu
 
     public ReadAhead? ReadAhead { get; init; }
 
-    /// <summary>It passes over much, so each value from a blob file is a part of a scan.</summary>
+    /// <summary>True for a long scan, in which each value from a blob file counts as a sequential read.</summary>
     public bool IsScan { get; init; }
 
     private nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksIterator));

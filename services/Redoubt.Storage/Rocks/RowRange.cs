@@ -8,7 +8,6 @@ internal readonly record struct RowRange(byte[] From, byte[] End)
 
     public static readonly Comparer<RowRange> ByStart = Comparer<RowRange>.Create(static (a, b) => a.From.SequenceCompareTo(b.From));
 
-    /// <summary>The keys that begin with a prefix.</summary>
     public static RowRange Under(ReadOnlySpan<byte> prefix)
     {
         byte[] end = prefix.TrimEnd(byte.MaxValue).ToArray();

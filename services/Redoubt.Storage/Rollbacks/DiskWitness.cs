@@ -33,7 +33,7 @@ internal sealed class DiskWitness
     /// <summary>As it is on the disk.</summary>
     public DiskHistory History { get; private set; }
 
-    /// <summary>Of the other members, stored or not.</summary>
+    /// <summary>The latest sightings of the other members' disks, stored or not.</summary>
     public IReadOnlyList<Sighting> Seen => _seen;
 
     /// <summary>True for a while after <see cref="NoteRestore"/>. Needs no lock.</summary>
@@ -60,7 +60,8 @@ internal sealed class DiskWitness
             return null;
         }
 
-        (_hasWritten, _takenAt) = (false, _time.GetTimestamp());
+        _hasWritten = false;
+        _takenAt = _time.GetTimestamp();
         return hasWritten;
     }
 
@@ -73,7 +74,7 @@ internal sealed class DiskWitness
     }
 
     /// <summary>What the next segment file holds.</summary>
-    /// <param name="memory">Of the file before, or as the caller has changed it.</param>
+    /// <param name="memory">The previous file's value, or the caller's change of it.</param>
     /// <param name="isChange">False: only sightings are new. They make no version, or copies would keep each other writing.</param>
     public DiskMemory Stamp(DiskMemory memory, bool isChange)
     {

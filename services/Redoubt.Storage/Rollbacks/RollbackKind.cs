@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Rollbacks;
 
-/// <summary>What followed when a disk was put back. The numbers are stored.</summary>
+/// <summary>What followed when a disk was rolled back. The numbers are stored.</summary>
 internal enum RollbackKind
 {
     None = 0,
@@ -11,7 +11,7 @@ internal enum RollbackKind
     /// <summary>It was noticed only after the disk had voted.</summary>
     NoticedLate = 2,
 
-    /// <summary>Most disks were put back, and the issuer has made them the members.</summary>
+    /// <summary>Most disks were rolled back, and the issuer has made them the members.</summary>
     Restored = 3,
 
     /// <summary>The disk was away when the volume was restored from others.</summary>

@@ -2,7 +2,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Storage.Rollbacks;
 
-/// <summary>What the status and the log say about disks that were put back.</summary>
+/// <summary>Status and log messages about disks that were rolled back.</summary>
 internal static partial class RollbackMessages
 {
     public const string Unchecked = "just started: does not vote until other copies or the issuer have confirmed that its disk is current";

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>The rows of a bootstrap that grow with the number of tables. What the request leaves out is not read.</summary>
+/// <summary>Reads the rows of a bootstrap that grow with the number of tables. It skips what the request leaves out.</summary>
 internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request)
 {
     private const int DatabasePrefix = 9;

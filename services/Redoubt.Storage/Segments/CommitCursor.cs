@@ -14,16 +14,16 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     private const long BytesPerCall = 32 << 20;
     private ulong _position;
 
-    /// <summary>The last one that was passed; null: none in the WAL that is kept.</summary>
+    /// <summary>The last commit that was passed; null: there is none in the kept WAL.</summary>
     public Ending? Last { get; private set; }
 
-    /// <summary>The one at which it waits; null: there is none yet.</summary>
+    /// <summary>The commit at which the cursor waits; null: there is none yet.</summary>
     public Ending? Next { get; private set; }
 
     /// <summary>True when the last call has stopped before it was done.</summary>
     public bool IsBehind { get; private set; }
 
-    /// <summary>Goes on, within the WAL that is applied.</summary>
+    /// <summary>Moves past the commits that meet a condition, within the applied WAL.</summary>
     public void Advance(Func<Ending, bool> passes)
     {
         ulong begins = ledger.Chain.LogStart, end = ledger.Store.Applied;
@@ -52,7 +52,8 @@ internal sealed class CommitCursor(SegmentLedger ledger)
                 return;
             }
 
-            (Last, Next) = (next, null);
+            Last = next;
+            Next = null;
             if (strides && _position + Stride < end && ledger.Chain.RunsBetween(_position + Stride, end, 1) is [var ahead, ..]
                 && FirstIn(ahead, _position, end) is { } later)
             {
@@ -103,7 +104,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
         }
         catch (Exception e) when (e is WalFormatException or ArgumentOutOfRangeException)
         {
-            // A record that tells no time must not hold the window for ever.
+            // A record without a valid time must not hold the window forever.
             return null;
         }
     }

@@ -36,7 +36,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         }
         catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException or RocksDbException)
         {
-            // The log still tells where an LSN is, and another copy makes the counters.
+            // The log can still locate an LSN, and another copy computes the counters.
             return 0;
         }
     }
@@ -83,7 +83,6 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         return runs.Count == 0 ? stored : Replay(stored, version, runs, lsn);
     }
 
-    /// <inheritdoc cref="Counters.AreInsideUpgrade"/>
     public bool AreInsideUpgrade(byte[] control, ulong lsn, ulong groupEnd) => context.Parent is not null && control.Length > 0
         && Counters.AreInsideUpgrade(ControlState.Decode(control), context.Options.PgVersion, lsn, groupEnd);
 
@@ -109,10 +108,13 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
                 }
                 else if (records.TryTake(entry, out var record))
                 {
-                    _ = control.Version == context.Options.PgVersion
-                        ? control.Apply(control.Version, record)
-                        : throw new SegmentNotReadyException(NotReadyReason.NotApplied,
+                    if (control.Version != context.Options.PgVersion)
+                    {
+                        throw new SegmentNotReadyException(NotReadyReason.NotApplied,
                             $"the WAL at {record.Start} follows data of PostgreSQL {(int)control.Version} that is not upgraded");
+                    }
+
+                    control.Apply(control.Version, record);
                 }
             }
         }

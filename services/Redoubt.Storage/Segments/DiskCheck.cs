@@ -12,7 +12,7 @@ namespace Redoubt.Storage.Segments;
 internal sealed class DiskCheck
 {
     /// <summary>How long the issuer is waited for while members are silent. Failovers must not depend on it for longer.</summary>
-    private static readonly TimeSpan IssuerPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IssuerTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
@@ -22,7 +22,7 @@ internal sealed class DiskCheck
     private readonly PeerSet _peers;
     private readonly Lock _gate = new();
 
-    /// <summary>By disk id, the peers that know nothing better, and whether they vote.</summary>
+    /// <summary>The peers that have no evidence of a rollback, by disk id, and whether each votes.</summary>
     private readonly Dictionary<string, bool> _heard = [];
 
     private long? _askedSince;
@@ -69,13 +69,20 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>Hears a peer that has started, or the issuer. A peer's new run is stored before this returns.</summary>
+    /// <summary>
+    /// Handles a request from a peer that has started, or from the issuer. A peer's new run is stored before this returns.
+    /// </summary>
     /// <exception cref="ArgumentException">The peer's state is not of this group.</exception>
     public void Answer(CompareDisksRequest request)
     {
         if (request.Peer is { } peer)
         {
-            Hear(request.Segment.Equals(peer.Segment) ? peer : throw new ArgumentException("the caller's state is of another segment"));
+            if (!request.Segment.Equals(peer.Segment))
+            {
+                throw new ArgumentException("the caller's state is of another segment");
+            }
+
+            Hear(peer);
             return;
         }
 
@@ -149,7 +156,7 @@ internal sealed class DiskCheck
         lock (_gate)
         {
             var others = _heard.Where(h => quorum.SeatOf(h.Key) is { InMembers: true, Copy: var copy } && copy != mine).ToList();
-            bool isIssuerLate = _askedSince is { } since && _context.Time.GetElapsedTime(since) >= IssuerPatience;
+            bool isIssuerLate = _askedSince is { } since && _context.Time.GetElapsedTime(since) >= IssuerTimeout;
             isChecked = others.Count == shape.Copies - 1 || others.Count(h => h.Value) >= quorum.Needed(QuorumKind.Blocking)
                 || (isIssuerLate && others.Count >= shape.Copies - shape.WriteQuorum);
         }

@@ -3,10 +3,10 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// What the copies of a group remember of their archive, in their segment files. A disk that is put back loses the tokens of the epochs
-/// that it undoes (docs/decisions/0225).
+/// A token by which the copies of a group recognize their archive. It is kept in the segment file, so a disk that is rolled back loses
+/// the tokens of the epochs that it undoes (docs/decisions/0225).
 /// </summary>
-/// <param name="Epoch">Of the newest truncation when it was made.</param>
+/// <param name="Epoch">The epoch of the newest truncation when the token was made.</param>
 /// <param name="Value">The token of a claim; or, of a refusal, a hash of the end of an archive whose WAL was seen to differ.</param>
 internal readonly record struct HistoryToken(ulong Epoch, ulong Value, bool IsRefusal = false)
 {
@@ -17,7 +17,7 @@ internal readonly record struct HistoryToken(ulong Epoch, ulong Value, bool IsRe
     public static HistoryToken[] Merge(IEnumerable<HistoryToken> known, IEnumerable<HistoryToken> added) =>
         [.. known.Union(added).OrderBy(token => (token.Epoch, token.Value)).TakeLast(Most)];
 
-    /// <summary>Takes over a member's tokens, but none without its epoch's truncation: the two must be put back together.</summary>
+    /// <summary>Takes over a member's tokens, but none without its epoch's truncation: the two must be rolled back together.</summary>
     public static void Learn(SegmentLedger ledger, SegmentState peer)
     {
         if (peer is { Joined: true, ArchiveTokens.Count: > 0 })

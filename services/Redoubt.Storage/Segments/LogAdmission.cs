@@ -7,7 +7,6 @@ namespace Redoubt.Storage.Segments;
 /// Stops a segment's log on a full volume while the page store can still merge. Each epoch gets a small allowance beyond that point, so
 /// that a restarted compute can drop a table whatever its predecessor wrote (decision 0116). Thread-safe.
 /// </summary>
-/// <param name="currentEpoch">The epoch that the segment obeys.</param>
 internal sealed class LogAdmission(DiskSpace disk, Func<ulong> currentEpoch)
 {
     private const int AllowanceParts = 8;

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Pages at an LSN, packed for a compute's page stream.</summary>
+/// <summary>Reads pages at an LSN, packed for a compute's page stream.</summary>
 internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PageReads reads)
 {
     private readonly ConcurrentBag<PackedReader> _readers = [];
@@ -15,9 +15,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
     public double DiskWaitMs => context.DiskWaits.MeanMs;
 
     /// <summary>Reads pages, all at one read point. Throws as <see cref="PageReads.GetPagesAsync"/>.</summary>
-    /// <param name="keys">Of the pages.</param>
     /// <param name="reply">Gets them: <see cref="PageStream.MostPackedBytes"/> for each.</param>
-    /// <returns>Bytes of the reply.</returns>
     public async ValueTask<int> ReadAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply)
     {
         long began = Stopwatch.GetTimestamp();

@@ -7,15 +7,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>A segment as the same group of one of its branches sees it. It must stay open for as long as the branch's is.</summary>
-/// <param name="context">The parent's, as the three that follow.</param>
-/// <param name="slot">Has the pages.</param>
+/// <summary>Gives a branch's segment the pages of its parent's segment. The parent must stay open as long as the branch is.</summary>
+/// <param name="context">The parent's context. The ledger, slot and applier are the parent's too.</param>
 /// <param name="repair">Null: corruption is reported to the reader, and not repaired.</param>
 internal sealed class ParentSegment(
     string pinId, SegmentContext context, SegmentLedger ledger, StoreSlot slot, Applier applier, PinRepair? repair = null) : IParentPages
 {
-    /// <summary>For the pin and the WAL below it to come from peers. Other copies may have both.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    /// <summary>How long to wait for the pin and its WAL to come from peers. Other copies may have both.</summary>
+    private static readonly TimeSpan PinTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
 
@@ -29,7 +28,6 @@ internal sealed class ParentSegment(
 
     public IPageBase Base => slot.Base;
 
-    /// <summary>Null: unknown here.</summary>
     private SnapshotPin? Pin => ledger.FindPin(pinId);
 
     /// <summary>The pin, whose versions this copy keeps.</summary>
@@ -42,7 +40,12 @@ internal sealed class ParentSegment(
             return pin;
         }
 
-        throw Refusal(pin is null ? "does not know the pin" : pin.IsInForce() ? "lacks page versions at the pin" : "has deleted the pin");
+        throw Refusal(pin switch
+        {
+            null => "does not know the pin",
+            _ when pin.IsInForce() => "lacks page versions at the pin",
+            _ => "has deleted the pin",
+        });
     }
 
     /// <summary>Waits until this segment and its ancestors can be read at their pins.</summary>
@@ -97,7 +100,7 @@ internal sealed class ParentSegment(
 
     public void RequireHeld(in ParentLease lease)
     {
-        // The generation last: it only grows, so what was read before it was said of this store.
+        // Check the generation last: it only grows, so everything read before it was about this store.
         RequirePin();
         if (ledger.Store.Generation != lease.Generation)
         {
@@ -119,17 +122,18 @@ internal sealed class ParentSegment(
     private async Task AwaitPinAsync(CancellationToken cancellation)
     {
         var asked = -AskEvery;
-        for (long began = context.Time.GetTimestamp(); ; await Pause.ForAsync(LookEvery, context.Time, cancellation).ConfigureAwait(false))
+        long began = context.Time.GetTimestamp();
+        while (true)
         {
             var waited = context.Time.GetElapsedTime(began);
-            var pin = Pin is null && waited < Patience ? null : RequirePin();
+            var pin = Pin is null && waited < PinTimeout ? null : RequirePin();
             if (pin is not null && ledger.Store.Applied + ledger.Store.ApplyLag >= pin.GroupEnd)
             {
                 await applier.WaitAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
                 return;
             }
 
-            if (pin is not null && waited >= Patience)
+            if (pin is not null && waited >= PinTimeout)
             {
                 throw Refusal($"has no durable WAL up to {new Lsn(pin.GroupEnd)} for the pin");
             }
@@ -140,6 +144,8 @@ internal sealed class ParentSegment(
                 context.Budget.Wake();
                 (pin is null ? ledger.PinsWanted : ledger.PeersWanted).Set();
             }
+
+            await Pause.ForAsync(LookEvery, context.Time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -15,7 +15,7 @@ internal readonly record struct RebuildPlan(
     public ulong? Archived { get; init; }
 
     /// <summary>From where on the log is fetched.</summary>
-    /// <param name="held">By the copied store.</param>
+    /// <param name="held">The partitions of the copied store.</param>
     /// <param name="slotsNeedLog">Its replication slots, or the history window, need older log.</param>
     /// <exception cref="Pages.StoreCorruptException">The source has given up a partition meanwhile.</exception>
     public ulong LogFrom(Partitions held, ulong at, bool slotsNeedLog)

@@ -9,7 +9,6 @@ namespace Redoubt.Storage.Segments;
 /// <summary>Chooses the peer whose page store replaces this copy's. No I/O.</summary>
 internal static class RebuildSource
 {
-    /// <summary>True when a peer can send its store.</summary>
     public static bool Offers(SegmentState state) => state is { Joined: true, Hydrating: false, Applied: > 0 }
         && state.State != SegmentStates.Failed;
 

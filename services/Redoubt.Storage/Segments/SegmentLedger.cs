@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// What one copy of a protection group holds and has promised. It makes no pages. Its parts are in <c>Ledger/</c>, and share the locks of
-/// one <see cref="LedgerState"/>. Each part knows only those that the constructor makes before it.
+/// Records what one copy of a protection group holds and has promised, but no pages. Its parts are in <c>Ledger/</c>, and share
+/// the locks of one <see cref="LedgerState"/>. Each part knows only those that the constructor makes before it.
 /// </summary>
 /// <remarks>The <c>internal</c> members of a part are for the other parts, which hold the locks that they need.</remarks>
 internal sealed class SegmentLedger : ILogSink, IDisposable
@@ -93,19 +93,14 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
 
     public SegmentLog Log => Shared.Log;
 
-    /// <inheritdoc cref="LedgerState.PeersWanted"/>
     public WakeUp PeersWanted => Shared.PeersWanted;
 
-    /// <inheritdoc cref="LedgerState.PinsWanted"/>
     public WakeUp PinsWanted => Shared.PinsWanted;
 
-    /// <inheritdoc cref="LedgerState.Reconfigured"/>
     public WakeUp Reconfigured => Shared.Reconfigured;
 
-    /// <inheritdoc cref="LedgerState.PartitionsWanted"/>
     public WakeUp PartitionsWanted => Shared.PartitionsWanted;
 
-    /// <inheritdoc cref="LedgerState.PinIndex"/>
     public PinIndex PinIndex => Shared.PinIndex;
 
     /// <summary>Gap-free end of the log.</summary>
@@ -120,17 +115,16 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
         }
     }
 
-    /// <summary>Epoch obeyed.</summary>
+    /// <summary>The epoch that this copy obeys.</summary>
     public ulong Epoch => Shared.Locked(() => Shared.Core.Epochs.Epoch);
 
-    /// <summary>How it is, in one consistent look.</summary>
+    /// <summary>A consistent snapshot of the segment's state.</summary>
     public SegmentState State() => Shared.Locked(Status.StateLocked);
 
     /// <summary>Positions for gauges, and what collecting may remove below.</summary>
     public (ulong Epoch, ulong Scl, ulong Applied, ulong Vdl, ulong Horizon) Positions() => Shared.Locked(() =>
         (Shared.Core.Epochs.Epoch, Shared.Core.Chain.Scl, Store.Applied, Shared.Core.Vdl, Math.Min(Shared.File.Horizon, Store.Applied)));
 
-    /// <summary>Opens the log files and takes in what they hold.</summary>
     public void OpenLog()
     {
         List<LogMark> marks = Shared.File.Promised is { } promised ? [promised] : [];
@@ -163,7 +157,6 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
         Log.Mark(mark, idle);
     }
 
-    /// <inheritdoc cref="LedgerState.FindPin"/>
     public SnapshotPin? FindPin(string id) => Shared.FindPin(id);
 
     void ILogSink.Durable(IReadOnlyList<PendingAppend> frames) => Appends.Append(frames);
@@ -187,9 +180,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
         Shared.Context.Seat?.Leave(this);
     }
 
-    /// <summary>
-    /// A frame that was durable before it was found to contradict the chain is on the disk still: it counts as little as then.
-    /// </summary>
+    /// <summary>Adds a frame from the disk to the chain. One that contradicted the chain is still there, and is refused again.</summary>
     private void RecoverFrame(LogFrameBytes frame)
     {
         try

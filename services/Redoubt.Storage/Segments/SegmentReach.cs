@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>How far back a segment reaches, with or without a history window. Thread-safe.</summary>
+/// <summary>Finds the earliest point that a segment can still pin, with or without a history window. Thread-safe.</summary>
 internal sealed class SegmentReach(SegmentContext context, SegmentLedger ledger, CounterReads counters)
 {
     private readonly Lock _gate = new();
@@ -13,7 +13,7 @@ internal sealed class SegmentReach(SegmentContext context, SegmentLedger ledger,
     /// <summary>True while there is more WAL to look at than one report takes.</summary>
     public bool IsBehind => _commits.IsBehind;
 
-    /// <summary>The lowest LSN that this segment can pin, as <c>LocateLsn</c> tells it.</summary>
+    /// <summary>The lowest LSN that this segment can pin, as <c>LocateLsn</c> reports it.</summary>
     public ulong Earliest =>
         Math.Max(Math.Max(ledger.Pins.OldestPinnable, ledger.Chain.LogStart), context.Group == 0 ? counters.Earliest() : 0);
 

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>The log that PostgreSQL's replication slots hold.</summary>
+/// <summary>Finds the WAL and the pins that PostgreSQL's replication slots still need.</summary>
 internal static class SlotRetention
 {
     /// <summary>

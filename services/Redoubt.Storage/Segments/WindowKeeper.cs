@@ -5,8 +5,8 @@ using Redoubt.Storage.Window;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// A segment's part in the <see cref="HistoryWindow"/>. Each tells what it stores. Group 0 has the ends of all transactions and the
-/// counters, so it also moves the window's start.
+/// Reports a segment's storage use to the <see cref="HistoryWindow"/>. Group 0 has the ends of all transactions and the counters, so it
+/// also moves the window's start.
 /// </summary>
 internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger, SegmentReach reach, HistoryWindow window)
 {
@@ -18,7 +18,12 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     private ulong _logFrom;
 
     /// <summary>WAL that ends above this is kept.</summary>
-    public ulong LogFrom => window.IsSuspended ? ulong.MaxValue : context.Group == 0 ? Volatile.Read(ref _logFrom) : window.Start;
+    public ulong LogFrom => context.Group switch
+    {
+        _ when window.IsSuspended => ulong.MaxValue,
+        0 => Volatile.Read(ref _logFrom),
+        _ => window.Start,
+    };
 
     /// <summary>True while there is more WAL to look at than one round takes.</summary>
     public bool IsBehind => _aged.IsBehind || reach.IsBehind;

@@ -25,12 +25,11 @@ internal sealed class ArchiveRepair(
     /// <summary>Failed reads, of the base backup at an LSN or of the WAL after it.</summary>
     private readonly Dictionary<(ulong At, bool IsWal), int> _failures = [];
 
-    /// <summary>False: the volume has no archive.</summary>
     public bool IsPossible => findArchive() is not null;
 
     /// <summary>Fills an empty store up to where this copy's log begins, or further.</summary>
     /// <param name="store">Holds the partitions afterwards, and no others.</param>
-    /// <param name="applied">By this copy; no base backup is later.</param>
+    /// <param name="applied">This copy's applied LSN. No later base backup is used.</param>
     /// <returns>From which LSN on the store has all versions, and of which older pins.</returns>
     /// <exception cref="ArchiveException">The archive is not this volume's, does not reach its WAL, or has a damaged object.</exception>
     public async Task<(ulong Oldest, Predicate<SnapshotPin> Keeps)> FillAsync(
@@ -38,13 +37,15 @@ internal sealed class ArchiveRepair(
     {
         var archive = findArchive() ?? throw new ArchiveException("the volume has no archive any more");
         var proof = new HistoryProof(context, ledger, peers, archive);
-        if (await proof.RunAsync([ledger], cancellation).ConfigureAwait(false) is not HistoryVerdict.Same and var verdict)
+        var verdict = await proof.RunAsync([ledger], cancellation).ConfigureAwait(false);
+        if (verdict != HistoryVerdict.Same)
         {
             throw new ArchiveException(proof.Explain(verdict));
         }
 
         var starts = await StartsAsync(archive, applied, cancellation).ConfigureAwait(false);
-        var (state, pins) = (ledger.State(), ledger.Pins.All.Where(pin => pin.IsInForce()).ToList());
+        var state = ledger.State();
+        var pins = ledger.Pins.All.Where(pin => pin.IsInForce()).ToList();
         var plan = RepairPlan.Make(starts, pins.ConvertAll(pin => pin.At), state.Horizon, state.LogStart);
         if (plan.Count == 0)
         {

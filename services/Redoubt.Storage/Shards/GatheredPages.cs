@@ -16,8 +16,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Shards;
 
 /// <summary>
-/// What a pin has, whole, whichever partitions this copy holds: the other shards come from their holders. Restores and base backups
-/// therefore do not depend on the layout.
+/// Reads all pages at a pin, and fetches the shards that this copy lacks from their holders. Restores and base backups therefore do not
+/// depend on the layout.
 /// </summary>
 internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger, PeerSet peers, PinnedPages pinned, LocalBasePages local)
     : IBasePages, IPinnedPages
@@ -53,7 +53,6 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         .Select(peer => peers.LastReport(peer.Index)).OfType<SegmentState>().Where(s => s.Pages().Covers(shard))
         .Select(s => (long)s.PageStoreBytes / s.Pages().ShardNumbers().Length).FirstOrDefault());
 
-    /// <summary>Some pages.</summary>
     public async Task<GetPagesReply> PagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation)
     {
         var foreign = Foreign(request.OwnOnly, Partitions.All).FindAll(Partitions.Of(request.Keys.Span).Overlaps);
@@ -111,8 +110,8 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
     private static async Task<AsyncServerStreamingCall<T>> NextAsync<T>(AsyncServerStreamingCall<T> call, CancellationToken cancellation)
     {
-        using var patience = cancellation.WithTimeout(StreamTimeout);
-        return await call.ResponseStream.MoveNext(patience.Token).ConfigureAwait(false)
+        using var timeout = cancellation.WithTimeout(StreamTimeout);
+        return await call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false)
             ? call
             : throw new RpcException(new Status(StatusCode.Unavailable, "a holder ended its stream early"));
     }
@@ -137,9 +136,12 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         var wanted = Partitions.AllBut(request.SkippedPartitions);
         var foreign = Foreign(request.OwnOnly, wanted);
         var own = foreign.Aggregate(wanted, (rest, shard) => rest - shard);
-        var range = request.End.Length > 0 ? new KeyRange(PageKey.Read(request.First.Span), PageKey.Read(request.End.Span))
-            : request.After.Length > 0 ? KeyRange.All.Past(PageKey.Read(request.After.Span))
-            : KeyRange.All;
+        var range = request switch
+        {
+            { End.Length: > 0 } => new KeyRange(PageKey.Read(request.First.Span), PageKey.Read(request.End.Span)),
+            { After.Length: > 0 } => KeyRange.All.Past(PageKey.Read(request.After.Span)),
+            _ => KeyRange.All,
+        };
         var router = new GroupRouter((int)Math.Max(1, request.OfGroups));
         var parts = foreign.ConvertAll(shard => FetchAsync(request, shard, cancellation));
         if (own != Partitions.None || parts.Count == 0)
@@ -164,8 +166,9 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             var begun = peer.Snapshots.FetchPinnedPages(own, cancellationToken: cancellation);
             return await NextAsync(begun, cancellation).ConfigureAwait(false);
         }).ConfigureAwait(false);
-        while (call.ResponseStream.Current is var chunk)
+        while (true)
         {
+            var chunk = call.ResponseStream.Current;
             PinnedPages.Require(chunk);
             yield return new BasePages(chunk.Keys.Memory, chunk.Pages.Memory, chunk.ChangedAt.ToArray());
             if (chunk.Last)

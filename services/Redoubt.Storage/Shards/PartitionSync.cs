@@ -16,7 +16,7 @@ namespace Redoubt.Storage.Shards;
 internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, Widening widening)
 {
     /// <summary>Rounds come so many times as often as those of the gossip.</summary>
-    private const int Haste = 6;
+    private const int RoundsPerGossip = 6;
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(2);
     private readonly PinRecovery _pins = new(context, ledger, peers, widening);
     private Task _work = Task.CompletedTask;
@@ -28,13 +28,12 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         && (ledger.Shards.Assigned & ledger.Shards.Pages.Held) != Partitions.All
         && (LogRetention.IsLong(context.Options, ledger.Log.Bytes) || context.Space.Room.State >= DiskState.Low);
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)
         {
             await SafelyAsync(() => RoundAsync(cancellation), cancellation).ConfigureAwait(false);
-            var pause = context.Options.Node.GossipEvery / Haste;
+            var pause = context.Options.Node.GossipEvery / RoundsPerGossip;
             await (IsNeeded
                 ? context.Budget.WaitAsync(ledger.PartitionsWanted, pause, WhileIdle, cancellation)
                 : ledger.PartitionsWanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation))
@@ -152,7 +151,9 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         {
             if (!cancellation.IsCancellationRequested)
             {
-                context.BackgroundFailed(ledger.Shards.PartitionProblem = $"cannot change to {ledger.Shards.Assigned} yet: {e.Message}");
+                string problem = $"cannot change to {ledger.Shards.Assigned} yet: {e.Message}";
+                ledger.Shards.PartitionProblem = problem;
+                context.BackgroundFailed(problem);
                 await Pause.ForAsync(context.Options.Node.GossipEvery, context.Time, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -27,7 +27,6 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
     public static bool Improves(PinIndex mine, Predicate<SnapshotPin> holds) =>
         mine.Lacking.Any(pin => holds(pin)) && mine.All.All(pin => !pin.IsHeld || !pin.HoldsData() || holds(pin));
 
-    /// <summary>Makes one attempt.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         try
@@ -47,7 +46,8 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
         }
         finally
         {
-            (ledger.Shards.IsRegainingPins, _triedAt) = (false, context.Time.GetTimestamp());
+            ledger.Shards.IsRegainingPins = false;
+            _triedAt = context.Time.GetTimestamp();
         }
     }
 

@@ -2,7 +2,7 @@ using Redoubt.Archive;
 
 namespace Redoubt.Storage.Shards;
 
-/// <summary>Which base backups and WAL a repair reads, to get every version back that is wanted and to be had. No I/O.</summary>
+/// <summary>Plans which base backups and WAL a repair reads to restore every wanted version that the archive has. No I/O.</summary>
 internal static class RepairPlan
 {
     /// <param name="starts">Ascending.</param>
@@ -47,7 +47,7 @@ internal static class RepairPlan
     /// <summary>A state from which WAL can be applied.</summary>
     /// <param name="At">Its volume LSN.</param>
     /// <param name="WalTo">The archived WAL after it has no gap up to here.</param>
-    /// <param name="Bytes">Of its pages.</param>
+    /// <param name="Bytes">The size of its pages.</param>
     internal sealed record Start(ulong At, ulong WalTo, ulong Bytes)
     {
         public static Start Of(BaseManifest manifest, ulong walTo) =>

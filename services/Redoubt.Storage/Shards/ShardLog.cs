@@ -1,10 +1,9 @@
-using Microsoft.Extensions.Logging;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Shards;
 
-/// <summary>What a copy says when its partitions change.</summary>
+/// <summary>Log messages about changes of a copy's partitions.</summary>
 internal static partial class ShardLog
 {
     [LoggerMessage(400, LogLevel.Information, "this copy holds {Held} now")]

@@ -16,8 +16,6 @@ namespace Redoubt.Storage.Shards;
 /// Gets partitions that a copy lacks, while its store goes on serving (docs/decisions/0176). A second store is copied from a peer or
 /// restored from the archive, brought to this one's LSN, given this one's pages, and then takes its place.
 /// </summary>
-/// <param name="context">Of the segment, as the next two.</param>
-/// <param name="archive">The last resort.</param>
 internal sealed class Widening(
     SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair archive)
 {
@@ -52,9 +50,12 @@ internal sealed class Widening(
             }
             else
             {
-                ledger.Shards.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
-                    : context.Seat is not null ? $"no copy has {lost} of this branch; reset or delete it"
-                    : $"no copy has {lost}, and no archive is known; bring back a disk of one of its holders, or restore a backup";
+                ledger.Shards.PartitionProblem = context.Seat switch
+                {
+                    _ when lost == Partitions.None => $"waits for a copy that has {missing}",
+                    not null => $"no copy has {lost} of this branch; reset or delete it",
+                    null => $"no copy has {lost}, and no archive is known; bring back a disk of one of its holders, or restore a backup",
+                };
             }
         }
         finally
@@ -226,8 +227,12 @@ internal sealed class Widening(
     {
         for (int look = 0; !condition(); look++)
         {
-            await (look < Looks ? Pause.ForAsync(LookEvery, context.Time, cancellation) : throw new IOException(otherwise))
-                .ConfigureAwait(false);
+            if (look >= Looks)
+            {
+                throw new IOException(otherwise);
+            }
+
+            await Pause.ForAsync(LookEvery, context.Time, cancellation).ConfigureAwait(false);
         }
     }
 }

@@ -15,9 +15,7 @@ internal sealed class AcknowledgedEnd(string volume, VolumeShape shape, IReadOnl
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
 
-    /// <returns>
-    /// Null when a copy fails or its log has changed since the look. The end holds only while the look's epoch is obeyed.
-    /// </returns>
+    /// <returns>Null if a copy fails or its log has changed since the look. The end is valid only in the look's epoch.</returns>
     public async Task<RecoveredEnd?> FindAsync(VolumeLook look, CancellationToken cancellation)
     {
         ulong known = look.KnownVdl;

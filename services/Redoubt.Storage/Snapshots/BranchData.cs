@@ -3,13 +3,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Snapshots;
 
-/// <summary>What makes a pin a branch. It is <see cref="None"/> on every pin but the catalog's (docs/decisions/0142).</summary>
+/// <summary>The branch fields of a pin. It is <see cref="None"/> on every pin but the catalog's (docs/decisions/0142).</summary>
 internal sealed record BranchData
 {
     /// <summary>Marks a pin that only keeps a branch's versions: in a parent that is a branch, or in another group of the root.</summary>
     public static readonly BranchData None = new();
 
-    /// <summary>Volume id.</summary>
+    /// <summary>The parent's volume id.</summary>
     public string Parent { get; init; } = "";
 
     /// <summary>Where the branch's own WAL begins.</summary>
@@ -62,10 +62,8 @@ internal sealed record BranchData
     /// <summary>It means nothing once the entry is confirmed or hidden.</summary>
     public BranchBallot Ballot { get; init; }
 
-    /// <summary>It is an entry of the catalog, or the tombstone of one.</summary>
     public bool IsEntry => Serial != 0;
 
-    /// <summary>Users see it.</summary>
     public bool IsVisible => Stage == BranchStage.Confirmed && !IsHidden;
 
     /// <summary>It may still be confirmed, or given up.</summary>
@@ -128,7 +126,7 @@ internal sealed record BranchData
         (Parent, At, PinnedAt, Generation, Serial, Replaces, PgVersion, ArchivedBytes)
         == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces, other.PgVersion, other.ArchivedBytes);
 
-    /// <summary>This with what another copy knows of the same proposal. The order of joining does not matter.</summary>
+    /// <summary>Merges what another copy knows of the same proposal. The order of merging does not matter.</summary>
     public BranchData Join(BranchData other)
     {
         var newer = (other.Version, other.ExpiresUnixMs, other.MaxBytes).CompareTo((Version, ExpiresUnixMs, MaxBytes)) > 0 ? other : this;

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Snapshots;
 
-/// <summary>How far the making of a branch has come. It never goes back.</summary>
+/// <summary>The stages of a branch's creation. A branch never returns to an earlier one.</summary>
 internal enum BranchStage
 {
     /// <summary>Other copies may hold another proposal for its volume id or its name.</summary>

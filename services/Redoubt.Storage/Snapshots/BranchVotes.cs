@@ -3,8 +3,8 @@ using Redoubt.Protocol;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>
-/// When a copy votes for a step in the making of a branch. Every step needs a write quorum, and any two of those share a copy: so one
-/// volume id gets one point, one name has one branch, and a hidden branch gets no child (docs/decisions/0142, 0154).
+/// Decides whether a copy votes for a step in a branch's creation. Every step needs a write quorum, and any two quorums overlap. So a
+/// volume id gets one point, a name has one branch, and a hidden branch gets no child (docs/decisions/0142, 0154).
 /// </summary>
 internal static class BranchVotes
 {
@@ -13,7 +13,7 @@ internal static class BranchVotes
         pin.Branch is { IsEntry: true } branch
         && (branch.Stage != BranchStage.Proposed || branch.IsAbandoned || branch.Parent != volume || branch.IsFromArchive);
 
-    /// <summary>Of two entries with one name, true when the first is the later one.</summary>
+    /// <summary>True when the first of two entries with the same name is the later one.</summary>
     public static bool Outranks(SnapshotPin one, SnapshotPin other) =>
         one.Branch!.Serial != other.Branch!.Serial ? one.Branch.Serial > other.Branch.Serial : string.CompareOrdinal(one.Id, other.Id) > 0;
 

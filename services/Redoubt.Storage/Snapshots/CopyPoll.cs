@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Snapshots;
 
 /// <summary>Asks all copies of all groups at once, and counts their votes under the newest configuration that it has heard.</summary>
 /// <param name="copies">All copies, this process among them.</param>
-/// <param name="time">What waiting goes by.</param>
 internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<Peer> copies, TimeProvider time)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
@@ -21,11 +20,9 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     private volatile VolumeConfiguration? _configuration;
     private volatile int _answered;
 
-    /// <summary>One call to one copy.</summary>
-    /// <param name="generation">Of the configuration that is counted under.</param>
+    /// <param name="generation">The generation under which the votes are counted.</param>
     public delegate Task<T> Call<T>(Peer peer, SegmentId id, ulong generation);
 
-    /// <summary>Of the configuration that is counted under; 0: none is known.</summary>
     public ulong Generation => _configuration?.Generation ?? 0;
 
     /// <summary>The newest that it has heard; null: none.</summary>
@@ -34,7 +31,6 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     /// <summary>All copies, first those that answered the last poll: a call to one that is away may take its whole timeout.</summary>
     public IEnumerable<Peer> Copies => copies.OrderBy(p => (_answered & (1 << p.Index)) == 0);
 
-    /// <summary>Counts under a configuration from now on, if it is newer.</summary>
     public void Learn(VolumeConfiguration? configuration)
     {
         lock (_gate)

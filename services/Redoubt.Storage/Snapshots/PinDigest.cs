@@ -7,7 +7,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>
-/// A list of pins as one sum of hashes for each of 64 buckets. Two copies send each other only the buckets whose sums differ.
+/// Summarizes a list of pins as one sum of hashes for each of 64 buckets. Two copies send each other only the buckets whose sums differ.
 /// The hash is part of the protocol: programs that compute different ones send all pins in every round.
 /// </summary>
 internal sealed class PinDigest
@@ -30,7 +30,6 @@ internal sealed class PinDigest
         Bytes = UnsafeByteOperations.UnsafeWrap(sums);
     }
 
-    /// <summary>As it is sent.</summary>
     public ByteString Bytes { get; }
 
     /// <summary>Equal on copies that know the same pins; 0: there are none.</summary>

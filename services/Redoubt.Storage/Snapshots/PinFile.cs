@@ -8,9 +8,9 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>
-/// The pins of a segment file of format 7, in a file beside it: <c>Pin</c> messages with their lengths, of which the last one of an id
-/// counts. The segment file says how much of it is valid, so both change in one step, and a change of either costs the same with a
-/// thousand pins as with one. Not thread-safe.
+/// Stores the pins of a segment file of format 7 in a file beside it, as length-prefixed <c>Pin</c> messages. The last message of an id
+/// wins. The segment file records the valid length, so both files change atomically, and a change costs the same with a thousand pins
+/// as with one. Not thread-safe.
 /// </summary>
 internal sealed class PinFile
 {
@@ -41,7 +41,8 @@ internal sealed class PinFile
             pins[pin.Id] = SnapshotPin.Of(pin);
         }
 
-        (Stored, _lastNumber) = (extent, extent.Number);
+        Stored = extent;
+        _lastNumber = extent.Number;
         return _pins = [.. pins.Values];
     }
 
@@ -72,7 +73,10 @@ internal sealed class PinFile
         _mustRewrite = true;
         var extent = Append(disk, folder, appends ? Stored! : new Extent(++_lastNumber, 0, Crc32C.Compute([])), written);
         commit(extent);
-        (Stored, _pins, _messages, _mustRewrite) = (extent, pins, (appends ? _messages : 0) + written.Count, false);
+        Stored = extent;
+        _pins = pins;
+        _messages = (appends ? _messages : 0) + written.Count;
+        _mustRewrite = false;
         if (!appends)
         {
             RemoveOthers(disk, folder, extent.Number);
@@ -129,7 +133,5 @@ internal sealed class PinFile
         Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"segment-{number}{Extension}"));
 
     /// <summary>The valid part of a file of pins.</summary>
-    /// <param name="Length">Bytes.</param>
-    /// <param name="Crc">CRC-32C of them.</param>
     internal sealed record Extent(int Number, int Length, uint Crc);
 }

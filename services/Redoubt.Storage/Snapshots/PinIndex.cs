@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Redoubt.Storage.Snapshots;
 
-/// <summary>One version of a segment's pins, with its look-ups. Immutable.</summary>
+/// <summary>An immutable version of a segment's pins, indexed by id, name and LSN.</summary>
 internal sealed class PinIndex
 {
     private readonly Dictionary<string, SnapshotPin> _byId;

@@ -2,7 +2,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Storage.Snapshots;
 
-/// <summary>One change of a segment's pins: the rules by which what it knows and what another copy says become one list.</summary>
+/// <summary>Computes one change of a segment's pins, by merging its own list with what another copy reports.</summary>
 internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 {
     private static readonly TimeSpan SnapshotIsKept = TimeSpan.FromDays(1);
@@ -29,7 +29,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
             ? pin with { Branch = branch.Join(known) with { IsAbandoned = branch.IsAbandoned || known.IsAbandoned } }
             : pin;
 
-    /// <summary>Takes over what another copy says of a pin.</summary>
+    /// <summary>Merges a pin that another copy reports.</summary>
     public void Learn(SnapshotPin theirs)
     {
         var mine = Find(theirs.Id);
@@ -115,7 +115,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 
     private SnapshotPin Join(SnapshotPin mine, SnapshotPin theirs)
     {
-        if (mine.Branch is not { } known || theirs.Branch is not { } said)
+        if (mine.Branch is not { } known || theirs.Branch is not { } reported)
         {
             return mine.IsInForce() && !theirs.IsInForce() && !mine.IsOfBranch() ? mine.Deleted(theirs.DeletedUnixMs) : mine;
         }
@@ -124,23 +124,23 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
         {
             // Counted from now, however long this copy was away: its folder goes by the tombstone.
             var deleted = mine.IsInForce() ? mine.Deleted(Math.Max(theirs.DeletedUnixMs, nowUnixMs)) : mine;
-            return said.Stage > known.Stage ? deleted with { Name = theirs.Name, Branch = said.Tombstone() } : deleted;
+            return reported.Stage > known.Stage ? deleted with { Name = theirs.Name, Branch = reported.Tombstone() } : deleted;
         }
 
-        if (known.IsSameProposal(said))
+        if (known.IsSameProposal(reported))
         {
-            return mine with { Branch = known.Join(said) };
+            return mine with { Branch = known.Join(reported) };
         }
 
         // A copy votes for one proposal of a volume id, so at most one is ever chosen. Hiding is of the volume id.
-        var kept = said.Stage > known.Stage ? Learned(theirs) : mine;
+        var kept = reported.Stage > known.Stage ? Learned(theirs) : mine;
         return kept with
         {
             Branch = kept.Branch! with
             {
-                IsHidden = known.IsHidden || said.IsHidden,
+                IsHidden = known.IsHidden || reported.IsHidden,
                 IsAbandoned = known.IsAbandoned,
-                Ballot = known.Ballot.Join(said.Ballot),
+                Ballot = known.Ballot.Join(reported.Ballot),
             },
         };
     }

@@ -6,14 +6,13 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Tenants;
 
 /// <summary>
-/// Checks the files of all tenants, and has what lost some opened again (docs/internals/storage-repair.md#missing-files). It ends no
-/// idleness and opens no parked file.
+/// Checks that the files of all tenants still exist, and reopens volumes that lost some (docs/internals/storage-repair.md#missing-files).
+/// It ends no idleness and opens no parked file.
 /// </summary>
 internal sealed class FileWatch(StorageNode node, TenantTable tenants)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    /// <summary>Runs until <paramref name="shutdown"/> completes.</summary>
     /// <exception cref="IOException">The process must start again.</exception>
     public async Task RunAsync(Task shutdown)
     {
@@ -28,7 +27,6 @@ internal sealed class FileWatch(StorageNode node, TenantTable tenants)
         await shutdown.ConfigureAwait(false);
     }
 
-    /// <summary>One round.</summary>
     /// <returns>Why the process must start again; null when it need not.</returns>
     public string? Check()
     {

@@ -4,9 +4,7 @@ using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Tenants;
 
-/// <summary>
-/// The issuer of a volume that has neither operator nor supervisor, in the one process that has <c>REDOUBT_ISSUER_FILE</c>.
-/// </summary>
+/// <summary>Issues configurations for a volume without operator or supervisor, in the process with <c>REDOUBT_ISSUER_FILE</c>.</summary>
 internal static class HostedIssuer
 {
     private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(2);

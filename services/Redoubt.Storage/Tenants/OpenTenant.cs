@@ -72,18 +72,16 @@ internal sealed class OpenTenant : IDisposable
     /// <inheritdoc cref="Protocol.V1.SegmentState.Run"/>
     public ulong Run { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
-    /// <summary>The root's, which also says whether the tenant is idle.</summary>
+    /// <summary>The root's budget, which also knows whether the tenant is idle.</summary>
     public WorkBudget Budget => Root.Budget;
 
     /// <summary>The file system of the data directory, or its share of that in a pool.</summary>
     public DiskSpace Disk => Root.Parts.Space;
 
-    /// <summary>The cluster's volume.</summary>
     public VolumeHost Root { get; }
 
     public BranchHost Branches { get; }
 
-    /// <summary>The load histories of the root and its branches.</summary>
     public LoadStore Load { get; }
 
     public LoadKeeper LoadKeeper { get; }
@@ -91,10 +89,8 @@ internal sealed class OpenTenant : IDisposable
     /// <summary>The root, and the branches that are open now. They may close at any time.</summary>
     public List<VolumeHost> Volumes => [Root, .. Branches.Open.All.Select(b => b.Volume).OfType<VolumeHost>()];
 
-    /// <summary>The root's.</summary>
     public List<Segment> Segments => Root.Segments;
 
-    /// <summary>The root's.</summary>
     public SnapshotMaker Snapshots => Root.Snapshots;
 
     public string Name => _options.Name;
@@ -115,7 +111,6 @@ internal sealed class OpenTenant : IDisposable
     private bool LacksData =>
         Segments[0].State().Hydrating || Branches.Members.Incomplete > 0 || Segments[0].Core.Ledger.PinIndex.Lacking.Count > 0;
 
-    /// <summary>Starts background work.</summary>
     public void Start()
     {
         Budget.Wake();
@@ -137,12 +132,13 @@ internal sealed class OpenTenant : IDisposable
     /// <exception cref="UnknownSegmentException">It is neither.</exception>
     /// <exception cref="BranchGoneException">The branch is gone, or hidden from this kind of use.</exception>
     /// <exception cref="SegmentNotReadyException">The branch cannot be opened now.</exception>
-    public async ValueTask<VolumeLease> UseAsync(string volume, VolumeUse use, CancellationToken cancellation) => volume == Root.Id
-        ? new VolumeLease(Root)
-        : await Branches.UseAsync(volume, use, cancellation).ConfigureAwait(false) ?? throw new UnknownSegmentException(
+    public async ValueTask<VolumeLease> UseAsync(string volume, VolumeUse use, CancellationToken cancellation)
+    {
+        var lease = volume == Root.Id ? new VolumeLease(Root) : await Branches.UseAsync(volume, use, cancellation).ConfigureAwait(false);
+        return lease ?? throw new UnknownSegmentException(
             $"{Name} holds volume {Root.Id}, groups 0 to {Segments.Count - 1}, and its branches; asked for volume '{volume}'");
+    }
 
-    /// <summary>Breaks all writers' streams.</summary>
     public void DropStreams() => Volumes.ForEach(v => v.DropWriters());
 
     public void Dispose()

@@ -25,7 +25,9 @@ internal sealed class Tenant : IAsyncDisposable
 
     public Tenant(StorageNode node, TenantOptions options, ILogger logger)
     {
-        (_node, Root, Logger) = (node, VolumeOptions.ForRoot(options.Share?.Node ?? node.Options, options), logger);
+        _node = node;
+        Root = VolumeOptions.ForRoot(options.Share?.Node ?? node.Options, options);
+        Logger = logger;
         Progress = new SeedingProgress(options.Shape.Groups);
         if (options.Tls is { } tls)
         {
@@ -100,7 +102,6 @@ internal sealed class Tenant : IAsyncDisposable
 
     public void Exit() => _requests.Exit();
 
-    /// <summary>Completes <see cref="Lost"/>.</summary>
     public void ReportLoss(string reason) => _lost.TrySetResult(reason);
 
     /// <summary>Ends its restore, connections and background work, and flushes its volumes. Its folder stays.</summary>

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Tenants;
 
-/// <summary>The life of a <see cref="Tenant"/>. It only moves forward, and only an open tenant serves.</summary>
+/// <summary>The lifecycle of a <see cref="Tenant"/>. It only moves forward, and only an open tenant serves.</summary>
 internal enum TenantState
 {
     Opening,

@@ -8,7 +8,6 @@ using Redoubt.Storage.Nodes;
 namespace Redoubt.Storage.Tenants;
 
 /// <summary>The tenants of a node, by the id of their root. Thread-safe.</summary>
-/// <param name="node">Outlives the table.</param>
 /// <param name="dedicatedTo">The only tenant that the node will ever have; null: tenants come and go.</param>
 internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
 {
@@ -29,7 +28,6 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
     public Tenant Select(string? serverName) =>
         Dedicated ?? Find(serverName ?? "") ?? throw new AuthenticationException("it names no volume of this node");
 
-    /// <summary>A tenant of a shared node.</summary>
     public Tenant? Find(string volume) => _shared.GetValueOrDefault(volume);
 
     /// <summary>How the path of a tenant's data on a shared node begins.</summary>
@@ -67,7 +65,6 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
         }
     }
 
-    /// <summary>Closes all tenants, and takes no more.</summary>
     public Task CloseAsync()
     {
         lock (_adding)

@@ -5,10 +5,8 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Upgrades;
 
-/// <summary>
-/// <c>Redoubt.Storage check-formats FOLDER…</c>: whether this program knows the formats in data directories. It changes nothing.
-/// </summary>
-/// <remarks>Damage is not its subject: a damaged copy is repaired from its peers and must not keep them from starting.</remarks>
+/// <summary>Implements <c>Redoubt.Storage check-formats FOLDER…</c>, a read-only check that this release knows the formats.</summary>
+/// <remarks>It ignores damage: a damaged copy is repaired from its peers and must not keep them from starting.</remarks>
 internal static class FormatCheck
 {
     /// <summary>A sentence about the first file that this program cannot read; null when it reads all.</summary>

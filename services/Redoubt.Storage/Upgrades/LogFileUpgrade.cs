@@ -99,7 +99,6 @@ internal static class LogFileUpgrade
 
     private static void Pad(ArrayBufferWriter<byte> output, int multiple) => output.Write(new byte[-output.WrittenCount & (multiple - 1)]);
 
-    /// <param name="Envelope">As it is in the old file.</param>
     /// <param name="Pieces">The frames that replace its frame; null: its bytes stay.</param>
     private sealed record Found(LogEnvelope Envelope, List<byte[]>? Pieces)
     {

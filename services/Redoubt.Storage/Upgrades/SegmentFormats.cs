@@ -49,7 +49,7 @@ internal sealed record SegmentFormat5 : SegmentFormat2
     public IReadOnlyList<string> Pins { get; } = [];
 }
 
-/// <summary>Strict, because the CRC does not cover the header: a later format whose number has rotted to 2 must lose no member.</summary>
+/// <summary>Strict, because the CRC does not cover the header: a later format whose number is corrupted to 2 must lose no member.</summary>
 [JsonSerializable(typeof(SegmentFormat2))]
 [JsonSerializable(typeof(SegmentFormat5))]
 [JsonSourceGenerationOptions(

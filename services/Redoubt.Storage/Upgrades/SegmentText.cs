@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Upgrades;
 
-/// <summary>What all formats of the segment file share: one header line <c>redoubt-segment FORMAT CRC32C</c>, then JSON.</summary>
+/// <summary>Reads and writes what all segment file formats share: a line <c>redoubt-segment FORMAT CRC32C</c>, then JSON.</summary>
 internal static class SegmentText
 {
     public const string FileName = "segment";

@@ -21,7 +21,6 @@ internal static class SegmentUpgrade
     /// <summary>Marked the next page store as a copy in progress. That store does not count, and opening the segment removes it.</summary>
     private const string RebuildMark = "rebuilding";
 
-    /// <summary>Upgrades the folder if it is of format 2.</summary>
     /// <returns>False when there was nothing to do.</returns>
     /// <exception cref="LogFormatException">The folder is another volume's, or its segment file is damaged.</exception>
     /// <exception cref="IOException">The disk fails; the upgrade can be repeated.</exception>

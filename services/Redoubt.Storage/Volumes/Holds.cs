@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>Counts the threads and calls that are inside something, so that it is disposed only after the last. Thread-safe.</summary>
+/// <summary>Counts the users of a resource, so that it is disposed only after the last one has left. Thread-safe.</summary>
 internal sealed class Holds
 {
     private const int Closed = 1 << 30;
@@ -19,7 +19,6 @@ internal sealed class Holds
         return false;
     }
 
-    /// <summary>Ends one successful <see cref="TryEnter"/>.</summary>
     public void Exit()
     {
         if (Interlocked.Decrement(ref _state) == Closed)

@@ -33,7 +33,7 @@ internal sealed class Scheduler : IDisposable
     public ElasticThreads Background { get; } = new("background", BackgroundNice);
 
     /// <summary>Runs a blocking job again and again until it is cancelled. It has no thread while it pauses.</summary>
-    /// <param name="budget">Tells whether its tenant is idle.</param>
+    /// <param name="budget">Lengthens the pauses while the tenant is idle.</param>
     /// <param name="pause">The pause before the next turn, by the machine's clock.</param>
     /// <param name="cancellation">Is not passed to a turn that runs.</param>
     public async Task RepeatAsync(

@@ -4,8 +4,7 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>What <see cref="SegmentFactory"/> is given, by a volume or by the simulator.</summary>
-/// <param name="Context">Has the disk and the clock.</param>
+/// <summary>The inputs of <see cref="SegmentFactory"/>, from a volume or from the simulator.</summary>
 internal sealed record SegmentInputs(SegmentContext Context, PeerSet Peers)
 {
     /// <summary>Makes the slot of the page store that the ledger names. The caller disposes it.</summary>
@@ -20,7 +19,6 @@ internal sealed record SegmentInputs(SegmentContext Context, PeerSet Peers)
     /// <summary>A root keeps its WAL until it is archived.</summary>
     public bool HasArchive { get; init; }
 
-    /// <inheritdoc cref="VolumeParts.FindBackup"/>
     public Func<VolumeArchive?> FindBackup { get; init; } = static () => null;
 
     /// <summary>Copies a peer's page store; null: as RocksDB's files over a raw stream.</summary>

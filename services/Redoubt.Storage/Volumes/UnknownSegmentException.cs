@@ -1,4 +1,4 @@
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>A request for a volume or group that does not live here.</summary>
+/// <summary>A request names a volume or group that this node does not hold.</summary>
 public sealed class UnknownSegmentException(string message) : Exception(message);

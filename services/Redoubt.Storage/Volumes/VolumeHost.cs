@@ -20,7 +20,8 @@ internal sealed class VolumeHost : IDisposable
     /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
     public VolumeHost(VolumeParts parts, Action? opened = null)
     {
-        (Parts, _workers) = (parts, parts.Parents is null ? parts.Scheduler.Roots : parts.Scheduler.Branches);
+        Parts = parts;
+        _workers = parts.Parents is null ? parts.Scheduler.Roots : parts.Scheduler.Branches;
         Spills = new SpillFiles(Options.DataDir, parts.Space);
         WorkingSets = new WorkingSetFiles(Options.DataDir);
         try
@@ -45,7 +46,6 @@ internal sealed class VolumeHost : IDisposable
 
     public VolumeParts Parts { get; }
 
-    /// <summary>The volume id.</summary>
     public string Id => Options.Volume;
 
     public VolumeOptions Options => Parts.Options;
@@ -56,13 +56,12 @@ internal sealed class VolumeHost : IDisposable
 
     public SnapshotMaker Snapshots => Parts.Snapshots;
 
-    /// <summary>By group.</summary>
     public List<Segment> Segments { get; } = [];
 
-    /// <summary>What its WAL tells.</summary>
+    /// <summary>Answers queries about the volume's past.</summary>
     public VolumeHistory History { get; }
 
-    /// <summary>Of the computes' temporary files.</summary>
+    /// <summary>The computes' temporary files.</summary>
     public SpillFiles Spills { get; }
 
     /// <summary>The lists from which computes warm their caches.</summary>
@@ -74,12 +73,11 @@ internal sealed class VolumeHost : IDisposable
     /// <summary>Rounds of maintenance since it was opened. Only their thread writes it.</summary>
     public int Upkeeps { get; private set; }
 
-    /// <summary>Of a branch: it is scrubbed in every round, and not only in its turn.</summary>
+    /// <summary>In a branch: scrubs it in every round, and not only in its turn.</summary>
     public bool IsVisited { get; set; }
 
     private Scheduler Scheduler => Parts.Scheduler;
 
-    /// <summary>Starts background work.</summary>
     public void Start()
     {
         _workers.Add(this);
@@ -141,27 +139,24 @@ internal sealed class VolumeHost : IDisposable
         Maintained?.Invoke();
     }
 
-    /// <summary>The segment that a request names.</summary>
     /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
     public Segment Find(SegmentId? id) => id is not null && id.Volume == Id && id.Group < (uint)Segments.Count
         ? Segments[(int)id.Group]
         : throw new UnknownSegmentException(
             $"{Options.Name} holds volume {Id}, groups 0 to {Segments.Count - 1}; asked for volume '{id?.Volume}' group {id?.Group}");
 
-    /// <summary>Breaks all writers' streams.</summary>
     public void DropWriters() => Segments.ForEach(s => s.DropSessions());
 
     /// <summary>Ends the appends that wait for space, for good.</summary>
     public void GiveUpAppends() => Segments.ForEach(s => s.Log.GiveUpRetries());
 
-    /// <summary>Ends background work.</summary>
-    /// <param name="patience">How long its tasks are waited for.</param>
-    public async Task StopAsync(TimeSpan patience)
+    /// <param name="timeout">How long to wait for the tasks.</param>
+    public async Task StopAsync(TimeSpan timeout)
     {
         GiveUpAppends();
         await _stopping.CancelAsync().ConfigureAwait(false);
         Budget.Wake();
-        await Task.WhenAll(_tasks).WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_tasks).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _workers.Remove(this);
         await Workers.CloseAsync().ConfigureAwait(false);
     }

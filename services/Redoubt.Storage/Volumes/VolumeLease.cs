@@ -1,7 +1,6 @@
 namespace Redoubt.Storage.Volumes;
 
 /// <summary>Keeps a volume open until it is disposed. For one thread at a time.</summary>
-/// <param name="volume">Open.</param>
 /// <param name="release">Null for the root, which never closes.</param>
 /// <param name="ending">Cancelled when the volume closes.</param>
 /// <param name="hidden">Cancelled when this kind of use is over.</param>
@@ -16,7 +15,7 @@ internal sealed class VolumeLease(
     /// <summary>Cancelled when the volume waits for this lease in order to close.</summary>
     public CancellationToken Ending => ending;
 
-    /// <summary>Says how to make the holder let go. It is never called after <see cref="Dispose"/> has returned.</summary>
+    /// <summary>Registers how to make the holder release the lease. It is never called after <see cref="Dispose"/> has returned.</summary>
     public void OnEnd(Action end) => (_onEnding, _onHidden) = (ending.Register(end), hidden.Register(end));
 
     public void Dispose()

@@ -17,13 +17,12 @@ internal sealed record VolumeParts
 {
     public required VolumeOptions Options { get; init; }
 
-    /// <summary>The block cache of all page stores of the node.</summary>
     public required RocksCache Cache { get; init; }
 
-    /// <summary>The node's.</summary>
+    /// <summary>Shared by the whole node.</summary>
     public required HotPages Hot { get; init; }
 
-    /// <summary>The node's.</summary>
+    /// <summary>Shared by the whole node.</summary>
     public required DiskWaits DiskWaits { get; init; }
 
     /// <summary>What the volume's page stores gather in memory, all groups together.</summary>
@@ -32,13 +31,10 @@ internal sealed record VolumeParts
     /// <summary>Only the root's are exported.</summary>
     public required StorageMetrics Metrics { get; init; }
 
-    /// <summary>The other copies.</summary>
     public required PeerSet Peers { get; init; }
 
-    /// <summary>Makes the volume's pins.</summary>
     public required SnapshotMaker Snapshots { get; init; }
 
-    /// <summary>The space that the volume may use.</summary>
     public required DiskSpace Space { get; init; }
 
     /// <summary>Its log files and segment files are written through it.</summary>
@@ -52,7 +48,7 @@ internal sealed record VolumeParts
 
     public required WorkBudget Budget { get; init; }
 
-    /// <summary>A branch's names the branch.</summary>
+    /// <summary>A branch's logger adds the branch's name.</summary>
     public required ILogger Logger { get; init; }
 
     /// <summary>What the volume is restored from, while that is needed.</summary>
@@ -67,16 +63,16 @@ internal sealed record VolumeParts
     /// <summary>Null: none is written.</summary>
     public VolumeArchive? Archive { get; init; }
 
-    /// <summary>Of a branch: true while its WAL must stay until it is archived.</summary>
+    /// <summary>For a branch: true while its WAL must stay until it is archived.</summary>
     public Func<bool>? IsBackedUp { get; init; }
 
     /// <summary>The archive from which a lost shard is restored; null: there is none, as for a branch without a backup.</summary>
     public Func<VolumeArchive?>? FindBackup { get; init; }
 
-    /// <summary>Of a branch, by group: its membership.</summary>
+    /// <summary>For a branch: its membership, by group.</summary>
     public IReadOnlyList<BranchSeat>? Seats { get; init; }
 
-    /// <summary>Of a branch, by group: what it reads through to, unless it has a <see cref="Source"/>.</summary>
+    /// <summary>For a branch: the parent's segments by group, which it reads unless it has a <see cref="Source"/>.</summary>
     public IReadOnlyList<ParentSegment>? Parents { get; init; }
 
     /// <summary>What one group's segment is made of. It creates the segment's folder.</summary>

@@ -34,10 +34,8 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
 
     private enum Job { Apply, ApplyAwaited, Upkeep }
 
-    /// <summary>Runs before each round of maintenance.</summary>
     public Action? BeforeUpkeep { get; set; }
 
-    /// <summary>Runs after it.</summary>
     public Action? AfterUpkeep { get; set; }
 
     /// <summary>The volumes that are served now. One may close at any time, except inside <see cref="ForEach"/>.</summary>
@@ -93,7 +91,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         }
     }
 
-    /// <summary>A read waits for it.</summary>
+    /// <summary>A read waits for WAL to be applied.</summary>
     public void Hurry()
     {
         pauses.End();
@@ -109,7 +107,6 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         return false;
     });
 
-    /// <summary>Ends the threads.</summary>
     public void Dispose()
     {
         _stopping.Cancel();
@@ -220,7 +217,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     }
 
     /// <summary>Gives each volume a turn. One that fails is left out of this job for a second, and the others go on.</summary>
-    /// <param name="turn">Is told whether an earlier volume has more to do, and says whether this one has.</param>
+    /// <param name="turn">Gets whether an earlier volume has more to do, and returns whether this one has.</param>
     private bool InTurn(Job job, Func<Entry, bool, bool> turn)
     {
         bool more = false;

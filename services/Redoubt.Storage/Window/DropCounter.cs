@@ -6,10 +6,10 @@ namespace Redoubt.Storage.Window;
 /// <param name="pause">Between two counts, at least.</param>
 internal sealed class DropCounter(TimeProvider time, TimeSpan pause)
 {
-    /// <summary>Counting takes one part in so many of the time at most.</summary>
+    /// <summary>Counting takes at most the elapsed time divided by this.</summary>
     private const int TimeParts = 200;
 
-    /// <summary>The estimates are shares of the store's bytes. They hold until those have changed by one part in so many.</summary>
+    /// <summary>An estimate is valid until the store's size has changed by its size divided by this.</summary>
     private const int SizeParts = 16;
 
     private (long At, TimeSpan Pause, ulong Applied, long Bytes) _counted;

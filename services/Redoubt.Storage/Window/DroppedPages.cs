@@ -18,7 +18,8 @@ internal static class DroppedPages
             var key = scan.GetKeySpan();
             if (!key[..^8].SequenceEqual(fork))
             {
-                (fork, size) = (key[..^8].ToArray(), 0);
+                fork = key[..^8].ToArray();
+                size = 0;
             }
 
             long next = PageStore.DecodeSize(scan.GetValueSpan()) ?? 0;

@@ -5,8 +5,8 @@ using Redoubt.Storage.Disks;
 namespace Redoubt.Storage.Window;
 
 /// <summary>
-/// Where the history window of the root or a branch begins, for all its groups (docs/decisions/0204). That is the last commit which is
-/// older than the window, or later where a limit demands it. It never moves back. Thread-safe.
+/// Tracks the start of a root's or a branch's history window, for all its groups (docs/decisions/0204). The start is the last commit
+/// older than the window, or later if a limit demands it. It never moves back. Thread-safe.
 /// </summary>
 /// <param name="disk">The volume's; a <see cref="BranchSpace"/> for a branch.</param>
 internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, WindowBudget budget)
@@ -78,7 +78,6 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
         }
     }
 
-    /// <summary>Takes what a group stores now.</summary>
     public void Note(int group, WindowUsage usage)
     {
         lock (_gate)
@@ -87,7 +86,6 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
         }
     }
 
-    /// <summary>Moves the start.</summary>
     /// <param name="aged">End of the last commit that is older than the window; 0: none is known.</param>
     /// <param name="boundary">The first LSN from a given one on at which the window can begin; null: only the end of the WAL.</param>
     public void Advance(ulong aged, Func<ulong, ulong?> boundary)

@@ -12,7 +12,7 @@ internal sealed class ReleasedDrops(TimeProvider time)
     private readonly Dictionary<ulong, (long Bytes, long? ReleasedAt)> _drops = [];
     private readonly DropCounter _counter = new(time, TimeSpan.FromSeconds(5));
 
-    /// <summary>For any thread.</summary>
+    /// <summary>The estimate. Any thread may read it.</summary>
     public long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Looks for new drops above the horizon, now and then.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Storage.Disks;
 
 namespace Redoubt.Storage.Window;
 
-/// <summary>The space for history in one process, which the root and its branches share (docs/decisions/0251). Thread-safe.</summary>
+/// <summary>Divides one process's space for history between the root and its branches (docs/decisions/0251). Thread-safe.</summary>
 internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
 {
     private const int VolumeParts = 4;
@@ -38,7 +38,6 @@ internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
 
     private long ForBranches => Math.Min(MaxBytes / BranchParts, Lacking > 0 ? Assured : long.MaxValue);
 
-    /// <summary>The branches that take more than their share.</summary>
     public IEnumerable<string> Overdrawn()
     {
         long share = Share(_branches.Values);
@@ -75,7 +74,8 @@ internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
                 return left / count;
             }
 
-            (left, count) = (left - size, count - 1);
+            left -= size;
+            count--;
         }
 
         return long.MaxValue;

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Window;
 
-/// <summary>Tells what is older than the window, also when this machine's clock or the primary's is wrong. Not thread-safe.</summary>
+/// <summary>Decides what is older than the window, even if this machine's clock or the primary's is wrong. Not thread-safe.</summary>
 internal sealed class WindowClock(TimeProvider time, TimeSpan window)
 {
     private const int SightingsPerWindow = 64;
@@ -27,6 +27,7 @@ internal sealed class WindowClock(TimeProvider time, TimeSpan window)
             _sightings.Dequeue();
         }
 
-        return _sightings.Peek() is var oldest && time.GetElapsedTime(oldest.At) >= window ? oldest.End : 0;
+        var oldest = _sightings.Peek();
+        return time.GetElapsedTime(oldest.At) >= window ? oldest.End : 0;
     }
 }

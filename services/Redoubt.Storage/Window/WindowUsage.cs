@@ -2,7 +2,6 @@ namespace Redoubt.Storage.Window;
 
 /// <summary>What one segment stores for the history window, as a function of where that begins.</summary>
 /// <param name="Drops">Bytes of the page store that each truncation or drop hides.</param>
-/// <param name="StoreBytes">Of the whole page store.</param>
 /// <param name="Applied">End of the last record in pages.</param>
 /// <param name="IndexedFrom">The WAL from here on has as many frames as may be indexed in memory; 0: all of it has fewer.</param>
 internal sealed record WindowUsage(

@@ -1,9 +1,9 @@
 namespace Redoubt.Storage.Witness;
 
 /// <summary>
-/// How long a segment has heard nothing from a writer, which sends at least once a second. The operator takes it as proof that the
-/// writer's lease has run out, so it never overstates: it starts with the process, and the first <see cref="LongestBatch"/> that the
-/// segment spends on a batch (a slow or full disk) does not count. Any thread may call it.
+/// Measures how long a segment has heard nothing from a writer, which sends at least once a second. The operator takes it as proof that
+/// the writer's lease has expired, so it never overstates: it starts with the process, and the first <see cref="LongestBatch"/> that the
+/// segment spends on a batch (a slow or full disk) does not count. Thread-safe.
 /// </summary>
 internal sealed class WriterSilence(TimeProvider time)
 {

@@ -48,7 +48,8 @@ internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool 
 
     public async Task<BranchPoint> AtLsnAsync(ulong lsn, CancellationToken cancellation)
     {
-        if (await FirstAsync(cancellation).ConfigureAwait(false) is var first && lsn < first.At)
+        var first = await FirstAsync(cancellation).ConfigureAwait(false);
+        if (lsn < first.At)
         {
             throw Before(first);
         }

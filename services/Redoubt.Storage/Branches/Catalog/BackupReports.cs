@@ -2,7 +2,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>Makes one report on a branch's archive of what each copy says about each group.</summary>
+/// <summary>Merges the reports of all copies and groups into one report on a branch's archive.</summary>
 internal static class BackupReports
 {
     /// <returns>Null: no copy has a report.</returns>
@@ -30,7 +30,7 @@ internal static class BackupReports
         return merged;
     }
 
-    /// <summary>The writer knows best. Without one, the copy that wrote last does, and any copy's failure to take over counts.</summary>
+    /// <summary>Prefers the writer's report. Without a writer, it takes the report that reaches furthest, and any copy's problem.</summary>
     private static BranchBackup Best(BranchBackup[] reports)
     {
         var best = reports.MaxBy(r => (r.Writer && r.ToLsn > 0, r.ToLsn, r.FromLsn, !r.AwaitsScripts))!.Clone();

@@ -3,30 +3,31 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>The branches that this process knows: the pins of the root's group 0 that are entries. Thread-safe.</summary>
+/// <summary>The branches that this process knows. Each is an entry: a pin of the root's group 0. Thread-safe.</summary>
 internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger, CatalogQuorum quorum)
 {
     private CatalogView? _view;
 
-    /// <summary>Raised after a change is durable, outside the ledger's locks.</summary>
     public event Action? Changed;
 
-    /// <summary>All of it, at one moment.</summary>
+    /// <summary>A consistent snapshot of the catalog.</summary>
     public CatalogView View
     {
         get
         {
-            var (index, view) = (ledger.PinIndex, Volatile.Read(ref _view));
-            return view is not null && ReferenceEquals(view.Index.All, index.All)
-                ? view
-                : _view = new CatalogView(context.Options.Volume, index);
+            var index = ledger.PinIndex;
+            var view = Volatile.Read(ref _view);
+            if (view is null || !ReferenceEquals(view.Index.All, index.All))
+            {
+                _view = view = new CatalogView(context.Options.Volume, index);
+            }
+
+            return view;
         }
     }
 
-    /// <summary>All that are in force, hidden ones included; parents before their children.</summary>
     public IReadOnlyList<BranchEntry> Entries => View.Entries;
 
-    /// <summary>Null: it is unknown here, or gone.</summary>
     public BranchEntry? Find(string volume) => View.Find(volume);
 
     /// <summary>True when the branch is gone for good, so that its folder can be removed. Being unknown here is not enough.</summary>
@@ -43,20 +44,19 @@ internal sealed class BranchCatalog(SegmentContext context, SegmentLedger ledger
         return Find(volume);
     }
 
-    /// <summary>Raises <see cref="Changed"/> until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var changed = new WakeUp(context.Time);
         ledger.Pins.PinsChanged += changed.Set;
-        IReadOnlyList<SnapshotPin> told = [];
+        IReadOnlyList<SnapshotPin> notified = [];
         try
         {
             while (true)
             {
                 SnapshotPin[] pins = [.. ledger.Pins.All.Where(p => p.Branch is { IsEntry: true })];
-                if (!pins.SequenceEqual(told, ReferenceEqualityComparer.Instance))
+                if (!pins.SequenceEqual(notified, ReferenceEqualityComparer.Instance))
                 {
-                    told = pins;
+                    notified = pins;
                     Raise();
                 }
 

@@ -7,7 +7,6 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Lists, changes and deletes branches. No call opens one, unless it has just expired.</summary>
-/// <param name="context">Of the root's group 0.</param>
 internal sealed class BranchDirectory(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry, BranchSettler settler)
 {

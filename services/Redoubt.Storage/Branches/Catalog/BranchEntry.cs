@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>A branch as the catalog has it. The parent's pin that it reads at has the branch's volume id as its id.</summary>
+/// <summary>A branch in the catalog. It reads its parent at a pin whose id is the branch's volume id.</summary>
 internal sealed record BranchEntry
 {
     public required string Volume { get; init; }
@@ -19,25 +19,23 @@ internal sealed record BranchEntry
     /// <summary>The LSN of its pin in the parent.</summary>
     public ulong PinnedAt { get; init; }
 
-    /// <inheritdoc cref="BranchData.ArchivedBytes"/>
     public long ArchivedBytes { get; init; }
 
-    /// <inheritdoc cref="BranchData.IsFromArchive"/>
     public bool IsFromArchive => ArchivedBytes != 0;
 
-    /// <summary>What its folder may take. Pages from the archive do not count against <see cref="MaxBytes"/>.</summary>
+    /// <summary>The size limit of the branch's folder. Pages from the archive do not count against <see cref="MaxBytes"/>.</summary>
     public long SpaceLimit => Math.Min(MaxBytes, long.MaxValue - ArchivedBytes) + ArchivedBytes;
 
-    /// <summary>Null: the root's.</summary>
+    /// <summary>Null: the same version as the root.</summary>
     public PgVersion? PgVersion { get; init; }
 
     /// <summary>0: never.</summary>
     public long ExpiresUnixMs { get; init; }
 
-    /// <summary>Limit of what it adds to one copy.</summary>
+    /// <summary>The most bytes that the branch may add to one copy.</summary>
     public required long MaxBytes { get; init; }
 
-    /// <summary>Of the root's configuration when the branch was made; the same on all copies. Who voted then is a founder.</summary>
+    /// <summary>The root's configuration generation at the branch's creation. The copies that voted then are its founders.</summary>
     public ulong Generation { get; init; }
 
     public long CreatedUnixMs { get; init; }
@@ -51,6 +49,6 @@ internal sealed record BranchEntry
     /// <summary>Deleted or reset: it serves only its children.</summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Whether it is a history command's, and no user's.</summary>
+    /// <summary>True for a branch that a history command has created for its own use.</summary>
     public bool IsTemporary { get; init; }
 }

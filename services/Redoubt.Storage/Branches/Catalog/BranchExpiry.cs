@@ -5,14 +5,13 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>Hides the branches whose time is over, unless a restore reads a snapshot of theirs. Thread-safe.</summary>
-/// <param name="context">Of the root's group 0.</param>
-/// <param name="points">Asks the branches' own copies.</param>
+/// <summary>Hides expired branches, except those with a snapshot that a restore is reading. Thread-safe.</summary>
+/// <param name="context">The context of the root's group 0.</param>
 internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points)
 {
     private const long PostponeMs = 10_000;
 
-    /// <summary>A request waits for no more: each look at a branch's snapshots opens it.</summary>
+    /// <summary>Limits the delay of a request, because listing a branch's snapshots opens the branch.</summary>
     private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, (long UntilUnixMs, string Why)> _postponed = [];
@@ -24,7 +23,6 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
     public string? WhyKept(string volume) => _postponed.TryGetValue(volume, out var postponed) ? postponed.Why : null;
 
     /// <summary>Hides what is due, right after a read of the catalog.</summary>
-    /// <param name="agreedUnixMs">As in <see cref="CatalogQuorum.Reading"/>.</param>
     public async Task HideDueAsync(long agreedUnixMs, CancellationToken cancellation)
     {
         var view = catalog.View;
@@ -51,8 +49,12 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
                 continue;
             }
 
-            string? why = !isQuorum ? "too few copies answer"
-                : isOpened ? await ReaderAsync(pin, cancellation).ConfigureAwait(false) : null;
+            string? why = isQuorum ? null : "too few copies answer";
+            if (isQuorum && isOpened)
+            {
+                why = await ReaderAsync(pin, cancellation).ConfigureAwait(false);
+            }
+
             if (why is null)
             {
                 expired.Add(pin);

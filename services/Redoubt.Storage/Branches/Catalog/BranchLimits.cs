@@ -6,10 +6,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>What a request for a branch may ask (docs/reference/limits.md).</summary>
+/// <summary>Validates branch requests against the limits in docs/reference/limits.md.</summary>
 internal static class BranchLimits
 {
-    /// <summary>Of one root, those included that are kept for their children.</summary>
+    /// <summary>The most branches of one root, including deleted ones that are kept for their children.</summary>
     public const int Count = 2000;
 
     /// <summary>A read may go through every ancestor.</summary>
@@ -23,7 +23,6 @@ internal static class BranchLimits
     private static readonly long LatestUnixMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     /// <summary>Checks what needs no look at the catalog.</summary>
-    /// <exception cref="SnapshotException">It is malformed.</exception>
     public static void Validate(CreateBranchRequest request)
     {
         Require(BranchName.IsValid(request.Name), $"{Quote(request.Name)} is not a valid branch name; {BranchName.Rule}");
@@ -52,7 +51,6 @@ internal static class BranchLimits
     }
 
     /// <summary>The size limit that a request means.</summary>
-    /// <exception cref="SnapshotException">It is out of range.</exception>
     public static long BytesOf(ulong maxBytes)
     {
         Require(maxBytes <= long.MaxValue, $"the size limit of a branch is at most {long.MaxValue} bytes");
@@ -73,7 +71,7 @@ internal static class BranchLimits
     public static string Quote(string text) =>
         $"'{string.Concat(text.Take(QuotedChars).Select(c => char.IsControl(c) ? '?' : c))}{(text.Length > QuotedChars ? "..." : "")}'";
 
-    /// <exception cref="SnapshotException">With the sentence, unless the condition holds.</exception>
+    /// <summary>Refuses the request as malformed unless the condition holds.</summary>
     public static void Require(bool condition, string sentence)
     {
         if (!condition)

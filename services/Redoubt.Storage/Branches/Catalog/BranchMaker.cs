@@ -12,9 +12,7 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// the entry, and it is confirmed. A step that fails leads back to a read of the catalog, so a request goes on where an earlier one with
 /// its volume id has stopped.
 /// </summary>
-/// <param name="context">Of the root's group 0.</param>
-/// <param name="points">Finds and pins points in parents.</param>
-/// <param name="expiry">Frees the names of expired branches.</param>
+/// <param name="context">The context of the root's group 0.</param>
 internal sealed class BranchMaker(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
@@ -24,7 +22,6 @@ internal sealed class BranchMaker(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
     private readonly PointSearches _searches = new(context.Time);
 
-    /// <summary>How many branches the root may have.</summary>
     public int MaxCount { get; set; } = BranchLimits.Count;
 
     private string Root => context.Options.Volume;
@@ -60,13 +57,14 @@ internal sealed class BranchMaker(
         (CatalogView.NameOf(pin), pin.Branch!.Parent, pin.Branch.Replaces) == (request.Name, request.ParentVolume, request.Replaces)
         && (request.PgVersion == 0 || request.PgVersion == (uint)(pin.Branch.PgVersion ?? context.Options.PgVersion));
 
-    private static SnapshotException Spent(CreateBranchRequest request, string why) =>
+    private static SnapshotException VolumeIdUsed(CreateBranchRequest request, string why) =>
         new(Refusal.Contradiction, $"volume {request.Volume} {why}; repeat the request with a new volume id");
 
     private async Task<Branch> MakeAsync(CreateBranchRequest request, CancellationToken cancellation)
     {
         var time = context.Time;
-        for (long begun = time.GetTimestamp(), attempt = 1; ; attempt++)
+        long begun = time.GetTimestamp();
+        for (long attempt = 1; ; attempt++)
         {
             var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
             if (request.Backup && catalog.View.PinOf(request.Volume) is null)
@@ -74,13 +72,13 @@ internal sealed class BranchMaker(
                 BranchLimits.RequireBackup(context.Options, request.LastScript);
             }
 
-            if (attempt <= WaitsForRival && InTheWay(request).Any())
+            if (attempt <= WaitsForRival && Rivals(request).Any())
             {
                 await Pause.ForAsync(RetryDelay * attempt, time, cancellation).ConfigureAwait(false);
                 continue;
             }
 
-            await settler.SettleAsync(InTheWay(request), cancellation).ConfigureAwait(false);
+            await settler.SettleAsync(Rivals(request), cancellation).ConfigureAwait(false);
             await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
             var view = catalog.View;
             var known = view.PinOf(request.Volume);
@@ -113,7 +111,7 @@ internal sealed class BranchMaker(
     }
 
     /// <summary>Earlier requests for the name that may have succeeded: they decide which branch has it.</summary>
-    private IEnumerable<SnapshotPin> InTheWay(CreateBranchRequest request) =>
+    private IEnumerable<SnapshotPin> Rivals(CreateBranchRequest request) =>
         catalog.View.PinOf(request.Volume) is null or { Branch: { IsUndecided: true, Stage: BranchStage.Proposed } }
             ? catalog.View.Undecided.Where(p => p.Branch!.MayBeKept && CatalogView.NameOf(p) == request.Name)
             : [];
@@ -130,7 +128,7 @@ internal sealed class BranchMaker(
             var point = pin is null
                 ? await FindPointAsync(request, view, cancellation).ConfigureAwait(false)
                 : await points.RefindAsync(pin.Branch!, cancellation).ConfigureAwait(false)
-                    ?? throw Spent(request, "was proposed at a point that storage no longer keeps");
+                    ?? throw VolumeIdUsed(request, "was proposed at a point that storage no longer keeps");
             pin = pin is null ? Propose(request, view, point) : Request(pin, BranchStage.Proposed);
             var votes = await quorum.VoteAsync(pin, point.Epoch, cancellation, holders).ConfigureAwait(false);
             if (!votes.IsQuorum)
@@ -174,8 +172,8 @@ internal sealed class BranchMaker(
         bool mayReadArchive = context.Options.Tenant.Archive is not null && (request.Lsn, request.UnixUs) != (0, 0);
         return mayReadArchive ? _searches.RunAsync(request, FindAsync, cancellation) : FindAsync(cancellation);
 
-        Task<BranchPoint> FindAsync(CancellationToken ending) =>
-            points.FindAsync(request, view, quorum.NowUnixMs, RequireSameVersion, ending);
+        Task<BranchPoint> FindAsync(CancellationToken searchCancellation) =>
+            points.FindAsync(request, view, quorum.NowUnixMs, RequireSameVersion, searchCancellation);
 
         // A store without a parent redoes all of its changes by one major version.
         void RequireSameVersion() => BranchLimits.Require(
@@ -184,8 +182,8 @@ internal sealed class BranchMaker(
     }
 
     /// <summary>
-    /// Every holder has the present, also one that is away, so one answer proves that it can be read. A past point may be left on a single
-    /// disk. A temporary branch takes no commit that would be lost with that.
+    /// The holders per shard that must pin the point. Every holder has the current point, so one answer is enough. A past point may
+    /// survive on a single disk only, which is acceptable for a temporary branch because it takes no commits.
     /// </summary>
     private static int HoldersFor(CreateBranchRequest request) =>
         request.AtCase == CreateBranchRequest.AtOneofCase.None || request.Owner == TemporaryBranch.Owner ? 1 : PageLayouts.Holders - 1;
@@ -258,7 +256,7 @@ internal sealed class BranchMaker(
 
         if (known is { Branch: { IsHidden: true } or { IsAbandoned: true } or { Ballot.Promised: > 0 } })
         {
-            throw Spent(request, "is deleted or given up");
+            throw VolumeIdUsed(request, "is deleted or given up");
         }
 
         if (holder is null && request.Replaces.Length > 0)
@@ -266,9 +264,10 @@ internal sealed class BranchMaker(
             throw new SnapshotException(Refusal.NoSnapshot, $"there is no branch '{request.Name}' to reset");
         }
 
-        if (request.ParentVolume != Root && view.PinOf(request.ParentVolume) is var parent && parent is not { Branch.IsVisible: true }
-            && !(request.AtCase == CreateBranchRequest.AtOneofCase.Lsn
-                && BranchVotes.IsOriginOfSibling(view.Index, request.Owner, request.ParentVolume, request.Lsn)))
+        var parent = view.PinOf(request.ParentVolume);
+        bool isParentVisible = request.ParentVolume == Root || parent is { Branch.IsVisible: true };
+        bool isAtLsn = request.AtCase == CreateBranchRequest.AtOneofCase.Lsn;
+        if (!isParentVisible && !(isAtLsn && BranchVotes.IsOriginOfSibling(view.Index, request.Owner, request.ParentVolume, request.Lsn)))
         {
             throw new SnapshotException(Refusal.NoSnapshot, parent is { Branch.IsHidden: true }
                 ? $"the parent branch '{CatalogView.NameOf(parent)}' has been deleted or reset; name another parent"
@@ -282,11 +281,11 @@ internal sealed class BranchMaker(
         BranchLimits.RequireFuture(request.ExpiresUnixMs, quorum.NowUnixMs);
         if (known is null)
         {
-            RequireRoom(request, view);
+            RequireWithinLimits(request, view);
         }
     }
 
-    private void RequireRoom(CreateBranchRequest request, CatalogView view)
+    private void RequireWithinLimits(CreateBranchRequest request, CatalogView view)
     {
         BranchLimits.Require(
             view.Index.Find(request.Volume)?.IsOfBranch() != false, $"{request.Volume} is a snapshot's id; use a new UUID");
@@ -309,7 +308,7 @@ internal sealed class BranchMaker(
     {
         var shape = context.Options.Shape;
         return catalog.View.PinOf(request.Volume) is { Branch.IsVisible: false }
-            ? Spent(request, $"was not accepted ({problem})")
+            ? VolumeIdUsed(request, $"was not accepted ({problem})")
             : new SnapshotException(
                 Refusal.NoQuorum,
                 $"too few copies took branch '{request.Name}' ({problem ?? "some have not joined yet"}); "

@@ -9,20 +9,17 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>The pins of branches in their parents: where they are, and putting and deleting them. A call opens a closed parent.</summary>
-/// <param name="context">Of the root's group 0.</param>
-/// <param name="copies">All copies, this process among them.</param>
+/// <summary>Finds, creates and deletes the pins that branches have in their parents. A call opens a closed parent.</summary>
+/// <param name="context">The context of the root's group 0.</param>
 /// <param name="archive">The root's; null: it has none.</param>
 internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive)
 {
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Says of a volume why this copy keeps failing to seed it from the archive; null: it does not.</summary>
+    /// <summary>Returns why this copy keeps failing to seed a volume from the archive; null: it is not failing.</summary>
     public Func<string, string?> WhyUnseedable { get; set; } = static _ => null;
 
-    /// <summary>Finds the point that a request names.</summary>
-    /// <param name="request">Its parent is known to exist.</param>
     /// <param name="requireArchived">Throws if this branch cannot start from a base backup.</param>
     /// <exception cref="SnapshotException">There is no such point, or too few copies answer.</exception>
     public async Task<BranchPoint> FindAsync(
@@ -173,7 +170,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         Branch = BranchData.None,
     };
 
-    /// <summary>Retention retires, and then reads the catalog. With the opposite order here, one of the two sees the other.</summary>
+    /// <summary>Retention retires base backups and then reads the catalog. The order here is the opposite, so one sees the other.</summary>
     private async Task RequireRetainedAsync(ulong baseAt, CancellationToken cancellation)
     {
         try

@@ -7,17 +7,17 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// The catalog's background work: it has expired branches hidden, settles entries that nobody finishes, and deletes hidden branches
 /// that can have no child any more. Every copy runs it, each a little later than the one before, so that one is enough.
 /// </summary>
-/// <param name="context">Of the root's group 0.</param>
+/// <param name="context">The context of the root's group 0.</param>
 internal sealed class BranchReaper(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
-    /// <summary>Short, because the branch that a reset replaces takes commits until the reset is decided.</summary>
+    /// <summary>Short, because a branch that is being reset keeps taking commits until the reset is decided.</summary>
     private static readonly TimeSpan BallotTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A chosen branch applies its parent's WAL.</summary>
+    /// <summary>Long, because a chosen branch first applies its parent's WAL.</summary>
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromHours(1);
 
-    /// <summary>A clock may be set meanwhile.</summary>
+    /// <summary>Limits a wait, because the clock may be changed during it.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TurnDelay = TimeSpan.FromMilliseconds(50);
@@ -28,22 +28,19 @@ internal sealed class BranchReaper(
     /// <summary>Since when this process has known each entry that needs work.</summary>
     private Dictionary<(string Volume, TimeSpan Timeout), long> _since = [];
 
-    /// <summary>How long an entry may stay proposed.</summary>
     public TimeSpan ProposalTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>How long a hidden branch is kept for a backup that does not finish, although no WAL waits for it.</summary>
     public TimeSpan BackupTimeout { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>Says of a hidden volume whether its archive is still to be completed. Call <see cref="Wake"/> when that changes.</summary>
+    /// <summary>Whether a hidden volume's archive is still incomplete. Call <see cref="Wake"/> when that changes.</summary>
     public Func<string, bool> AwaitsBackup { get; set; } = static _ => false;
 
-    /// <summary>Says of such a volume whether WAL waits for its archive. Meanwhile <see cref="BackupTimeout"/> does not run.</summary>
+    /// <summary>Whether such a volume has WAL that is not archived yet. Meanwhile <see cref="BackupTimeout"/> does not run.</summary>
     public Func<string, bool> HasUnarchivedWal { get; set; } = static _ => false;
 
-    /// <summary>There may be something to do.</summary>
     public void Wake() => _changed.Set();
 
-    /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         catalog.Changed += Wake;
@@ -81,7 +78,7 @@ internal sealed class BranchReaper(
             return;
         }
 
-        // Those copies take no new child, and have told of every one that a write quorum took.
+        // After this write the quorum accepts no new child, and has reported every child that a write quorum accepted.
         await quorum.WriteAsync(hidden, "branches are deleted", cancellation).ConfigureAwait(false);
         view = catalog.View;
         var childless = hidden.Select(p => view.PinOf(p.Id)).OfType<SnapshotPin>()
@@ -146,7 +143,7 @@ internal sealed class BranchReaper(
         }
     }
 
-    /// <summary>Until the next work is due. A catalog without any wakes no idle process.</summary>
+    /// <summary>The time until the next work is due; infinite without work, so that an idle process is not woken.</summary>
     private TimeSpan Wait()
     {
         var view = catalog.View;
@@ -160,9 +157,13 @@ internal sealed class BranchReaper(
             waits.Add(TimeSpan.FromMilliseconds(Math.Min(next - quorum.NowUnixMs, (long)LongestWait.TotalMilliseconds)) + _turn);
         }
 
-        return waits.Count == 0 ? Timeout.InfiniteTimeSpan
-            : waits.Min() is var least && least > TimeSpan.Zero ? least + TimeSpan.FromMilliseconds(1)
-            : TimeSpan.Zero;
+        if (waits.Count == 0)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        var shortest = waits.Min();
+        return shortest > TimeSpan.Zero ? shortest + TimeSpan.FromMilliseconds(1) : TimeSpan.Zero;
     }
 
     private TimeSpan Left(SnapshotPin pin)
@@ -174,10 +175,11 @@ internal sealed class BranchReaper(
 
     private bool AwaitsWal(SnapshotPin pin) => pin.Branch!.IsHidden && AwaitsBackup(pin.Id) && HasUnarchivedWal(pin.Id);
 
-    private TimeSpan TimeoutOf(SnapshotPin pin) => pin.Branch!.IsHidden && AwaitsBackup(pin.Id) ? BackupTimeout : TimeoutOf(pin.Branch);
-
-    private TimeSpan TimeoutOf(BranchData branch) => branch.IsHidden ? TimeSpan.Zero
-        : branch.Ballot != default ? BallotTimeout
-        : branch.Stage == BranchStage.Chosen && branch.IsSeededFirst ? SeedingTimeout
-        : ProposalTimeout;
+    private TimeSpan TimeoutOf(SnapshotPin pin) => pin.Branch! switch
+    {
+        { IsHidden: true } => AwaitsBackup(pin.Id) ? BackupTimeout : TimeSpan.Zero,
+        { Ballot: var ballot } when ballot != default => BallotTimeout,
+        { Stage: BranchStage.Chosen, IsSeededFirst: true } => SeedingTimeout,
+        _ => ProposalTimeout,
+    };
 }

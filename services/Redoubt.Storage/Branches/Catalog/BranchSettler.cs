@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// Decides an entry whose request has not finished, by a ballot of single-decree Paxos (docs/decisions/0154). The entry is kept if a
 /// write quorum may have voted for that already, and given up otherwise. Thread-safe.
 /// </summary>
-/// <param name="context">Of the root's group 0.</param>
+/// <param name="context">The context of the root's group 0.</param>
 internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum)
 {
     private const int Ballots = 8;

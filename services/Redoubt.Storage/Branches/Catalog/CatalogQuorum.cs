@@ -12,32 +12,23 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// Reads and writes the catalog on quorums of the root's group 0. Whatever the copies answer is merged into this process's own pins,
 /// and only what differs from those is sent. Thread-safe.
 /// </summary>
-internal sealed class CatalogQuorum
+/// <param name="copies">All copies, this process among them.</param>
+internal sealed class CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>For all copies, where a quorum's answer is not the whole one.</summary>
+    /// <summary>How long to wait for the remaining copies when a quorum's answer is not the complete one.</summary>
     private static readonly TimeSpan StragglerWait = TimeSpan.FromMilliseconds(250);
 
-    private readonly SegmentContext _context;
-    private readonly SegmentLedger _ledger;
-    private readonly CopyPoll _poll;
-    private readonly VolumeShape _shape;
+    private readonly CopyPoll _poll = new(context.Options.Volume, context.Options.Shape with { Groups = 1 }, copies, context.Time);
+    private readonly VolumeShape _shape = context.Options.Shape;
     private long _skewMs;
 
-    /// <param name="context">Of the root's group 0.</param>
-    /// <param name="copies">All copies, this process among them.</param>
-    public CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
-    {
-        (_context, _ledger, _shape) = (context, ledger, context.Options.Shape);
-        _poll = new CopyPoll(context.Options.Volume, _shape with { Groups = 1 }, copies, context.Time);
-    }
-
     /// <summary>The time that a blocking set of the copies' clocks has reached, so that one wrong clock decides nothing.</summary>
-    public long NowUnixMs => _ledger.Pins.NowUnixMs() + Volatile.Read(ref _skewMs);
+    public long NowUnixMs => ledger.Pins.NowUnixMs() + Volatile.Read(ref _skewMs);
 
-    /// <summary>Of the newest configuration that was heard.</summary>
+    /// <summary>The generation of the newest known configuration.</summary>
     public ulong Generation => _poll.Generation;
 
     private int Blocking => _shape.Copies - _shape.WriteQuorum + 1;
@@ -46,7 +37,7 @@ internal sealed class CatalogQuorum
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
     public async Task<Reading> ReadAsync(CancellationToken cancellation)
     {
-        for (long begun = _context.Time.GetTimestamp(); ;)
+        for (long begun = context.Time.GetTimestamp(); ;)
         {
             var reading = await TryReadAsync(cancellation).ConfigureAwait(false);
             if (reading.Problem is null)
@@ -54,21 +45,20 @@ internal sealed class CatalogQuorum
                 return reading;
             }
 
-            if (_context.Time.GetElapsedTime(begun) > CallTimeout)
+            if (context.Time.GetElapsedTime(begun) > CallTimeout)
             {
                 throw new SnapshotException(
                     Refusal.NoQuorum, $"too few copies answer ({reading.Problem}); the quorum is {Blocking} of {_shape.Copies}");
             }
 
-            await Pause.ForAsync(RetryDelay, _context.Time, cancellation).ConfigureAwait(false);
+            await Pause.ForAsync(RetryDelay, context.Time, cancellation).ConfigureAwait(false);
             _ = await _poll.StatesAsync(QuorumKind.Blocking, cancellation).ConfigureAwait(false);
         }
     }
 
-    /// <summary>One attempt of <see cref="ReadAsync"/>.</summary>
     public async Task<Reading> TryReadAsync(CancellationToken cancellation)
     {
-        _poll.Learn(_ledger.Members.Configuration);
+        _poll.Learn(ledger.Members.Configuration);
         var answers = await _poll.AskAsync(
             (peer, id, _) => SyncAsync(peer, id, [], cancellation), reply => reply.Vote, QuorumKind.Blocking, cancellation)
             .ConfigureAwait(false);
@@ -76,7 +66,7 @@ internal sealed class CatalogQuorum
         long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).OrderDescending()];
         if (clocks.Length >= Blocking)
         {
-            Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.Pins.NowUnixMs());
+            Volatile.Write(ref _skewMs, clocks[Blocking - 1] - ledger.Pins.NowUnixMs());
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
@@ -88,7 +78,7 @@ internal sealed class CatalogQuorum
     /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
-        _poll.Learn(_ledger.Members.Configuration);
+        _poll.Learn(ledger.Members.Configuration);
         var answers = await _poll.WriteAsync(
             (peer, id, _) => SyncAsync(peer, id, pins, cancellation), reply => reply.Vote, null, cancellation).ConfigureAwait(false);
         Merge(answers);
@@ -100,9 +90,8 @@ internal sealed class CatalogQuorum
     }
 
     /// <summary>Asks for the copies' votes on an entry (<see cref="BranchVotes"/>).</summary>
-    /// <param name="pin">The entry as it shall be.</param>
-    /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
-    /// <param name="holders">Of each shard, that must have the versions of such a proposal.</param>
+    /// <param name="epoch">The root's epoch, for a proposal that pins the root's own LSN.</param>
+    /// <param name="holders">How many holders of each shard must have the page versions of such a proposal.</param>
     public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation, int holders = 0)
     {
         var votes = await _poll.WriteAsync(
@@ -117,17 +106,16 @@ internal sealed class CatalogQuorum
         // The next read may miss a minority that has voted for it, and the proposal must be continued or given up.
         if (!votes.IsQuorum && votes.Values.Count > 0)
         {
-            _ledger.Pins.Merge(votes.Values.Select(v => SnapshotPin.Of(v.Value)));
+            ledger.Pins.Merge(votes.Values.Select(v => SnapshotPin.Of(v.Value)));
         }
 
         return votes;
     }
 
-    /// <inheritdoc cref="WriteAsync"/>
     public Task HideAsync(IEnumerable<SnapshotPin> pins, string what, CancellationToken cancellation) =>
         WriteAsync([.. pins.Select(p => p with { Branch = p.Branch! with { IsHidden = true } })], what, cancellation);
 
-    /// <summary>What the copies say of their own parts of the branches, by volume id.</summary>
+    /// <summary>Asks each copy for its local state of the branches. The result is keyed by volume id.</summary>
     /// <returns>IsQuorum: a write quorum has answered.</returns>
     public async Task<(ILookup<string, BranchCopy> Copies, bool IsQuorum)> InspectAsync(CancellationToken cancellation)
     {
@@ -140,7 +128,6 @@ internal sealed class CatalogQuorum
         return (answers.Values.OrderBy(a => a.Copy).SelectMany(a => a.Value.Branches).ToLookup(b => b.Volume), answers.IsQuorum);
     }
 
-    /// <summary>Of one call to one copy.</summary>
     public static CallOptions Options(CancellationToken cancellation) => new(null, DateTime.UtcNow + CallTimeout, cancellation);
 
     private Task<SyncPinsReply> SyncAsync(Peer peer, SegmentId id, IEnumerable<SnapshotPin> pins, CancellationToken cancellation) =>
@@ -148,7 +135,7 @@ internal sealed class CatalogQuorum
             new SyncPinsRequest
             {
                 Segment = id,
-                Digest = _ledger.PinIndex.Digest.Bytes,
+                Digest = ledger.PinIndex.Digest.Bytes,
                 Pins = { pins.Select(p => p.ToMessage()) },
                 BranchVersions = true,
             },
@@ -158,12 +145,11 @@ internal sealed class CatalogQuorum
     {
         if (answers.Values.Exists(a => a.Value.Pins.Count > 0))
         {
-            _ledger.Pins.Merge(answers.Values.SelectMany(a => a.Value.Pins).Select(SnapshotPin.Of));
+            ledger.Pins.Merge(answers.Values.SelectMany(a => a.Value.Pins).Select(SnapshotPin.Of));
         }
     }
 
-    /// <summary>What a read has found beside the entries.</summary>
     /// <param name="Problem">Why the answers are too few; null: they are not.</param>
-    /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have told theirs.</param>
+    /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have answered.</param>
     internal sealed record Reading(string? Problem, long AgreedUnixMs);
 }

@@ -4,7 +4,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>The branches in one version of the pins of the root's group 0. Immutable.</summary>
+/// <summary>An immutable snapshot of the catalog, built from one version of the pins of the root's group 0.</summary>
 internal sealed class CatalogView
 {
     private readonly Dictionary<string, BranchEntry> _entries = [];
@@ -54,13 +54,10 @@ internal sealed class CatalogView
     /// <summary>The pins that are entries, in every stage, oldest first.</summary>
     public IReadOnlyList<SnapshotPin> InForce { get; }
 
-    /// <inheritdoc cref="BranchCatalog.Entries"/>
     public IReadOnlyList<BranchEntry> Entries { get; }
 
-    /// <summary>The name of the branch whose pin this is.</summary>
     public static string NameOf(SnapshotPin pin) => pin.Name[SnapshotPin.BranchPrefix.Length..];
 
-    /// <inheritdoc cref="BranchCatalog.Find"/>
     public BranchEntry? Find(string volume) => _entries.GetValueOrDefault(volume);
 
     /// <summary>The entry of a volume in any stage, or its tombstone.</summary>
@@ -70,7 +67,6 @@ internal sealed class CatalogView
     public SnapshotPin? Named(string name) =>
         Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
 
-    /// <summary>The entries that are neither confirmed nor hidden.</summary>
     public IEnumerable<SnapshotPin> Undecided => InForce.Where(p => p.Branch!.IsUndecided);
 
     /// <summary>The entries in force that read through a volume, or will.</summary>

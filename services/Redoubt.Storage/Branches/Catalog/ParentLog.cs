@@ -11,8 +11,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>A volume's durable WAL of the past, from the log files of its copies and from its archive.</summary>
-/// <param name="archive">Its own; null: it has none.</param>
+/// <summary>Reads a volume's past durable WAL from the log files of its copies and from its archive.</summary>
+/// <param name="archive">The volume's own archive; null: it has none.</param>
 internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvider time)
 {
     /// <summary>Copies that have just started need some turns of their archivers for the proof.</summary>
@@ -22,7 +22,7 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
     /// <summary>Frames with all entries of a group that end in a range. They may overlap, and reach beyond it at both ends.</summary>
     /// <param name="after">A position in the group.</param>
     /// <param name="upTo">A volume LSN that is durable.</param>
-    /// <exception cref="WalGoneException">Some of it is not to be had.</exception>
+    /// <exception cref="WalGoneException">Part of the WAL is unavailable.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
         int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -68,7 +68,7 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
     }
 
     /// <summary>The end of the last whole record of a group in a range; 0: none ends in it.</summary>
-    /// <exception cref="WalGoneException">Some of the WAL is not to be had.</exception>
+    /// <exception cref="WalGoneException">Part of the WAL is unavailable.</exception>
     public async Task<ulong> LastRecordEndAsync(int group, ulong after, ulong upTo, CancellationToken cancellation)
     {
         ulong last = 0;
@@ -82,7 +82,7 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
 
     /// <summary>
     /// Returns when a copy has proved that a group's archived WAL is of this history (<see cref="Archiving.ArchiveOwnership"/>). After the
-    /// disks were put back, the archive has other records at the same LSNs.
+    /// disks were rolled back, the archive has other records at the same LSNs.
     /// </summary>
     /// <exception cref="ArchiveException">None has.</exception>
     public async Task RequireOwnArchiveAsync(int group, CancellationToken cancellation)

@@ -13,13 +13,12 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Finds an LSN or a time in a volume's past, and the pins from which a branch can begin there.</summary>
-/// <param name="time">What waiting goes by.</param>
 internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, ParentLog log, TimeProvider time)
 {
     private const ulong WalPage = 8192;
     private const ulong LongPageHeader = 40;
 
-    /// <summary>PostgreSQL tells positions of WAL that is not durable yet.</summary>
+    /// <summary>How long to wait for a requested LSN, because PostgreSQL reports positions that are not durable yet.</summary>
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(30);
@@ -57,14 +56,14 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     /// <summary>The point that <see cref="TimeSearch"/> finds for a time that has come.</summary>
     /// <param name="entry">The volume's, if it is a branch.</param>
     /// <exception cref="SnapshotException">It is too far back, or too few copies answer.</exception>
-    public async Task<BranchPoint> AtTimeAsync(DateTimeOffset moment, SnapshotPin? entry, CancellationToken cancellation)
+    public async Task<BranchPoint> AtTimeAsync(DateTimeOffset target, SnapshotPin? entry, CancellationToken cancellation)
     {
         var reach = await ReachAsync(cancellation).ConfigureAwait(false);
-        var (search, from) = await SearchAsync(reach, moment, reach.Earliest, cancellation).ConfigureAwait(false);
+        var (search, from) = await SearchAsync(reach, target, reach.Earliest, cancellation).ConfigureAwait(false);
         if (!search.Point.IsValid)
         {
             // On a quiet cluster only older WAL tells whether the oldest versions are still those of that time.
-            (search, from) = await SearchAsync(reach, moment, 0, cancellation).ConfigureAwait(false);
+            (search, from) = await SearchAsync(reach, target, 0, cancellation).ConfigureAwait(false);
         }
 
         ulong point = search.Point.Value;
@@ -72,13 +71,19 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         {
             // The branch's whole WAL has no transaction before that time.
             var created = DateTimeOffset.FromUnixTimeMilliseconds(entry.CreatedUnixMs);
-            point = moment >= created ? origin : throw new SnapshotException(
-                Refusal.Horizon,
-                $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}, and the earliest point for a branch is "
-                + $"{new Lsn(Math.Max(origin, reach.Earliest))}; for {moment:u}, branch from its parent")
+            if (target < created)
             {
-                Earliest = Math.Max(origin, reach.Earliest),
-            };
+                ulong earliest = Math.Max(origin, reach.Earliest);
+                throw new SnapshotException(
+                    Refusal.Horizon,
+                    $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}, and the earliest point for a branch is "
+                    + $"{new Lsn(earliest)}; for {target:u}, branch from its parent")
+                {
+                    Earliest = earliest,
+                };
+            }
+
+            point = origin;
         }
         else if (point == 0 && search.Next is null && from < SegmentCore.FirstRecordLsn)
         {
@@ -89,13 +94,13 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         {
             // A cluster that has all of its WAL begins with its first commit.
             var named = reach.Earliest > SegmentCore.FirstRecordLsn ? reach : reach with { Earliest = search.Next?.End.Value ?? reach.End };
-            ulong archived = await ArchivedAsync(named, moment, cancellation).ConfigureAwait(false);
-            return await AtAsync(reach, archived, $"{moment:u}", cancellation).ConfigureAwait(false);
+            ulong archived = await ArchivedAsync(named, target, cancellation).ConfigureAwait(false);
+            return await AtAsync(reach, archived, $"{target:u}", cancellation).ConfigureAwait(false);
         }
 
         // Up to the next transaction's end, a later point has the same transactions.
         bool isEarliestSame = point < reach.Earliest && !(search.Next?.End.Value <= reach.Earliest);
-        return await AtAsync(reach, isEarliestSame ? reach.Earliest : point, $"{moment:u}", cancellation).ConfigureAwait(false);
+        return await AtAsync(reach, isEarliestSame ? reach.Earliest : point, $"{target:u}", cancellation).ConfigureAwait(false);
     }
 
     private static SnapshotException TooFew(string? problem) =>
@@ -117,17 +122,17 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     private static bool IsOfArchive(Exception e) => e is BeforeArchiveException or ArchiveException or ObjectStoreException;
 
-    private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset moment, CancellationToken cancellation)
+    private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset target, CancellationToken cancellation)
     {
         try
         {
             return Archived is not null
-                ? await Archived.LsnOfAsync(moment, cancellation).ConfigureAwait(false)
-                : throw TooFarBack(reach.Earliest, $"{moment:u}", "the WAL that it keeps has no commit from before", isProved: true);
+                ? await Archived.LsnOfAsync(target, cancellation).ConfigureAwait(false)
+                : throw TooFarBack(reach.Earliest, $"{target:u}", "the WAL that it keeps has no commit from before", isProved: true);
         }
         catch (Exception e) when (IsOfArchive(e))
         {
-            throw TooFarBack(reach, $"{moment:u}", e);
+            throw TooFarBack(reach, $"{target:u}", e);
         }
     }
 
@@ -223,7 +228,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     /// <summary>Searches group 0, which has the ends of all transactions, on the first copy that has it whole.</summary>
     /// <returns>The search, and where it began: at the LSN, or where that copy's WAL does.</returns>
     private async Task<(TimeSearch Search, ulong From)> SearchAsync(
-        Reach reach, DateTimeOffset moment, ulong lsn, CancellationToken cancellation)
+        Reach reach, DateTimeOffset target, ulong lsn, CancellationToken cancellation)
     {
         var id = new SegmentId { Volume = volume };
         string? problem = null;
@@ -241,8 +246,8 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
                 ulong from = lsn <= end.LogStart ? end.LogStart
                     : (await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, lsn, false, cancellation).ConfigureAwait(false)).RecordEnd;
-                var search = new TimeSearch(moment);
-                var request = new FindTimeRequest { Root = volume, Time = TransactionTime.Of(moment), After = from, UpTo = reach.End };
+                var search = new TimeSearch(target);
+                var request = new FindTimeRequest { Root = volume, Time = TransactionTime.Of(target), After = from, UpTo = reach.End };
                 if (HasSummaries && await FindInSummariesAsync(peer, request, cancellation).ConfigureAwait(false) is { } found)
                 {
                     search.Take(found);
@@ -270,7 +275,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         throw TooFew(problem);
     }
 
-    /// <returns>Null: the copy cannot tell.</returns>
+    /// <returns>Null: the copy has no answer.</returns>
     private static async Task<FindTimeReply?> FindInSummariesAsync(Peer peer, FindTimeRequest request, CancellationToken cancellation)
     {
         try
@@ -297,10 +302,10 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         return true;
     }
 
-    /// <summary>What can be pinned.</summary>
-    /// <param name="Epoch">In which it was seen.</param>
+    /// <summary>The range of LSNs that can be pinned.</summary>
+    /// <param name="Epoch">The epoch in which the range was read.</param>
     /// <param name="Earliest">A write quorum of each group, and two holders of each shard, can pin from here on.</param>
     /// <param name="End">All that was acknowledged ends at or below.</param>
-    /// <param name="GroupEnd">Of group 0 there.</param>
+    /// <param name="GroupEnd">Group 0's position at that end.</param>
     private sealed record Reach(ulong Epoch, ulong Earliest, ulong End, ulong GroupEnd);
 }

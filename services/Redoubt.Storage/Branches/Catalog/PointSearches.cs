@@ -3,8 +3,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>
-/// Searches for a past point that outlive their calls. A large archive takes longer than a call may, and so does the failure of one that
-/// hangs, so a repeated request must not begin anew. Thread-safe.
+/// Keeps the search for a past point running after its call is cancelled, so that a repeated request takes it over. Searching a large
+/// or unresponsive archive takes longer than one call may. Thread-safe.
 /// </summary>
 internal sealed class PointSearches(TimeProvider time)
 {
@@ -12,7 +12,7 @@ internal sealed class PointSearches(TimeProvider time)
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(2);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Volume, string Parent, ulong Lsn, long UnixUs), Search> _left = [];
+    private readonly Dictionary<(string Volume, string Parent, ulong Lsn, long UnixUs), Search> _abandoned = [];
 
     /// <summary>Starts a search, or takes over the one that a cancelled call with the same request has left.</summary>
     public async Task<BranchPoint> RunAsync(
@@ -22,8 +22,8 @@ internal sealed class PointSearches(TimeProvider time)
         Search? search;
         lock (_gate)
         {
-            _left.Where(left => left.Value.Ending.IsCancellationRequested).ToList().ForEach(left => _left.Remove(left.Key));
-            _left.Remove(key, out search);
+            _abandoned.Where(pair => pair.Value.Ending.IsCancellationRequested).ToList().ForEach(pair => _abandoned.Remove(pair.Key));
+            _abandoned.Remove(key, out search);
         }
 
         var ending = search?.Ending ?? new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
@@ -38,7 +38,7 @@ internal sealed class PointSearches(TimeProvider time)
             ending.CancelAfter(AbandonedAfter);
             lock (_gate)
             {
-                _left[key] = search;
+                _abandoned[key] = search;
             }
 
             throw;

@@ -9,13 +9,13 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Catalog;
 
-/// <summary>The catalog of a root's branches in one process: its parts, put together (docs/internals/branch-catalog.md).</summary>
+/// <summary>Creates and connects the parts of a root's branch catalog in one process (docs/internals/branch-catalog.md).</summary>
 internal sealed class RootBranches
 {
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
 
-    /// <param name="context">Of the root's group 0.</param>
+    /// <param name="context">The context of the root's group 0.</param>
     /// <param name="copies">All copies by index, this process among them.</param>
     /// <param name="archive">The root's; null: it has none.</param>
     public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive = null)
@@ -41,18 +41,16 @@ internal sealed class RootBranches
 
     public BranchReaper Reaper { get; }
 
-    /// <summary>Tells how the branches are in this process, without opening one.</summary>
+    /// <summary>Reports the state of the branches in this process, without opening any.</summary>
     public Func<IEnumerable<BranchCopy>> Local { get; set; } = () => [];
 
-    /// <summary>Raises the catalog's events and runs the reaper, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(Reaper.RunAsync(cancellation), Catalog.RunAsync(cancellation));
 
-    /// <summary>Answers another copy's <see cref="CatalogQuorum.InspectAsync"/>.</summary>
     public InspectBranchesReply Inspect() => new() { Branches = { Local() }, Vote = _ledger.Members.Vote };
 
     /// <summary>The parent's WAL between a branch's pin and its beginning, as <see cref="ParentLog.ReadAsync"/> gives it.</summary>
     /// <exception cref="WalGoneException">It is gone, and a write quorum of the branch has applied it.</exception>
-    /// <exception cref="SegmentNotReadyException">It is not to be had now, and the branch is still being made.</exception>
+    /// <exception cref="SegmentNotReadyException">It is unavailable now, and the branch is still being made.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadParentLogAsync(
         BranchEntry entry, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -10,23 +10,21 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>Gives the branches that start from a base backup their sources and first segments. Thread-safe.</summary>
+/// <summary>Provides the page source and the first segments of branches that start from a base backup. Thread-safe.</summary>
 internal sealed class ArchivedBranches(VolumeHost root, RootBranches catalog)
 {
-    /// <summary>A read may be torn, and a store may be away for a moment.</summary>
+    /// <summary>Failures before a problem is reported: a read may be torn, and a store may be briefly unavailable.</summary>
     private const int Attempts = 3;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, WeakReference<SharedBase>> _bases = [];
     private readonly ConcurrentDictionary<string, (int Count, string Why)> _failures = [];
 
-    /// <inheritdoc cref="BranchPoints.WhyUnseedable"/>
     public string? WhyUnseedable(string volume) => _failures.GetValueOrDefault(volume) is ( >= Attempts, var why) ? why : null;
 
     public BaseBackupSource SourceOf(BranchEntry entry, PeerSet peers) =>
         new(root, catalog.Points.LogOf(root.Id), entry.PinnedAt, BaseAt(entry.PinnedAt), peers);
 
-    /// <summary>Makes one group's segment.</summary>
     /// <exception cref="SegmentNotReadyException">Neither the archive nor a peer has the branch now.</exception>
     public async Task SeedAsync(BranchEntry entry, VolumeParts parts, int group, string folder, CancellationToken cancellation)
     {

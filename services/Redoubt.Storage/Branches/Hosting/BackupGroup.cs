@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// One group of a branch's backup on this copy. It runs the archivers that a root runs, until this copy has been their writer and has
 /// found the archive complete. Then the next copy in line takes over and checks the same, so no copy stops on another's word.
 /// </summary>
-/// <remarks>One task at a time changes it; any thread may ask.</remarks>
+/// <remarks>One task at a time changes it; any thread may read it.</remarks>
 internal sealed class BackupGroup(int group)
 {
     /// <summary>Turns for which a complete archive is left to its writer, which may trim it or begin a base backup.</summary>
@@ -23,7 +23,7 @@ internal sealed class BackupGroup(int group)
 
     public bool IsRunning => _running is not null;
 
-    /// <summary>What this copy knew last. It is never changed.</summary>
+    /// <summary>This copy's latest report. The object is never modified.</summary>
     public BranchBackup Report => _report;
 
     /// <summary>End of the group's WAL when the archive was last found complete; null: it was not, or has work again.</summary>
@@ -48,10 +48,8 @@ internal sealed class BackupGroup(int group)
             || BasePins(segment).Any();
     }
 
-    /// <summary>The archive has to be looked at again.</summary>
     public void Forget() => (_completed, _completeTurns) = (null, 0);
 
-    /// <summary>Starts the archivers, or stops them when they are done.</summary>
     public async Task TurnAsync(VolumeHost volume, VolumeArchive archive, ArchiveOptions options)
     {
         var segment = volume.Segments[group];
@@ -70,7 +68,7 @@ internal sealed class BackupGroup(int group)
         var ledger = segment.Core.Ledger;
         bool isQuiet = !ledger.Status.HasLogWork && !BasePins(segment).Any();
         var (durable, state) = (ledger.Chain.Durable(), segment.Archive!.State);
-        Note(state, volume.Parts.Space.Room);
+        UpdateReport(state, volume.Parts.Space.Room);
         bool isComplete = isQuiet && state is { IsWriter: true, Problem: null, Health.IsRestorable: true }
             && state.End >= durable.GroupEnd && state.At >= durable.At && !segment.Archive.LacksLineage;
         _completeTurns = isComplete ? _completeTurns + 1 : 0;
@@ -94,19 +92,20 @@ internal sealed class BackupGroup(int group)
         volume.Budget.Wake();
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.Dispose();
-        (volume.Segments[group].Archive, _running) = (null, null);
+        volume.Segments[group].Archive = null;
+        _running = null;
         _report = new BranchBackup(_report) { Writer = false };
     }
 
-    private void Note(ArchiveState state, DiskRoom room)
+    private void UpdateReport(ArchiveState state, DiskRoom space)
     {
         var report = new BranchBackup(_report)
         {
             Writer = state.IsWriter,
             LagMs = state.LagMs,
             Problem = state.Problem ?? state.Health?.Problem
-                ?? (state.Health is { IsRestorable: false } && room.State >= DiskState.Tight
-                    ? $"no base backup can be written while {room.Message}"
+                ?? (state.Health is { IsRestorable: false } && space.State >= DiskState.Tight
+                    ? $"no base backup can be written while {space.Message}"
                     : ""),
         };
         if (state.Health is { Window: var window })

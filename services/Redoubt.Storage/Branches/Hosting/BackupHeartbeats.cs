@@ -13,21 +13,19 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Writes the <see cref="Heartbeat"/> of branches whose archivers have stopped, so that a time at which a branch slept can be restored.
 /// It opens no branch. An acknowledged commit is on a write quorum, so a read quorum whose WAL is all archived shows that there is none.
 /// </summary>
-/// <param name="members">Knows this copy's WAL of each branch.</param>
 internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
 {
     private readonly WakeUp _wanted = new(root.Options.Time);
     private readonly ConcurrentDictionary<BackupJob, bool> _stopped = [];
     private readonly Repeated _failures = new();
 
-    /// <summary>This copy's archivers have just said that they stop, which would end a restore's wait.</summary>
+    /// <summary>Writes a heartbeat at once, because the archivers' final one would end a restore's wait.</summary>
     public void WriteSoon(BackupJob job)
     {
         _stopped[job] = true;
         _wanted.Set();
     }
 
-    /// <summary>Runs until cancelled.</summary>
     /// <param name="sleeping">The jobs that are finished, of branches that exist.</param>
     public async Task RunAsync(Func<List<BackupJob>> sleeping, CancellationToken cancellation)
     {
@@ -51,7 +49,8 @@ internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
             }
 
             var left = Heartbeat.LongestInterval - time.GetElapsedTime(round);
-            await _wanted.WaitAsync(jobs.Count == 0 ? Timeout.InfiniteTimeSpan : left > TimeSpan.Zero ? left : TimeSpan.Zero, cancellation)
+            var untilRound = left > TimeSpan.Zero ? left : TimeSpan.Zero;
+            await _wanted.WaitAsync(jobs.Count == 0 ? Timeout.InfiniteTimeSpan : untilRound, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

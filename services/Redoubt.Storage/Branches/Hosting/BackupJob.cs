@@ -13,7 +13,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>The backup of one branch on this copy: its archive, and what is known of it while the branch is closed.</summary>
-/// <remarks>One <see cref="RunAsync"/> at a time changes it; any thread may ask.</remarks>
+/// <remarks>One <see cref="RunAsync"/> at a time changes it; any thread may read it.</remarks>
 internal sealed class BackupJob : IDisposable
 {
     private readonly ArchiveOptions _options;
@@ -25,7 +25,7 @@ internal sealed class BackupJob : IDisposable
     private volatile bool _hasScripts;
     private volatile string _endProblem = "";
 
-    /// <param name="root">The process's, which has an archive.</param>
+    /// <param name="root">The tenant's root volume, which must have an archive.</param>
     public BackupJob(VolumeHost root, BranchEntry entry)
     {
         var own = root.Options.Tenant.Archive!;
@@ -68,7 +68,6 @@ internal sealed class BackupJob : IDisposable
         return false;
     }
 
-    /// <summary>By group.</summary>
     public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => _groups.Select(g => new BranchBackup(g.Report)
     {
         AwaitsScripts = entry.Backup.LastScript.Length > 0 && !_hasScripts,
@@ -79,7 +78,6 @@ internal sealed class BackupJob : IDisposable
     public bool IsFinished(BranchEntry entry) =>
         _finished is { } finished && (finished.Setting, finished.WasHidden) == (entry.Backup, entry.IsHidden);
 
-    /// <param name="entry">As it is now.</param>
     /// <param name="volume">Null: it is closed.</param>
     public bool IsDue(BranchEntry entry, VolumeHost? volume)
     {

@@ -12,8 +12,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>The remote base of a branch from the archive. It reads only while the root has proved that the archive is its own.</summary>
-/// <param name="at">The LSN of the base backup.</param>
+/// <summary>The remote base of a branch that starts from the archive. It reads only once the root has proved the archive its own.</summary>
 /// <param name="shared">Null: the cluster has no archive.</param>
 internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at, SharedBase? shared, PeerSet peers) : RestoreSource
 {

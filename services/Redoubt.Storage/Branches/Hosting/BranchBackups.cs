@@ -14,8 +14,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Runs the <see cref="BackupJob"/> of each branch that is backed up whenever its archive may lack something, and holds the branch open
 /// meanwhile (docs/decisions/0185). Nothing of it is stored: a new process looks at each such branch once.
 /// </summary>
-/// <param name="members">Knows the WAL of closed ones.</param>
-/// <param name="open">The open ones.</param>
 internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open)
 {
     /// <summary>So many closed branches are opened at a time. Those whose archives fail do not count.</summary>
@@ -42,7 +40,6 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
     /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
     public bool IsAwaited(string volume) => IsUnfinished(volume) && !root.Budget.MustFreeSpace;
 
-    /// <inheritdoc cref="BackupJob.IsBehind"/>
     public bool IsBehind(string volume) => _jobs.GetValueOrDefault(volume)?.IsBehind == true;
 
     /// <summary>True while the archive of a branch may lack some of its WAL.</summary>
@@ -50,11 +47,13 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
         && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true;
 
     /// <summary>By group; none when the branch is not backed up, or this copy has not looked yet.</summary>
-    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => !entry.Backup.IsOn ? []
-        : _options.Tenant.Archive is null ? root.Segments.Select(_ => new BranchBackup { Problem = "the cluster has no archive any more" })
-        : _jobs.GetValueOrDefault(entry.Volume)?.ReportOf(entry) ?? [];
+    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => (entry.Backup.IsOn, _options.Tenant.Archive) switch
+    {
+        (false, _) => [],
+        (true, null) => root.Segments.Select(_ => new BranchBackup { Problem = "the cluster has no archive any more" }),
+        _ => _jobs.GetValueOrDefault(entry.Volume)?.ReportOf(entry) ?? [],
+    };
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         if (_options.Tenant.Archive is not { Every: var every })
@@ -67,8 +66,9 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
         var heartbeats = _heartbeats.RunAsync(Sleeping, cancellation);
         while (!cancellation.IsCancellationRequested)
         {
-            var pause = Plan(every, cancellation) ? every : _jobs.IsEmpty ? Timeout.InfiniteTimeSpan : WhileClosed;
-            await _wanted.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool isAnyOpen = Plan(every, cancellation);
+            var whileClosed = _jobs.IsEmpty ? Timeout.InfiniteTimeSpan : WhileClosed;
+            await _wanted.WaitAsync(isAnyOpen ? every : whileClosed, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Task.WhenAll(_runs.Values.Select(run => run.Task).Append(heartbeats)).ConfigureAwait(false);
@@ -78,7 +78,6 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
     private List<BackupJob> Sleeping() =>
         [.. _jobs.Where(j => catalog.Find(j.Key) is { IsHidden: false } entry && j.Value.IsFinished(entry)).Select(j => j.Value)];
 
-    /// <summary>Starts what is due.</summary>
     /// <returns>True: a branch with a backup is open, and may get a writer at any time.</returns>
     private bool Plan(TimeSpan every, CancellationToken cancellation)
     {

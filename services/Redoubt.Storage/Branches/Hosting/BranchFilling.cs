@@ -6,8 +6,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>
-/// Holds each lasting branch from the archive open until this copy has all of its pages. Nothing of it is stored: a new process opens
-/// each such branch once.
+/// Keeps each non-temporary branch that starts from the archive open until this copy has all its pages. Progress is not stored: a new
+/// process opens each such branch once.
 /// </summary>
 internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, OpenBranches open)
 {
@@ -40,7 +40,6 @@ internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, Open
         return known;
     }
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var wanted = new WakeUp(_time);

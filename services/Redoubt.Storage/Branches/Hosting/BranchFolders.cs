@@ -6,7 +6,7 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>The folders <c>volumes/ID</c> of a data directory. Thread-safe; only one caller at a time works on the same branch.</summary>
+/// <summary>Manages the branch folders <c>volumes/ID</c>. Thread-safe, if only one caller at a time works on a branch.</summary>
 internal sealed class BranchFolders(string dataDir, TimeProvider time)
 {
     private const string Removed = ".removed", Damaged = ".damaged";
@@ -41,7 +41,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
     }
 
-    /// <summary>Adds up a branch's files but for its WAL, while they come and go; null if they cannot be listed.</summary>
+    /// <summary>Sums a branch's files except its WAL. They may change meanwhile. Null: they cannot be listed.</summary>
     public long? PageBytesOf(string volume)
     {
         try
@@ -94,7 +94,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
     }
 
-    /// <summary>Makes a branch's folders, durably: what is promised inside them must not vanish with their names.</summary>
+    /// <summary>Creates a branch's folders and syncs them, so that a crash cannot lose the files that are synced inside them.</summary>
     public void Create(string volume, int groups)
     {
         if (Enumerable.Range(0, groups).All(g => File.Exists(Path.Combine(PathOf(volume, g), SegmentFile.FileName))))
@@ -121,7 +121,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         File.SetLastWriteTimeUtc(path, time.GetUtcNow().UtcDateTime);
     }
 
-    /// <summary>Until a restart, the last visit counts as having been then.</summary>
+    /// <summary>Overrides the time of the last visit, in memory only.</summary>
     public void PutOffVisit(string volume, DateTimeOffset asIfAt)
     {
         if (_known.TryGetValue(volume, out var facts))
@@ -167,7 +167,6 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         NativeIo.SyncDirectory(PathOf(volume));
     }
 
-    /// <summary>Removes what <see cref="SetAside"/> kept.</summary>
     public void RemoveDamaged(string volume)
     {
         foreach (string path in Directory.GetDirectories(PathOf(volume), "*" + Damaged))
@@ -176,7 +175,6 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
     }
 
-    /// <summary>Removes the folder of a closed branch that is gone.</summary>
     public void Remove(string volume)
     {
         Discard(PathOf(volume), PathOf(volume) + Removed);

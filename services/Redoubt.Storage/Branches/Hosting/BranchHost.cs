@@ -8,7 +8,7 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>The branches of a tenant's root: catalog, membership, folders and the open ones, put together (docs/decisions/0145).</summary>
+/// <summary>Creates and connects the parts that host a root's branches (docs/decisions/0145).</summary>
 internal sealed class BranchHost : IDisposable
 {
     private readonly BranchFolders _folders;
@@ -32,14 +32,14 @@ internal sealed class BranchHost : IDisposable
         _filling = new BranchFilling(root, Catalog, Open);
         _backups = new BranchBackups(root, Catalog, Members, Open);
         _backups.Changed += Service.Reaper.Wake;
-        (_opener.IsBackedUp, Service.Reaper.AwaitsBackup) = (_backups.KeepsWal, _backups.IsAwaited);
+        _opener.IsBackedUp = _backups.KeepsWal;
+        Service.Reaper.AwaitsBackup = _backups.IsAwaited;
         Service.Reaper.HasUnarchivedWal = _backups.IsBehind;
         _opener.FindBackup = _backups.ArchiveOf;
         _keeper.Loaded += _visits.Wake;
         Service.Local = () => Catalog.Entries.Select(CopyOf);
     }
 
-    /// <summary>Creates, lists and deletes them.</summary>
     public RootBranches Service { get; }
 
     public BranchCatalog Catalog => Service.Catalog;
@@ -52,7 +52,7 @@ internal sealed class BranchHost : IDisposable
     public bool HasWork =>
         _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasBackgroundWork) ?? true);
 
-    /// <summary>Without temporary branches. Null: there is no other.</summary>
+    /// <summary>The status of the branches, without temporary ones. Null: there are none.</summary>
     public BranchesReport? Report
     {
         get
@@ -68,7 +68,6 @@ internal sealed class BranchHost : IDisposable
         }
     }
 
-    /// <inheritdoc cref="HoldingReports"/>
     public IReadOnlyList<HoldingReport> Holdings =>
     [
         .. Members.Holdings.Select(h => h with
@@ -81,7 +80,6 @@ internal sealed class BranchHost : IDisposable
     /// <summary>What the branches take of a pool's quota, which does not count temporary ones. It takes no lock.</summary>
     public long LastingBytes => _folders.BytesOfAll(volume => Catalog.Find(volume) is not { IsTemporary: true });
 
-    /// <summary>What a branch takes on this disk.</summary>
     public long BytesOf(string volume) =>
         Open.Find(volume)?.Volume?.Parts.Space is BranchSpace space ? space.Used : _folders.BytesOf(volume);
 
@@ -97,9 +95,17 @@ internal sealed class BranchHost : IDisposable
             entry = await Catalog.LearnAsync(volume, cancellation).ConfigureAwait(false);
         }
 
-        return entry is null ? (Catalog.IsGone(volume) ? throw new BranchGoneException(volume) : null)
-            : entry.IsHidden && use == VolumeUse.Compute ? throw new BranchGoneException($"'{entry.Name}'")
-            : await Open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
+        if (entry is null && Catalog.IsGone(volume))
+        {
+            throw new BranchGoneException(volume);
+        }
+
+        if (entry is { IsHidden: true } && use == VolumeUse.Compute)
+        {
+            throw new BranchGoneException($"'{entry.Name}'");
+        }
+
+        return entry is null ? null : await Open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Opens the closed branches whose history takes more than their share.</summary>
@@ -111,7 +117,6 @@ internal sealed class BranchHost : IDisposable
         }
     }
 
-    /// <summary>Background work, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(
         Task.Run(() => _keeper.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => _visits.RunAsync(cancellation), CancellationToken.None),

@@ -11,8 +11,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Makes the open branches follow the catalog, closes the idle ones, and removes the folders of those that are gone. While none is open it
 /// runs only when the catalog changes.
 /// </summary>
-/// <param name="members">This disk's membership in them.</param>
-/// <param name="open">The open ones.</param>
 internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is its garbage freed.</summary>
@@ -23,6 +21,7 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
     private readonly VolumeOptions _options = root.Options;
     private readonly WakeUp _look = new(root.Options.Time);
     private readonly WakeUp _tidy = new(root.Options.Time);
+    private bool _isLoaded;
 
     /// <summary>Raised when the folders of an earlier process are known.</summary>
     public event Action? Loaded;
@@ -44,7 +43,6 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
         }
     }
 
-    /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation)
     {
         catalog.Changed += Wake;
@@ -68,27 +66,21 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
         _tidy.Set();
     }
 
-    private Task TidyUpAsync(CancellationToken cancellation)
-    {
-        bool isLoaded = false;
-        return RepeatAsync(
-            _tidy,
-            _ => Task.Run(
-                () =>
-                {
-                    if (!isLoaded)
-                    {
-                        folders.Load();
-                        EstimateWindows();
-                        isLoaded = true;
-                        Loaded?.Invoke();
-                    }
+    private Task TidyUpAsync(CancellationToken cancellation) =>
+        RepeatAsync(_tidy, _ => Task.Run(TidyUp, CancellationToken.None), cancellation);
 
-                    RemoveGone();
-                    return Timeout.InfiniteTimeSpan;
-                },
-                CancellationToken.None),
-            cancellation);
+    private TimeSpan TidyUp()
+    {
+        if (!_isLoaded)
+        {
+            folders.Load();
+            EstimateWindows();
+            _isLoaded = true;
+            Loaded?.Invoke();
+        }
+
+        RemoveGone();
+        return Timeout.InfiniteTimeSpan;
     }
 
     /// <param name="round">Returns the pause after it.</param>
@@ -160,10 +152,11 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
             {
                 var entry = catalog.Find(branch.Id) ?? branch.Entry;
                 ((BranchSpace)volume.Parts.Space).Limit = entry.SpaceLimit;
-                if (volume.Parts.Space.Room is var room && room.State != branch.SaidState)
+                var space = volume.Parts.Space.Room;
+                if (space.State != branch.LoggedState)
                 {
-                    branch.SaidState = room.State;
-                    branch.Logger.DiskChanged(room.State == DiskState.Ample ? "it has free space again" : room.Message);
+                    branch.LoggedState = space.State;
+                    branch.Logger.DiskChanged(space.State == DiskState.Ample ? "it has free space again" : space.Message);
                 }
 
                 if (entry.IsHidden)

@@ -15,15 +15,13 @@ namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
 /// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
-/// <param name="members">This disk's membership in branches.</param>
 /// <param name="archived">For the branches that start from a base backup.</param>
 internal sealed class BranchOpener(
     VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders, ArchivedBranches archived)
 {
-    /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
+    /// <summary>Whether a volume's WAL must be kept until it is archived.</summary>
     public Func<string, bool> IsBackedUp { get; set; } = static _ => false;
 
-    /// <summary>Gives a volume's own archive, or null.</summary>
     public Func<string, VolumeArchive?> FindBackup { get; set; } = static _ => null;
 
     /// <summary>Opens and starts a branch. It blocks.</summary>

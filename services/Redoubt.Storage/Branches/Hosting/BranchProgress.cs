@@ -2,13 +2,13 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>Tells a branch whose background work goes on from one that is stuck, and would stay open for ever. For one task.</summary>
+/// <summary>Detects a branch whose background work is stuck and would keep it open forever. Not thread-safe.</summary>
 internal sealed class BranchProgress
 {
     /// <summary>Work that shows no progress gets so many times <see cref="NodeOptions.BranchLinger"/>.</summary>
-    private const int Patience = 4;
+    private const int StuckLingers = 4;
 
-    /// <summary>A walk of the collector shows none, so it gets this long.</summary>
+    /// <summary>The timeout during a garbage collector's walk, which shows no progress.</summary>
     private static readonly TimeSpan LongestWalk = TimeSpan.FromHours(6);
 
     private double _seen = -1;
@@ -17,7 +17,6 @@ internal sealed class BranchProgress
     /// <summary>True once its WAL has been trimmed after its last writer.</summary>
     public bool IsTrimmed { get; set; }
 
-    /// <param name="volume">The open branch.</param>
     /// <param name="scrubs">Scrubbing counts as progress.</param>
     public bool IsStuck(VolumeHost volume, bool scrubs = false)
     {
@@ -28,7 +27,7 @@ internal sealed class BranchProgress
             (_seen, _movedAt) = (now, time.GetTimestamp());
         }
 
-        var patience = volume.Segments.Exists(static s => s.IsCollecting) ? LongestWalk : volume.Options.Node.BranchLinger * Patience;
-        return time.GetElapsedTime(_movedAt) > patience;
+        var timeout = volume.Segments.Exists(static s => s.IsCollecting) ? LongestWalk : volume.Options.Node.BranchLinger * StuckLingers;
+        return time.GetElapsedTime(_movedAt) > timeout;
     }
 }

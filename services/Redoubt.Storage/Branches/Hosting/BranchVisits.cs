@@ -9,7 +9,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// Opens closed branches in the background: a few at a time of those that have to join, catch up or give up history, and one at a time
 /// of those that are due for a scrub and a garbage collection. A branch without a folder is never visited.
 /// </summary>
-/// <param name="open">The open ones.</param>
 internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
     private const int RepairsAtOnce = 4;
@@ -37,10 +36,8 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
 
     private TimeSpan BetweenAttempts => _options.Node.GossipEvery * RoundsBetweenAttempts;
 
-    /// <summary>There may be something to do.</summary>
     public void Wake() => _wanted.Set();
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         members.WantedChanged += Wake;
@@ -172,8 +169,8 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
         bool scrubsRun = isScrub && _options.Node.ScrubBytesPerSecond > 0;
 
         // A branch with a writer maintains itself, and has work for as long as that stays.
-        while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed())
-            && !(IsScrubbed() && volume.Upkeeps >= upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter)))
+        bool IsDone() => IsScrubbed() && volume.Upkeeps >= upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter);
+        while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed()) && !IsDone())
         {
             await Pause.ForAsync(LookEvery, _options.Time, cancellation).ConfigureAwait(false);
         }

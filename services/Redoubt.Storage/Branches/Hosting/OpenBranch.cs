@@ -6,7 +6,9 @@ using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
 
-/// <summary>One branch from the first request for it until it is closed. <see cref="OpenBranches"/> changes it, under its lock.</summary>
+/// <summary>
+/// The state of a branch from its first request until it is closed. <see cref="OpenBranches"/> changes it under its lock.
+/// </summary>
 /// <param name="entry">As of the request.</param>
 internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposable
 {
@@ -43,14 +45,13 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
     /// <summary>Cancelled when it closes: all of its streams and calls end.</summary>
     public CancellationToken Ending => _ending.Token;
 
-    /// <summary>Cancelled when it is hidden: those of its computes end.</summary>
+    /// <summary>Cancelled when the branch is hidden, which ends the streams and calls of its computes.</summary>
     public CancellationToken Hidden => _hidden.Token;
 
-    /// <summary>What <see cref="BranchKeeper"/> has seen of it.</summary>
     public BranchProgress Progress { get; } = new();
 
-    /// <summary>The state of its space that was logged last.</summary>
-    public DiskState SaidState { get; set; }
+    /// <summary>The disk state that was logged last.</summary>
+    public DiskState LoggedState { get; set; }
 
     /// <summary>What is wrong with this copy; empty: nothing.</summary>
     public string Message => Volume is not { } volume ? ""
@@ -61,11 +62,10 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
     /// <summary>How far its pages, or an ancestor's, are copied from the archive; null: they are all here.</summary>
     public string? Copying => Filling?.State().Message;
 
-    /// <summary>Of its own copying, as far as this opening knows; null: there is none.</summary>
+    /// <summary>Why copying the branch's own pages is stalled, as far as this opening knows; null: it is not.</summary>
     public CopyStall? Stall => Remotes.Select(r => r.Problem is { } cause ? new CopyStall(cause, r.Describe(cause), PagesLeft) : null)
         .FirstOrDefault(stall => stall is not null);
 
-    /// <inheritdoc cref="CopyStall.PagesLeft"/>
     public long PagesLeft => Remotes.Sum(r => Math.Max(1, (long)r.Progress.Total - (long)r.Progress.Done));
 
     private IEnumerable<RemoteBase> Remotes => (Volume?.Segments ?? []).Select(s => s.Store.Base).OfType<RemoteBase>();

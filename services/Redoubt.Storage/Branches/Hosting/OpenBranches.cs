@@ -10,7 +10,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// The branches that are open. A branch opens once however many ask, after its parent and on a thread of its own. It closes after its last
 /// lease, and opens again only after that. Thread-safe; no disk or peer is waited for under its lock.
 /// </summary>
-/// <param name="root">Always open.</param>
 internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, BranchOpener opener, BranchFolders folders)
 {
     /// <summary>A branch that has failed to open is refused for so long without another attempt.</summary>
@@ -25,7 +24,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
     /// <summary>Raised when a branch has opened or closed, outside the lock.</summary>
     public event Action? Changed;
 
-    /// <summary>Those that open or close are among them.</summary>
+    /// <summary>Includes the branches that are being opened or closed.</summary>
     public List<OpenBranch> All
     {
         get
@@ -48,7 +47,6 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
     /// <summary>Why the last attempt to open a branch failed; null: it did not.</summary>
     public string? FailureOf(string volume) => _failures.TryGetValue(volume, out var failure) ? failure.Message : null;
 
-    /// <summary>Forgets the failures of branches that are gone.</summary>
     public void ForgetGone()
     {
         foreach (string volume in _failures.Keys.Where(catalog.IsGone))
@@ -88,7 +86,6 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
         }
     }
 
-    /// <summary>Closes a branch unless it has got a user.</summary>
     public void CloseIfUnused(OpenBranch branch)
     {
         lock (_gate)
@@ -114,7 +111,6 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
         }
     }
 
-    /// <summary>Closes all, and opens none any more.</summary>
     public Task StopAsync()
     {
         lock (_gate)
@@ -142,7 +138,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
 
                 if (_open.Count >= root.Options.Node.MaxOpenBranches)
                 {
-                    return MakeRoom(entry);
+                    return EvictOne(entry);
                 }
 
                 var logger = new PrefixedLogger(root.Parts.Logger, $"branch '{entry.Name}'");
@@ -156,7 +152,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
         }
     }
 
-    private Task MakeRoom(BranchEntry entry) =>
+    private Task EvictOne(BranchEntry entry) =>
         _open.Values.Where(b => b is { Users: 0, Closing: null, Volume: not null }).MinBy(b => b.UsedAt ?? long.MinValue) is { } unused
             ? Close(unused)
             : _open.Values.FirstOrDefault(b => b.Closing is not null)?.Closing

@@ -7,7 +7,9 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Members;
 
-/// <summary>This process's membership in the branches of its root (docs/decisions/0143). It opens none of them. Thread-safe.</summary>
+/// <summary>
+/// Tracks this process's membership in the branches of its root, without opening them (docs/decisions/0143). Thread-safe.
+/// </summary>
 internal sealed class BranchMembers
 {
     private readonly BranchCatalog _catalog;
@@ -19,7 +21,7 @@ internal sealed class BranchMembers
     {
         _catalog = catalog;
         _groups = [.. roots.Select(root => new GroupBranches(root.Context, root.Ledger, catalog))];
-        _syncs = [.. roots.Select((root, g) => new BranchSync(root.Context, _groups[g], catalog, peers, TellWanted))];
+        _syncs = [.. roots.Select((root, g) => new BranchSync(root.Context, _groups[g], catalog, peers, NotifyWanted))];
         foreach (var (group, sync) in _groups.Zip(_syncs))
         {
             group.Root.Members.SeatChanged += sync.Wake;
@@ -47,19 +49,17 @@ internal sealed class BranchMembers
     /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
     public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.All.Count(IsOlderProposal);
 
-    /// <inheritdoc cref="HoldingReports"/>
     public IEnumerable<HoldingReport> Holdings => HoldingReports.Of(_groups, _catalog);
 
     /// <summary>True when this copy counts in the quorums of all groups of a branch.</summary>
     public bool Counts(BranchEntry entry) => Array.TrueForAll(_groups, g => g.IsComplete(entry));
 
-    /// <summary>For the context of a branch's segment.</summary>
     public BranchSeat SeatOf(BranchEntry entry, int group) => new(_groups[group], entry.Volume, entry.Generation);
 
     /// <summary>Answers a peer. The caller has checked that the request names a segment of the root.</summary>
     public BranchStatesReply Answer(BranchStatesRequest request) => _groups[request.Segment.Group].Answer(request);
 
-    /// <summary>Has the closed branches repaired that have lost files.</summary>
+    /// <summary>Requests the repair of closed branches that have lost files.</summary>
     public void CheckClosed()
     {
         foreach (var (group, sync) in _groups.Zip(_syncs))
@@ -67,12 +67,11 @@ internal sealed class BranchMembers
             if (group.CheckClosed())
             {
                 sync.Wake();
-                TellWanted();
+                NotifyWanted();
             }
         }
     }
 
-    /// <summary>Gossips until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(_syncs.Select(s => s.RunAsync(cancellation)));
 
     /// <summary>It may have been confirmed elsewhere, or will be, and this disk is not among its founders.</summary>
@@ -80,7 +79,7 @@ internal sealed class BranchMembers
         pin is { DeletedUnixMs: 0, Branch: { IsEntry: true, Stage: BranchStage.Proposed, IsHidden: false } branch }
         && Array.Exists(_groups, g => g.Root.Members.Seat.Since > branch.Generation);
 
-    private void TellWanted()
+    private void NotifyWanted()
     {
         if (Wanted.Count > 0)
         {

@@ -4,7 +4,6 @@ using Redoubt.Storage.Segments.Ledger;
 namespace Redoubt.Storage.Branches.Members;
 
 /// <summary>Ties the ledger of one group of a branch to the root's membership.</summary>
-/// <param name="group">The branches of the root's group.</param>
 /// <param name="made">The generation under which the branch was made.</param>
 internal sealed class BranchSeat(GroupBranches group, string volume, ulong made) : IBranchSeat
 {
@@ -12,13 +11,10 @@ internal sealed class BranchSeat(GroupBranches group, string volume, ulong made)
 
     public BranchVoice Voice() => group.VoiceIn(volume, made);
 
-    /// <inheritdoc cref="GroupBranches.Enter"/>
     public void Enter(SegmentLedger ledger, string folderId) => group.Enter(volume, ledger, folderId);
 
-    /// <inheritdoc cref="GroupBranches.Leave"/>
     public void Leave(SegmentLedger ledger) => group.Leave(volume, ledger);
 
-    /// <inheritdoc cref="GroupBranches.Join"/>
     public void Join(ulong generation) => group.Join([volume], generation);
 
     public void HearOf(ulong generation)

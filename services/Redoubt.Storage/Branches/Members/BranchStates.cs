@@ -4,12 +4,11 @@ using Google.Protobuf;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
-using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Members;
 
-/// <summary>Compares the states of a branch's copies, and keeps that of a closed one in its folder.</summary>
+/// <summary>Compares the states of a branch's copies, and stores the state of a closed branch in its folder.</summary>
 internal static class BranchStates
 {
     /// <summary>The message and its CRC-32C. It is not synced: without it the branch is opened once to find out.</summary>
@@ -45,7 +44,7 @@ internal static class BranchStates
         disk.WriteAll(Path.Combine(folder, FileName), bytes);
     }
 
-    /// <summary>Durably: after a crash it would hide WAL that other copies lack.</summary>
+    /// <summary>Removes the state file durably. If it survived a crash, it would hide WAL that other copies lack.</summary>
     public static void Remove(IDisk disk, string folder)
     {
         string path = Path.Combine(folder, FileName);

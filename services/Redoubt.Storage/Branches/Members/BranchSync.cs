@@ -9,23 +9,23 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.Branches.Members;
 
 /// <summary>
-/// Gossip for all branches of one protection group, in one call to a peer. It joins those that have never been opened, and finds those
-/// that have to be opened to join or to catch up.
+/// Gossips about all branches of one protection group in one call per peer. It joins the branches that were never opened, and finds
+/// those that must be opened to join or to catch up.
 /// </summary>
-/// <param name="looked">Called after each round.</param>
-internal sealed class BranchSync(SegmentContext context, GroupBranches group, BranchCatalog catalog, PeerSet peers, Action looked)
+/// <param name="afterRound">Called after each round.</param>
+internal sealed class BranchSync(SegmentContext context, GroupBranches group, BranchCatalog catalog, PeerSet peers, Action afterRound)
 {
-    /// <summary>Rounds are so many of the root's gossip rounds apart, and as many times more while the process is idle.</summary>
+    /// <summary>The pause between rounds as a multiple of the root's gossip interval, and a further factor while idle.</summary>
     private const int Slowdown = 5, IdleSlowdown = 20;
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1.5);
     private readonly WakeUp _wanted = new(context.Time);
 
-    /// <summary>The seat or the catalog has changed.</summary>
+    /// <summary>Call it when the root's membership or the catalog has changed.</summary>
     public void Wake() => _wanted.Set();
 
-    /// <summary>Goes on until cancelled. Without branches it does nothing.</summary>
+    /// <summary>Runs until cancelled. Without branches it does nothing.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var usual = context.Options.Node.GossipEvery * Slowdown;
@@ -45,7 +45,8 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, Br
                 }
 
                 var pause = isJoining ? retry : usual * (0.75 + (context.Random.NextDouble() / 2));
-                retry = !isJoining ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+                var longerRetry = retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+                retry = isJoining ? longerRetry : FirstRetry;
                 var whileIdle = isJoining ? pause : pause * IdleSlowdown;
                 await (catalog.Entries.Count == 0 && group.Root.Members.Standings is null
                     ? _wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
@@ -63,7 +64,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, Br
         }
     }
 
-    /// <summary>Why the root must keep a shard for the sake of a branch, which reads through to it; null: it need not.</summary>
+    /// <summary>Why the root must keep a shard for a branch that reads through to it; null: it need not.</summary>
     public async Task<string?> WhyKeepAsync(Partitions shard, CancellationToken cancellation)
     {
         var mine = catalog.Entries.Select(e => (e.Name, e.Volume, State: group.StateOf(e.Volume))).ToList();
@@ -93,7 +94,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, Br
         var entries = catalog.Entries;
         if (entries.Count > 0 && peers.All.Count > 0 && group.Root.Members.Seat is { Votes: true, Quarantine: "" })
         {
-            // Read before the voices, so that it is not newer than the generation that allows them to join.
+            // Read the quorum first, so that it is not newer than the generation that allows the branches to join.
             var quorum = group.Root.Members.Quorum;
             var unjoined = entries.Where(e => group.VoiceIn(e) is { MayJoin: true } voice && voice.Root.Generation == quorum.Generation);
             var request = new BranchStatesRequest { Segment = peers.Id(context.Group), Unjoined = { unjoined.Select(e => e.Volume) } };
@@ -104,7 +105,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, Br
             Compare(entries, replies);
         }
 
-        looked();
+        afterRound();
         return entries.Any(e => group.VoiceIn(e).MayJoin);
     }
 

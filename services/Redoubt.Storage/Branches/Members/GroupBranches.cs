@@ -9,7 +9,7 @@ using Redoubt.Storage.Segments.Ledger;
 
 namespace Redoubt.Storage.Branches.Members;
 
-/// <summary>How this disk stands in the branches of one protection group, open or closed. Thread-safe; it calls no peer.</summary>
+/// <summary>Tracks this disk's membership and state in the branches of one protection group. Thread-safe; it calls no peer.</summary>
 /// <remarks>Locks are taken in this order: its own, the root ledger's, a branch ledger's.</remarks>
 internal sealed class GroupBranches
 {
@@ -18,7 +18,7 @@ internal sealed class GroupBranches
     private readonly BranchCatalog _catalog;
 
     /// <summary>Held while a branch opens or closes, and while the folder of a closed one is judged.</summary>
-    private readonly Lock _doors = new();
+    private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, SegmentLedger> _open = [];
     private readonly ConcurrentDictionary<string, BranchState> _closed = [];
 
@@ -44,7 +44,7 @@ internal sealed class GroupBranches
 
     public BranchVoice VoiceIn(BranchEntry entry) => VoiceIn(entry.Volume, entry.Generation);
 
-    /// <summary>Its state; not <c>Sound</c> where that is unknown.</summary>
+    /// <summary>A branch's state on this disk. It is not <c>Sound</c> if the state is unknown.</summary>
     public BranchState StateOf(string volume) =>
         KnownStateOf(volume) ?? (StandingIn(volume).Folder is null ? Unopened : new BranchState { Volume = volume });
 
@@ -53,7 +53,7 @@ internal sealed class GroupBranches
         ?? (StandingIn(volume).Folder is null ? null : _closed.GetValueOrDefault(volume));
 
     /// <summary>Keeps branches from opening and closing. In the middle of that, a branch looks as it does after a crash.</summary>
-    public Lock.Scope Freeze() => _doors.EnterScope();
+    public Lock.Scope Freeze() => _gate.EnterScope();
 
     public bool HasWriter(string volume) => _open.GetValueOrDefault(volume)?.Appends.HasWriter == true;
 
@@ -72,13 +72,12 @@ internal sealed class GroupBranches
         && (_behind.ContainsKey(entry.Volume) || StateOf(entry.Volume) is not { Sound: true, LackingPins.Count: 0 }
             || HasOtherPartitions(entry.Volume));
 
-    /// <summary>The ledger has read its folder, and has not voted yet. A first opening is durable when this returns.</summary>
-    /// <param name="ledger">Follows the root from now on.</param>
-    /// <param name="folderId">From its segment file; another than the recorded one means that the folder was lost and made anew.</param>
+    /// <summary>Registers an opened branch before it votes. A first opening is durable when this returns.</summary>
+    /// <param name="folderId">From the segment file. If it differs from the recorded id, the folder was lost and created again.</param>
     /// <exception cref="SegmentNotReadyException">The branch is gone, and its record may be.</exception>
     public void Enter(string volume, SegmentLedger ledger, string folderId)
     {
-        using var door = _doors.EnterScope();
+        using var scope = _gate.EnterScope();
         if (_catalog.IsGone(volume))
         {
             throw new SegmentNotReadyException(NotReadyReason.Joining, $"branch {volume} has been deleted");
@@ -104,10 +103,10 @@ internal sealed class GroupBranches
         }
     }
 
-    /// <summary>The ledger takes no more WAL. Its state is kept for as long as the branch is closed.</summary>
+    /// <summary>Unregisters a branch whose ledger takes no more WAL, and keeps its state while it is closed.</summary>
     public void Leave(string volume, SegmentLedger ledger)
     {
-        using var door = _doors.EnterScope();
+        using var scope = _gate.EnterScope();
         if (_open.GetValueOrDefault(volume) != ledger)
         {
             return;
@@ -136,7 +135,7 @@ internal sealed class GroupBranches
         }
     }
 
-    /// <summary>This disk has all that a blocking set of members held under a generation. Durable when it returns.</summary>
+    /// <summary>Records durably that this disk has all that a blocking set of members held under a generation.</summary>
     public void Join(IReadOnlyCollection<string> volumes, ulong generation)
     {
         Root.Members.ChangeStandings(standings =>
@@ -170,14 +169,14 @@ internal sealed class GroupBranches
     {
         foreach (string volume in Root.Members.Standings?.Keys ?? [])
         {
-            using var door = _doors.EnterScope();
+            using var scope = _gate.EnterScope();
             if (!_open.ContainsKey(volume))
             {
                 LookAtFolder(volume);
             }
         }
 
-        using (_doors.EnterScope())
+        using (_gate.EnterScope())
         {
             var gone = Root.Members.Standings?.Keys.Where(IsRemoved).ToList() ?? [];
             if (gone.Count > 0)
@@ -198,14 +197,13 @@ internal sealed class GroupBranches
         }
     }
 
-    /// <summary>Finds closed branches that have lost files. Only on a real disk.</summary>
-    /// <returns>True when it has found one.</returns>
+    /// <summary>Finds closed branches that have lost files, and returns true if there is one. It needs a real disk.</summary>
     public bool CheckClosed()
     {
         bool hasFound = false;
         foreach (var (volume, _) in _closed)
         {
-            using var door = _doors.EnterScope();
+            using var scope = _gate.EnterScope();
             if (_closed.GetValueOrDefault(volume) is not { Sound: true } state || _catalog.IsGone(volume))
             {
                 continue;
@@ -228,7 +226,6 @@ internal sealed class GroupBranches
         return hasFound;
     }
 
-    /// <summary>What a peer is told.</summary>
     public BranchStatesReply Answer(BranchStatesRequest request)
     {
         // The vote first: a branch that is still unopened afterwards can never vote under an older generation.
@@ -263,7 +260,7 @@ internal sealed class GroupBranches
 
     private static void Alert(SegmentLedger ledger, bool lacksLog)
     {
-        // With a writer every copy is behind for moments, and polls its peers anyway.
+        // With a writer, every copy is often briefly behind, and polls its peers anyway.
         if (lacksLog && !ledger.Appends.HasWriter)
         {
             ledger.Status.Lags = true;
@@ -274,9 +271,22 @@ internal sealed class GroupBranches
     }
 
     /// <summary>A branch follows once the root has what is assigned. One that has never been opened takes the root's partitions.</summary>
-    private bool HasOtherPartitions(string volume) => StandingIn(volume).Folder is not null && Root.Shards.Pages.Held is var root
-        && root.Covers(Root.Shards.Assigned) && Partitions.AllBut(StateOf(volume).AbsentPartitions) is var held
-        && !(held.Covers(Root.Shards.Assigned) && root.Covers(held));
+    private bool HasOtherPartitions(string volume)
+    {
+        if (StandingIn(volume).Folder is null)
+        {
+            return false;
+        }
+
+        var root = Root.Shards.Pages.Held;
+        if (!root.Covers(Root.Shards.Assigned))
+        {
+            return false;
+        }
+
+        var held = Partitions.AllBut(StateOf(volume).AbsentPartitions);
+        return !held.Covers(Root.Shards.Assigned) || !root.Covers(held);
+    }
 
     private void LookAtFolder(string volume)
     {

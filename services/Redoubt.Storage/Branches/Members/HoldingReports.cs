@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Members;
 
-/// <summary>This copy's part of the inventory: what it has of each snapshot and branch (docs/decisions/0227). It opens none.</summary>
+/// <summary>Reports what this copy holds of each snapshot and branch, without opening any (docs/decisions/0227).</summary>
 internal static class HoldingReports
 {
     public static IEnumerable<HoldingReport> Of(GroupBranches[] groups, BranchCatalog catalog)
@@ -55,7 +55,9 @@ internal static class HoldingReports
             }
 
             shards &= Partitions.AllBut(state.AbsentPartitions);
-            (start, end, durable) = (start + AfterPin(state.LogStart), end + AfterPin(state.Scl), durable + AfterPin(state.GroupVdl));
+            start += AfterPin(state.LogStart);
+            end += AfterPin(state.Scl);
+            durable += AfterPin(state.GroupVdl);
         }
 
         return new BranchStoreReport(shards.ShardNumbers(), start, end, durable, hasWriter);

@@ -13,7 +13,6 @@ namespace Redoubt.Storage.Branches.Pages;
 /// Makes a segment of a branch from a base backup and the WAL after it. The pages of relations stay in its <see cref="RemoteBase"/>.
 /// The segment file comes last, and after a crash the next attempt goes on with what the store has.
 /// </summary>
-/// <param name="cache">For the store's blocks.</param>
 /// <param name="limit">Narrows a store to this copy's shards.</param>
 internal sealed class ArchiveSeeding(VolumeOptions options, int group, string folder, RocksCache cache, Action<PageStore> limit)
 {
@@ -41,7 +40,7 @@ internal sealed class ArchiveSeeding(VolumeOptions options, int group, string fo
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException { IsCorruption: true })
         {
-            // Nothing was promised by it yet.
+            // The store has not acknowledged anything yet, so it can be removed.
             StoreFolders.Remove(_path);
             throw;
         }
@@ -66,7 +65,7 @@ internal sealed class ArchiveSeeding(VolumeOptions options, int group, string fo
             throw new StoreCorruptException("the base backup has no rows");
         }
 
-        // That row is written last.
+        // The applied LSN is written last, so without it the rows are incomplete.
         if (store.Get(StoreKeys.Applied) is null)
         {
             using var batch = new WriteBatch();

@@ -23,8 +23,6 @@ internal static class BranchSeeding
 {
     /// <summary>Makes the segment unless its folder has a segment file. Waits a few seconds for the parent.</summary>
     /// <param name="parent">The same group of the parent.</param>
-    /// <param name="at">Where the branch's own WAL begins.</param>
-    /// <param name="cache">For the store's blocks.</param>
     /// <param name="log">Needed when <paramref name="at"/> is above the pin.</param>
     /// <param name="cancellation">Ends it; what was applied is kept.</param>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin, or has no source for the WAL above it.</exception>
@@ -62,9 +60,7 @@ internal static class BranchSeeding
         {
             using var store = stores.Open(path);
             WriteRows(store, parent, end);
-            var source = new SeedingLog.Source(
-                at,
-                (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c));
+            var source = new SeedingLog.Source(at, (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c));
             var progress = new SeedingProgress(options.Shape.Groups);
             var parents = options with { PgVersion = parent.Version };
             end = await SeedingLog.ApplyAsync(parents, group, store, source, end, progress, cancellation).ConfigureAwait(false);
@@ -72,7 +68,7 @@ internal static class BranchSeeding
         }
         catch (Exception e) when (e is StoreCorruptException { IsParents: false } or RocksDbException { IsCorruption: true })
         {
-            // Nothing was promised by it yet.
+            // The store has not acknowledged anything yet, so it can be removed.
             stores.Remove(path);
             throw;
         }
@@ -149,10 +145,8 @@ internal static class BranchSeeding
         store.Flush();
     }
 
-    /// <summary>True when a folder has its segment file.</summary>
     public static bool IsSeeded(IDisk disk, string folder) => disk.FileExists(Path.Combine(folder, SegmentFile.FileName));
 
-    /// <summary>Where page stores are kept.</summary>
-    /// <param name="Open">Opens or makes the store in a folder.</param>
+    /// <summary>How page stores are opened and removed, so that the simulator can replace them.</summary>
     internal sealed record Stores(IDisk Disk, Func<string, PageStore> Open, Action<string> Remove);
 }

@@ -20,7 +20,6 @@ internal struct BaseMisses
     /// <summary>True when what was read since the last fetch is incomplete.</summary>
     public readonly bool Any => _keys is not null;
 
-    /// <summary>Notes the answer for a page.</summary>
     /// <returns>True when the page was made.</returns>
     public bool Note(in PageKey key, PageAnswer answer)
     {

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Bases;
 
-/// <summary>Lists pages over any base. What a remote base has passes through memory, and is not stored.</summary>
+/// <summary>Scans pages over any base. Pages of a remote base pass through memory, and are not stored.</summary>
 internal static class BaseScan
 {
     /// <summary>Whether a view can list and read a range without fetched pages.</summary>

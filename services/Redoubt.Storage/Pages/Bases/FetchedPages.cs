@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Bases;
 
-/// <summary>Pages of a remote base in memory, which one reader gives to its views.</summary>
+/// <summary>Holds the pages that one reader has fetched from a remote base, for its views.</summary>
 internal sealed class FetchedPages
 {
     private readonly Dictionary<PageKey, ReadOnlyMemory<byte>> _pages = [];
@@ -24,7 +24,8 @@ internal sealed class FetchedPages
         }
 
         var end = _listed is [.., var last] ? KeyRange.Next(last) : first;
-        (Range, Partitions) = (new KeyRange(first, chunk.IsLast ? KeyRange.All.End : end), partitions);
+        Range = new KeyRange(first, chunk.IsLast ? KeyRange.All.End : end);
+        Partitions = partitions;
     }
 
     /// <summary>In this range, a page of <see cref="Partitions"/> that is not here is absent. It is empty for single pages.</summary>

@@ -20,8 +20,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
     private Task _taking = Task.CompletedTask;
 
     /// <summary>Blocks until the base has ended, or another attempt is needed: it must wait, or the store's partitions changed.</summary>
-    /// <param name="pages">The base's pages.</param>
-    /// <param name="pace">Is told the number of pages in each chunk before it is written. It may wait, or throw.</param>
+    /// <param name="pace">Gets the number of pages in each chunk before it is written. It may wait, or throw.</param>
     /// <param name="mustWait">Is asked before each chunk. True ends the attempt, whose pages are kept.</param>
     /// <param name="cancellation">Ends the reads of the source.</param>
     /// <exception cref="StoreCorruptException">The store was closed, or the source's answer is damaged.</exception>
@@ -85,7 +84,8 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         // Pages that an earlier attempt had reached do not show that its problem is gone.
         if (_mark.Pages > remote.Progress.Done || chunk.IsLast)
         {
-            (remote.Progress, remote.Problem) = ((_mark.Pages, _mark.Total), null);
+            remote.Progress = (_mark.Pages, _mark.Total);
+            remote.Problem = null;
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         }
     }
 
-    /// <summary>A deleted file would free the space for which the copying waits, and be written again without end.</summary>
+    /// <summary>Keeps the unfinished file. Deleting it would free the awaited space, and the file would be rewritten endlessly.</summary>
     private void Suspend()
     {
         _taking.GetAwaiter().GetResult();
@@ -145,7 +145,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         then();
     });
 
-    /// <summary>It comes before the pages, so that inserts find room in old pages while those are copied.</summary>
+    /// <summary>Runs before the pages are copied, so that inserts find free space in old pages meanwhile.</summary>
     private void CopyFreeSpace(IRemotePages pages, Partitions held, CancellationToken cancellation)
     {
         if (remote.FreeSpaceCopied.Covers(held))

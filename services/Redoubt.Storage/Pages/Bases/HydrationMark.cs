@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Bases;
 
-/// <summary>The row <c>Mhydrated</c>, which a store has for as long as its base is remote.</summary>
+/// <summary>The progress of copying a remote base. It is the store's row <c>Mhydrated</c>, which exists until the copy ends.</summary>
 /// <param name="At">The LSN of the base's pages.</param>
 /// <param name="Total">About how many there are.</param>
 /// <param name="Cursor">The key of the last page that is copied; empty before the first.</param>
@@ -21,7 +21,6 @@ internal sealed record HydrationMark(ulong At, ulong Pages, ulong Total, byte[] 
         BinaryPrimitives.ReadUInt64LittleEndian(row.AsSpan(16)),
         row[24..]);
 
-    /// <summary>The mark after the next chunk of pages.</summary>
     public HydrationMark After(PageImages chunk) => chunk.Pages.IsEmpty
         ? this
         : this with { Pages = Pages + (ulong)chunk.Pages.Length, Cursor = chunk.Keys[^PageKey.EncodedLength..].ToArray() };

@@ -17,12 +17,9 @@ internal interface IBaseView : IDisposable
     /// <summary>The same for <see cref="PageReader.TryReadOn"/>; null when the page needs <see cref="Read"/>.</summary>
     BasePage? TryReadOn(in PageKey key, ref PageReader? reader, bool isThere, Span<byte> page) => Read(key, ref reader, page);
 
-    /// <inheritdoc cref="PageView.HasVersion"/>
     bool HasVersion(in PageKey key);
 
-    /// <inheritdoc cref="PageView.FirstPage"/>
     PageKey? FirstPage(KeyRange range, out bool isOld);
 
-    /// <inheritdoc cref="PageView.Require(Partitions)"/>
     void Require(Partitions listed);
 }

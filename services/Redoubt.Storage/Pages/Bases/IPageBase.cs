@@ -1,8 +1,8 @@
 namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>
-/// What lies under a store's rows. A chain of changes that begins with no image, first change or cut goes on here
-/// (docs/internals/page-bases.md).
+/// The source of the pages that a store has not written itself. A chain of changes that begins with no image, first change or cut
+/// continues in the base (docs/internals/page-bases.md).
 /// </summary>
 internal interface IPageBase
 {

@@ -3,7 +3,6 @@ namespace Redoubt.Storage.Pages.Bases;
 /// <summary>One group of the snapshot or the archive that a volume is restored from.</summary>
 internal interface IPageSource
 {
-    /// <summary>Names the source in messages.</summary>
     string Name { get; }
 
     /// <summary>Runs a request. If one copy of a snapshot fails it, it runs again with the next.</summary>

@@ -7,7 +7,6 @@ namespace Redoubt.Storage.Pages.Bases;
 /// <summary>The relation pages of one group at one LSN, in a snapshot or a base backup. A key is 17 bytes.</summary>
 internal interface IRemotePages
 {
-    /// <summary>Pages come packed.</summary>
     bool ArePacked { get; }
 
     /// <summary>Chunks with the rows of free space that seeding has left out. They may have other rows too.</summary>

@@ -35,13 +35,11 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     /// <summary>Without one, nothing can be fetched.</summary>
     public IPageSource? Source { get; set; }
 
-    /// <summary>What the store's row says.</summary>
+    /// <summary>The progress that is stored durably.</summary>
     public HydrationMark Mark => _mark;
 
-    /// <inheritdoc cref="HydrationMark.At"/>
     public ulong At => _mark.At;
 
-    /// <inheritdoc cref="HydrationMark.LocalBelow"/>
     public PageKey LocalBelow => _mark.LocalBelow;
 
     public LocalKeys Local => new(LocalBelow, Volatile.Read(ref _databases));
@@ -60,7 +58,6 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
 
     /// <summary>Puts a remote base under a new store.</summary>
     /// <param name="store">It has no page of a relation.</param>
-    /// <param name="at">The LSN of the base.</param>
     /// <param name="pages">About how many pages the base has.</param>
     public static void Begin(PageStore store, ulong at, ulong pages)
     {
@@ -69,7 +66,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         store.Base = new RemoteBase(store, mark);
     }
 
-    /// <summary>How far the copying is, for people.</summary>
+    /// <summary>Describes the progress of the copy, for status messages.</summary>
     /// <param name="problem">Why it is stalled; null: it is not.</param>
     public string Describe(string? problem)
     {
@@ -120,7 +117,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     public Task FetchAsync(DatabaseId database, CancellationToken cancellation) =>
         AskAsync($"database {database.DbOid}", pages => CopyAsync(pages, database, copied: null, cancellation), cancellation);
 
-    /// <summary>The same for a caller that has the base's pages. <paramref name="copied"/> is told the size of each chunk.</summary>
+    /// <summary>Copies a database from a given source. <paramref name="copied"/> gets the number of pages in each chunk.</summary>
     public async Task CopyAsync(IRemotePages pages, DatabaseId database, Action<int>? copied, CancellationToken cancellation)
     {
         // No page has the first key of a database, whose relation number is 0.
@@ -166,7 +163,6 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
         }
     }
 
-    /// <inheritdoc cref="Hydration.Copy"/>
     public void Copy(IRemotePages pages, long fileBytes, Action<int> pace, Func<bool> mustWait, CancellationToken cancellation)
     {
         // A request may run again after its last page, when the source fails only then.

@@ -4,9 +4,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Bases;
 
-/// <summary>A remote base as one <see cref="PageView"/> sees it. It answers only what it can prove without the source.</summary>
+/// <summary>Reads a remote base for one <see cref="PageView"/>. It answers only what is known without asking the source.</summary>
 /// <param name="local">What the view's rows have of it.</param>
-/// <param name="fetched">What the reader has fetched.</param>
 internal sealed class RemoteView(RemoteBase remote, LocalKeys local, FetchedPages? fetched) : IBaseView
 {
     public BasePage Read(in PageKey key, ref PageReader? reader, Span<byte> page)

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Pages.Garbage;
 
-/// <summary>So many rows, whose LSNs lie from <paramref name="First"/> to <paramref name="Last"/>.</summary>
+/// <summary>A count of rows whose LSNs lie from <paramref name="First"/> to <paramref name="Last"/>.</summary>
 internal readonly record struct Backlog(long Rows, ulong First, ulong Last)
 {
     /// <summary>The share of one of two parts. Either may have any of the LSNs.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Garbage;
 
-/// <summary>One pass over exactly the rows that some truncations and drops can hide. After it, cuts that hide no row can go.</summary>
+/// <summary>Walks once over the rows that some truncations and drops can hide. Afterwards, cuts that hide no row are removed.</summary>
 internal sealed class CutSweep
 {
     /// <summary>The lengths of the prefixes of a key that name a database, a relation and a fork.</summary>
@@ -49,7 +49,6 @@ internal sealed class CutSweep
     }
 
     /// <summary>At the end nothing is left that its cuts hide, but for the rows that pins need.</summary>
-    /// <returns>The number of cuts that were removed.</returns>
     public int RemoveCuts(PageStore store)
     {
         _cuts.RemoveAll(cut => Hiding.Contains(cut.Cut.Lsn));

@@ -40,7 +40,6 @@ internal sealed class ExtentTable
         }
     }
 
-    /// <summary>The same for one row.</summary>
     public void Note(ReadOnlySpan<byte> key)
     {
         lock (_gate)
@@ -49,7 +48,6 @@ internal sealed class ExtentTable
         }
     }
 
-    /// <summary>Makes all extents due.</summary>
     public void Survey() => Expect(static _ => UnknownYield);
 
     /// <summary>Makes the extents due that have kept versions for some pins, whose LSNs are ascending.</summary>
@@ -66,7 +64,8 @@ internal sealed class ExtentTable
             for (int n = 1; n <= _extents.Count && !(isInTurn && best >= 0); n++)
             {
                 int i = (_inTurn + n) % _extents.Count;
-                if (_extents[i].Yield(horizon, settled) is var own && own > yield && (own >= leastYield || _extents[i].Expected > 0))
+                double own = _extents[i].Yield(horizon, settled);
+                if (own > yield && (own >= leastYield || _extents[i].Expected > 0))
                 {
                     (best, yield) = (i, own);
                 }
@@ -96,7 +95,8 @@ internal sealed class ExtentTable
                 _extents.Insert(index + 1, new Extent(pruned.Range.End) { Expected = expected, Rows = Rows });
             }
 
-            (_visited, extent.Expected) = (null, 0);
+            _visited = null;
+            extent.Expected = 0;
             extent.Rows += pruned.Seen - pruned.Removed;
             extent.Prospects.Add(pruned.Prospects);
             if (index > 0 && _extents[index - 1].Expected == 0 && _extents[index - 1].Rows + extent.Rows < Rows / 2)
@@ -207,7 +207,9 @@ internal sealed class ExtentTable
         /// <summary>Gives up the keys from a name on.</summary>
         public Extent Split(byte[] name)
         {
-            (Prospects, Rows, Written) = (Prospects.Half, Rows / 2, 0);
+            Prospects = Prospects.Half;
+            Rows /= 2;
+            Written = 0;
             return new Extent(name) { Prospects = Prospects, Rows = Rows, Expected = Expected };
         }
     }

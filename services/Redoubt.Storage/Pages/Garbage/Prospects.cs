@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Pages.Garbage;
 
-/// <summary>What can make more garbage in a range of rows.</summary>
+/// <summary>Counts the rows of a range that may become garbage later, by what they wait for.</summary>
 internal struct Prospects
 {
     /// <summary>Rows that may replace others once the horizon has passed them.</summary>

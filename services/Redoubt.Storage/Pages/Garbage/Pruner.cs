@@ -9,9 +9,7 @@ namespace Redoubt.Storage.Pages.Garbage;
 /// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. Over a base, the
 /// row that a chain begins with goes only for a later image, first change or cut: the base's page never shows again.
 /// </remarks>
-/// <param name="version">Of the pages.</param>
 /// <param name="horizon">Where the oldest read may be. It never goes back for a store: what an earlier one needs may be gone.</param>
-/// <param name="settled">See <see cref="Collector.Settled"/>.</param>
 /// <param name="retained">Read points that must stay, ascending.</param>
 /// <param name="damaged">Gets pages of which a row is damaged: what can be read of them stays, all others go on.</param>
 internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, ulong settled, ulong[] retained, List<PageKey> damaged)
@@ -152,7 +150,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         // The row that a page begins with serves as its image. Otherwise one change would have each loaded page written again.
         for (int i = newest; i >= (rows[0].IsUnread ? 1 : 0) && rows[i].First > floor; i--)
         {
-            Look(rows, i);
+            LoadValue(rows, i);
             if (rows[i].Kind != RowKind.Change)
             {
                 break;
@@ -312,7 +310,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         {
             if (start > hidden)
             {
-                Look(rows, start);
+                LoadValue(rows, start);
             }
 
             changes += rows[start].Changes;
@@ -371,7 +369,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         int i = LastFrom(rows, lsn);
         if (i >= 0)
         {
-            Look(rows, i);
+            LoadValue(rows, i);
         }
 
         return i >= 0 && rows[i].Last > lsn ? i - 1 : i;
@@ -390,10 +388,13 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return low - 1;
     }
 
-    /// <summary>Index of the first point at or above an LSN.</summary>
-    private static int FirstFrom(ulong[] points, ulong lsn) => Array.BinarySearch(points, lsn) is var at && at >= 0 ? at : ~at;
+    private static int FirstFrom(ulong[] points, ulong lsn)
+    {
+        int at = Array.BinarySearch(points, lsn);
+        return at >= 0 ? at : ~at;
+    }
 
-    private void Look(List<Row> rows, int i)
+    private void LoadValue(List<Row> rows, int i)
     {
         if (rows[i].IsUnread)
         {

@@ -56,7 +56,9 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
     public void Step(long freeBytes, bool isBusy)
     {
         var job = _job;
-        (_job, _freeBytes, _pause) = (null, freeBytes, isBusy ? Math.Max(0, _pause - 1) : 0);
+        _job = null;
+        _freeBytes = freeBytes;
+        _pause = isBusy ? Math.Max(0, _pause - 1) : 0;
         if (freeBytes < LeastFreeBytes || (job is null && (_pause > 0 || !IsDue(isBusy))))
         {
             return;
@@ -100,7 +102,8 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
             return [];
         }
 
-        var (compaction, gain) = (new RangeCompaction(files, _deleted), _deletedBytes);
+        var compaction = new RangeCompaction(files, _deleted);
+        long gain = _deletedBytes;
         _deleted.Clear();
         _deletedBytes = 0;
         store.Flush();
@@ -113,8 +116,15 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
         _emptied.IntersectWith(all.Select(file => file.Number));
         var sparse = new Queue<BlobUsage>(
             all.Where(file => file.GarbageShare >= policy.Garbage && !_emptied.Contains(file.Number)).OrderBy(file => -file.GarbageShare));
-        while (!files.CollectsBlobs && TakeBatch(sparse) is var batch && batch.Sum(file => file.Garbage) is var gain && gain >= LeastGain)
+        while (!files.CollectsBlobs)
         {
+            var batch = TakeBatch(sparse);
+            long gain = batch.Sum(file => file.Garbage);
+            if (gain < LeastGain)
+            {
+                yield break;
+            }
+
             var keys = new List<byte[]>();
             foreach (var some in batch.Chunk(FilesPerStep))
             {
@@ -148,8 +158,8 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
     private List<BlobUsage> TakeBatch(Queue<BlobUsage> sparse)
     {
         var batch = new List<BlobUsage>();
-        long room = (_freeBytes - LeastFreeBytes) / 4;
-        while (batch.Count < MostFiles && sparse.TryPeek(out var file) && (room -= file.Bytes - file.Garbage) >= 0)
+        long spare = (_freeBytes - LeastFreeBytes) / 4;
+        while (batch.Count < MostFiles && sparse.TryPeek(out var file) && (spare -= file.Bytes - file.Garbage) >= 0)
         {
             batch.Add(sparse.Dequeue());
         }

@@ -1,14 +1,14 @@
 namespace Redoubt.Storage.Pages.Garbage;
 
-/// <summary>A version as the collector sees it.</summary>
+/// <summary>One stored version of a key, as the garbage collector sees it.</summary>
 /// <param name="First">LSN in its key.</param>
 /// <param name="Last">Newest LSN in it.</param>
-/// <param name="Kind">Of a page's row: what it is.</param>
-/// <param name="Changes">Of a page's row: changes in it.</param>
-/// <param name="IsUnread">It stands in a blob file, and only its key is known.</param>
+/// <param name="Kind">Set only for a page's row.</param>
+/// <param name="Changes">The number of changes in a page's row.</param>
+/// <param name="IsUnread">The value is in a blob file, and only the key is known.</param>
 internal readonly record struct Row(byte[] Key, ulong First, ulong Last, RowKind Kind, int Changes, bool IsUnread)
 {
-    /// <summary>Of its value, if that was read.</summary>
+    /// <summary>The size of the value, if that was read.</summary>
     public int Bytes { get; init; }
 
     /// <param name="value">Its value; empty when it stands in a blob file.</param>

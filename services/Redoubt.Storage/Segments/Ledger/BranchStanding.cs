@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Segments.Ledger;
 /// </summary>
 internal sealed record BranchStanding
 {
-    /// <summary>Of a branch for which nothing is recorded.</summary>
+    /// <summary>The value for a branch for which nothing is recorded.</summary>
     public static readonly BranchStanding None = new();
 
     /// <summary>The id in the branch's segment file. Null: it has no folder, and has promised nothing since it last lost one.</summary>

@@ -1,14 +1,13 @@
 namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>Whether a disk votes in one group of a branch: the rule of docs/decisions/0143.</summary>
-/// <param name="Root">Its seat, whose disk id and generation the vote has.</param>
-/// <param name="Obstacle">Why it can neither vote nor join now, for people; null: it can.</param>
+/// <param name="Root">The disk's membership in the root, which gives the vote its disk id and generation.</param>
+/// <param name="Obstacle">Why the disk can neither vote nor join now; null: nothing prevents it.</param>
 internal sealed record BranchVoice(RootSeat Root, bool Votes, string? Obstacle)
 {
     /// <summary>True when it does not vote, and joining is all that it lacks.</summary>
     public bool MayJoin => !Votes && Obstacle is null;
 
-    /// <param name="standing">The disk's, in the branch.</param>
     /// <param name="made">The generation under which the branch was made.</param>
     public static BranchVoice Of(RootSeat root, BranchStanding standing, ulong made)
     {

@@ -12,7 +12,6 @@ internal interface IBranchSeat
     /// <summary>The branch's ledger has opened, and follows the root from now on.</summary>
     void Enter(SegmentLedger ledger, string folderId);
 
-    /// <summary>The branch's ledger has closed.</summary>
     void Leave(SegmentLedger ledger);
 
     /// <summary>Records that this disk has joined the branch under a generation.</summary>

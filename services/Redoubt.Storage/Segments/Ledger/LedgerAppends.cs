@@ -11,9 +11,10 @@ namespace Redoubt.Storage.Segments.Ledger;
 internal sealed class LedgerAppends(
     SegmentContext context, LedgerState shared, LedgerDamage damage, LedgerMembership members, LedgerStore store)
 {
+    private const ulong FarBehindBytes = 1 << 20;
+    private const long LongBehindMs = 300;
     private long _sclMovedAt;
 
-    /// <summary>True while a writer's stream is open.</summary>
     public bool HasWriter => shared.Locked(() => shared.Writers.Count > 0);
 
     internal string? LogFailure { get; private set; }
@@ -23,7 +24,7 @@ internal sealed class LedgerAppends(
     /// <summary>The generation under which a writer last opened a stream.</summary>
     internal ulong WrittenUnder { get; private set; }
 
-    /// <summary>Takes a writer's stream in.</summary>
+    /// <summary>Admits a writer's stream.</summary>
     /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
     /// <exception cref="SegmentNotReadyException">
     /// It has not sent its truncation, or this copy has not joined: then the epoch that it obeys may be a fenced one.
@@ -57,7 +58,6 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>The stream has ended.</summary>
     public void Leave(ILogWriter writer)
     {
         lock (shared.Gate)
@@ -79,7 +79,7 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>What a writer's batch says beside its frame.</summary>
+    /// <summary>Takes the durable position and the horizon that a writer's batch carries.</summary>
     public void Hear(ILogWriter writer, ulong vdl, ulong groupVdl, ulong gcHorizon)
     {
         bool kick, isNews;
@@ -107,7 +107,7 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Takes a position that a write quorum is known to have, when no writer is left to say so.</summary>
+    /// <summary>Takes a position that a write quorum is known to have, when no writer is left to report it.</summary>
     public void HearDurable(ulong epoch, GroupPosition position)
     {
         lock (shared.Gate)
@@ -119,7 +119,7 @@ internal sealed class LedgerAppends(
         shared.Kick();
     }
 
-    /// <summary>What a peer says about the group; null: it is reachable and has nothing to say.</summary>
+    /// <summary>Takes the durable position from a peer's state; null: the peer is reachable but has no state.</summary>
     public void HearFromPeer(SegmentState? state)
     {
         lock (shared.Gate)
@@ -141,9 +141,7 @@ internal sealed class LedgerAppends(
         shared.Kick();
     }
 
-    /// <summary>
-    /// What to tell a writer now. A fenced one learns the newer epoch and nothing that it could take for an acknowledgement.
-    /// </summary>
+    /// <summary>The acknowledgement for a writer. A fenced writer gets only the newer epoch, and no position.</summary>
     public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(ILogWriter writer)
     {
         lock (shared.Gate)
@@ -154,7 +152,6 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <inheritdoc cref="ILogSink.Durable"/>
     public void Append(IReadOnlyList<PendingAppend> frames)
     {
         lock (shared.Gate)
@@ -191,7 +188,6 @@ internal sealed class LedgerAppends(
         shared.Kick();
     }
 
-    /// <inheritdoc cref="ILogSink.Failing"/>
     public void Failing(Exception? error)
     {
         lock (shared.Gate)
@@ -214,7 +210,7 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Of a branch that closes: persists its promise, and the VDL, which no writer may come to tell again.</summary>
+    /// <summary>Persists a closing branch's promise and its VDL, which no writer may ever report again.</summary>
     public void KeepVdl()
     {
         using var change = shared.Changes.EnterScope();
@@ -224,9 +220,9 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Under load a copy is behind the quorum for moments all the time; that is not worth telling.</summary>
-    internal bool IsBehindForLong() =>
-        shared.Core.IsBehind && (shared.Core.GroupVdl > shared.Core.Chain.Scl + (1 << 20) || Environment.TickCount64 - _sclMovedAt > 300);
+    /// <summary>Under load a copy is often briefly behind the quorum, which is not worth reporting.</summary>
+    internal bool IsBehindForLong() => shared.Core.IsBehind
+        && (shared.Core.GroupVdl > shared.Core.Chain.Scl + FarBehindBytes || Environment.TickCount64 - _sclMovedAt > LongBehindMs);
 
     private void Accept(PendingAppend frame)
     {

@@ -5,7 +5,7 @@ internal sealed class LedgerArchive(LedgerState shared)
 {
     private ulong _archived;
 
-    /// <summary>Of the newest epochs that were archived.</summary>
+    /// <summary>The tokens of the newest epochs that were archived.</summary>
     public IReadOnlyList<HistoryToken> Tokens => shared.File.ArchiveTokens ?? [];
 
     /// <summary>End of the group's log in the archive, as far as it is known here; 0: nothing is.</summary>

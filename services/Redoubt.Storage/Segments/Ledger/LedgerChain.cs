@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Segments.Ledger;
 /// <summary>Finds records and runs of frames in the log.</summary>
 internal sealed class LedgerChain(SegmentContext context, LedgerState shared, LedgerDamage damage, LedgerMembership members)
 {
-    /// <summary>Where the log begins that is kept.</summary>
+    /// <summary>The start of the kept log.</summary>
     public ulong LogStart => shared.Locked(() => Chain.Base);
 
     private SegmentChain Chain => shared.Core.Chain;
@@ -31,7 +31,7 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
                 shared.Core.RequireWriter(epoch);
             }
 
-            // Who asks counts this copy in a read quorum, which one that may have lost what it acknowledged is not part of.
+            // The caller counts this copy in a read quorum, which must exclude a copy that may have lost acknowledged WAL.
             if (lsn > Chain.Scl && !members.CountsLocked)
             {
                 throw new SegmentNotReadyException(
@@ -161,9 +161,13 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
         {
             var run = Chain.Runs[index];
             EntryMark? last = null;
-            foreach (var mark in damage.ReadMarks(run.At) ?? (isExact
-                ? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is corrupt")
-                : []))
+            var marks = damage.ReadMarks(run.At);
+            if (marks is null && isExact)
+            {
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is corrupt");
+            }
+
+            foreach (var mark in marks ?? [])
             {
                 last = mark.End > run.From && mark.End <= Math.Min(lsn, run.To) ? mark : last;
             }

@@ -4,7 +4,7 @@ using Redoubt.Storage.LogFiles;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>The damage in the log files and the segment file: where it is, and what can be repaired without peers.</summary>
+/// <summary>Tracks damage in the log files and the segment file, and repairs what needs no peer.</summary>
 internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
 {
     private readonly List<LogDamage> _damage = [];
@@ -16,11 +16,10 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
     internal bool Exists => _damage.Count > 0;
 
     /// <summary>
-    /// Reads about so many bytes of log files back, and with the first of them the segment file. A bad frame is reported; what is bad
-    /// beside frames is put right here, as it is known or says nothing.
+    /// Verifies about <paramref name="budget"/> bytes of log files, and at their start the segment file too. A bad frame is reported.
+    /// Damage outside frames is repaired here, because those bytes are known or carry no data.
     /// </summary>
     /// <param name="from">Where the last call stopped.</param>
-    /// <param name="budget">Bytes.</param>
     /// <returns>Where to go on (default after the end), the bytes that were read, and whether all of them were good.</returns>
     public (LogPlace Next, long Bytes, bool IsGood) Scrub(LogPlace from, long budget)
     {
@@ -55,7 +54,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
         shared.PeersWanted.Set();
     }
 
-    /// <summary>Damage whose entries are all here again, which are no more damage then.</summary>
+    /// <summary>Removes and returns the damage whose entries have all been fetched again.</summary>
     public LogDamage[] TakeRepaired()
     {
         lock (shared.Gate)
@@ -77,9 +76,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
         }
     }
 
-    /// <summary>
-    /// Covers a refused frame. Behind a gap a later start could not tell that it contradicts the chain, and would hand it to peers.
-    /// </summary>
+    /// <summary>Overwrites a refused frame. Behind a gap, a later start would miss its contradiction and send it to peers.</summary>
     internal void Erase(LogAddress frame)
     {
         try
@@ -118,7 +115,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
         context.Logger.CorruptionFound(context.Group, damage.Path, $"{damage.Length} bytes at offset {damage.Offset}");
     }
 
-    /// <summary>Bytes of a log file that were durable are not what was written: a frame, or only what is around it.</summary>
+    /// <summary>Handles corrupt bytes in a log file. They may hit a frame, or only its envelope or padding.</summary>
     private void RepairRange(LogDamage range)
     {
         bool IsIn(LogAddress at) => at.Offset - LogEnvelope.Length < range.Offset + range.Length && at.Offset + at.Length > range.Offset
@@ -138,7 +135,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
             }
         }
 
-        // Of what is damage already the entries are not here again yet.
+        // Known damage stays as it is until its entries have been fetched again.
         if (runs.Length == 0 && !shared.Locked(() => _damage.Exists(
             d => d.Path == range.Path && d.Offset < range.Offset + range.Length && d.Offset + d.Length > range.Offset)))
         {
@@ -148,7 +145,6 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
     }
 
     /// <summary>Writes the segment file again when it does not hold what it should.</summary>
-    /// <returns>False when it did not.</returns>
     private bool RepairSegmentFile()
     {
         using var change = shared.Changes.EnterScope();

@@ -12,7 +12,6 @@ internal sealed class LedgerEpochs(
 {
     private readonly EndedEpochs _ended = new();
 
-    /// <summary>Epoch of the newest truncation that is known.</summary>
     public ulong TruncationEpoch => shared.Locked(() => shared.Core.Epochs.History.LastEpoch);
 
     /// <summary>Where the epochs have ended.</summary>
@@ -21,7 +20,6 @@ internal sealed class LedgerEpochs(
     /// <summary>True when the truncation of the epoch obeyed is known.</summary>
     public bool IsSettled => shared.Locked(() => shared.Core.Epochs.IsSettled);
 
-    /// <summary>Grants an epoch, durably, or refuses it.</summary>
     /// <exception cref="EpochRefusedException">Not higher than every epoch before.</exception>
     /// <exception cref="ShapeMismatchException">The volume was made otherwise.</exception>
     /// <exception cref="SegmentNotReadyException">This disk is a learner.</exception>
@@ -90,12 +88,16 @@ internal sealed class LedgerEpochs(
     }
 
     /// <summary>The vote under which a writer's epoch is still obeyed; null: it is not, or this copy counts in no quorum.</summary>
-    /// <remarks>Takes no lock, because the gate's holder may wait for the disk for longer than a lease lasts. None is needed: epochs and
-    /// generations only grow, and a new one takes effect before anybody is told of it.</remarks>
+    /// <remarks>
+    /// It takes no lock, because the gate's holder may wait for the disk for longer than a lease lasts. None is needed: epochs and
+    /// generations only grow, and a new one takes effect before it is announced.
+    /// </remarks>
     public Vote? ConfirmEpoch(ulong epoch) =>
         shared.Core.Epochs is { IsSettled: true } epochs && epochs.Epoch == epoch && members.CountsLocked ? members.VoteLocked : null;
 
-    /// <summary>A writer has stopped for good. One that ran for less than its horizon's age has never moved the horizon.</summary>
+    /// <summary>
+    /// Notes that a writer has stopped for good. One that ran for less than its horizon's age has never moved the horizon.
+    /// </summary>
     public void EndEpoch(EndEpochRequest request)
     {
         lock (shared.Gate)
@@ -134,9 +136,7 @@ internal sealed class LedgerEpochs(
         }
     }
 
-    /// <summary>
-    /// Checks every truncation that is new here: an older one below the VDL would be taken for a voided import, and empty this copy.
-    /// </summary>
+    /// <summary>Checks each new truncation. An older one below the VDL would look like a voided import, and empty this copy.</summary>
     /// <exception cref="ChainException">One would lose log that is durable.</exception>
     private void CheckTruncations(EpochState next)
     {
@@ -146,9 +146,7 @@ internal sealed class LedgerEpochs(
         }
     }
 
-    /// <summary>
-    /// Persists an epoch state, then makes it take effect. An unfinished import that it voids takes the page store with it.
-    /// </summary>
+    /// <summary>Persists an epoch state, then applies it. If it voids an unfinished import, the page store is discarded.</summary>
     private void Take(EpochState next)
     {
         // All truncations that are new here: a copy that was away may have missed the one that voided an import.

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>The WAL that the writer's PostgreSQL takes for its own, and may have to read from here (docs/decisions/0292).</summary>
+/// <summary>Holds the WAL that the writer's PostgreSQL counts as its own, and may have to read from here (docs/decisions/0292).</summary>
 internal sealed class LedgerHold(LedgerState shared)
 {
     private ulong _inForce;

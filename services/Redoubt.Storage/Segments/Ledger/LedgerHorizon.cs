@@ -6,8 +6,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>
-/// The horizon below which page versions are collected, and the reads that hold it back. It is stored outside the gate, so neither commits
-/// nor reads wait for that.
+/// Tracks the horizon below which page versions are collected, and the reads that hold it back. The horizon is stored outside the gate,
+/// so neither commits nor reads wait for that write.
 /// </summary>
 internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, LedgerMembership members, LedgerStore store)
 {
@@ -29,8 +29,8 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     internal ulong OldestReadPoint => Math.Max(shared.File.Horizon, _horizonComing);
 
     /// <summary>
-    /// So many other copies were asked after <see cref="HorizonAsked"/> was read as make a write quorum impossible without one of them:
-    /// what they know is merged, and none of them takes a pin below any more.
+    /// Allows the horizon to move. The caller has read <see cref="HorizonAsked"/>, and then asked enough copies to overlap every write
+    /// quorum: their pins are merged, and none of them takes a new pin below the horizon.
     /// </summary>
     public void GrantHorizon(ulong horizon)
     {
@@ -40,9 +40,7 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
         }
     }
 
-    /// <summary>
-    /// A read at a pin of this copy: it needs no epoch, since nothing at or below a pin ever changes. <see cref="EndPinnedRead"/> ends it.
-    /// </summary>
+    /// <summary>Begins a read at a pin, until <see cref="EndPinnedRead"/>. It needs no epoch: nothing at or below a pin changes.</summary>
     /// <exception cref="SnapshotException">There is no such pin in force.</exception>
     /// <exception cref="HorizonException">This copy does not have all versions that it needs.</exception>
     /// <exception cref="SegmentNotReadyException">The log up to it is not here.</exception>
@@ -69,11 +67,8 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
         }
     }
 
-    /// <summary>
-    /// To be asked after something was read from the page store: it may be another one by then, that was copied from a peer without the
-    /// versions.
-    /// </summary>
-    /// <exception cref="HorizonException">What was read is worth nothing.</exception>
+    /// <summary>Call it after a read: the page store may have been replaced by a peer's that lacks the pin's versions.</summary>
+    /// <exception cref="HorizonException">The result of the read is invalid.</exception>
     public void RequireHeld(SnapshotPin pin)
     {
         if (shared.FindPin(pin.Id)?.Holds() != true)
@@ -82,7 +77,6 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
         }
     }
 
-    /// <summary>Ends what <see cref="BeginPinnedRead"/> began.</summary>
     public void EndPinnedRead(ulong at)
     {
         lock (shared.Gate)
@@ -91,9 +85,7 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
         }
     }
 
-    /// <summary>
-    /// Everything a read must pass but what is applied: epoch, completeness, horizon. The read point is pinned until <see cref="EndRead"/>.
-    /// </summary>
+    /// <summary>Checks a read's epoch, completeness and horizon, and holds its read point until <see cref="EndRead"/>.</summary>
     public void BeginRead(ulong epoch, ulong readPoint, ulong completeAt)
     {
         lock (shared.Gate)
@@ -128,7 +120,8 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
             others = [.. shared.Reads.InProgress.Where(at => at < horizon && Array.BinarySearch(held, at) < 0)];
         }
 
-        held = held[..(Array.BinarySearch(held, horizon) is var below && below >= 0 ? below : ~below)];
+        int below = Array.BinarySearch(held, horizon);
+        held = held[..(below >= 0 ? below : ~below)];
         return others.Length == 0 ? held : [.. held.Union(others).Order()];
     }
 
@@ -148,13 +141,13 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     /// </summary>
     public void PersistHorizon()
     {
-        var room = context.Space.Room.State;
+        var diskState = context.Space.Room.State;
         ulong windowStart = context.Window is { IsSuspended: false } window ? window.Start : ulong.MaxValue;
         using var change = shared.Changes.EnterScope();
         lock (shared.Gate)
         {
             _horizonAsked = 0;
-            if (!shared.Reads.IsDue(shared.File.Horizon, room, out ulong horizon, windowStart))
+            if (!shared.Reads.IsDue(shared.File.Horizon, diskState, out ulong horizon, windowStart))
             {
                 return;
             }

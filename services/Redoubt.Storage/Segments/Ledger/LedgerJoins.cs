@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>The steps by which a disk that a configuration names begins to vote (docs/decisions/0115).</summary>
+/// <summary>Takes a disk that a configuration names through the steps until it votes (docs/decisions/0115).</summary>
 internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, LedgerMembership members)
 {
     private bool HasReachedTarget =>
@@ -31,9 +31,10 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
     }
 
     /// <summary>
-    /// Enough joined peers were heard, whose truncations were learned: this copy counts once it has all log that any of them holds.
+    /// Sets the join target after enough joined peers have answered and their truncations are learned. This copy counts once it has all log
+    /// that any of them holds.
     /// </summary>
-    /// <param name="generation">Of the configuration that they had stored.</param>
+    /// <param name="generation">The generation of the configuration that those peers had stored.</param>
     /// <param name="epoch">The newest that any peer obeys.</param>
     /// <param name="joined">
     /// The highest end of what each of them holds, beyond gaps too, with the epoch of the newest truncation that it knows: a newer one has
@@ -52,7 +53,7 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
 
             if (joined.Any(p => p.Epoch > shared.Core.Epochs.History.LastEpoch))
             {
-                // What of that epoch's log counts is not known here; a truncation before it, heard of later, would say too little.
+                // It is not known here how much of that epoch's log counts, and an earlier truncation learned later would not settle it.
                 return false;
             }
 
@@ -73,10 +74,10 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
     }
 
     /// <summary>
-    /// A copy without memory has heard of the pins that an earlier one in its place may have taken: so many copies that count have told
-    /// theirs as are in any write quorum of the past.
+    /// Records that enough copies to overlap every past write quorum have reported their pins. A new disk then knows all pins that its
+    /// predecessor may have taken.
     /// </summary>
-    /// <param name="generation">Of the configuration that they had stored.</param>
+    /// <param name="generation">The generation of the configuration that those copies had stored.</param>
     public void LearnedPins(ulong generation)
     {
         lock (shared.Changes)
@@ -88,7 +89,6 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <inheritdoc cref="IsJoined"/>
     private bool? TryJoinBranch(IBranchSeat seat)
     {
         ulong generation;

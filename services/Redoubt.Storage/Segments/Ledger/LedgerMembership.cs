@@ -7,8 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>
-/// The volume's configuration, and whether this disk votes under it (docs/decisions/0115). A branch stores neither: it follows its root
-/// (docs/decisions/0143).
+/// Keeps the volume's configuration, and decides whether this disk votes under it (docs/decisions/0115). A branch stores neither: it
+/// follows its root (docs/decisions/0143).
 /// </summary>
 internal sealed class LedgerMembership(SegmentContext context, LedgerState shared)
 {
@@ -21,28 +21,26 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
     /// <summary>Raised under the lock, before a caller can see the change. Handlers take only a branch's inner lock.</summary>
     public event Action? SeatChanged;
 
-    /// <summary>True when what this copy says counts in quorums: it has joined, and has all log that it ever acknowledged.</summary>
+    /// <summary>True when this copy counts in quorums: it has joined, and has all log that it ever acknowledged.</summary>
     public bool Counts => shared.Locked(() => CountsLocked);
 
     /// <summary>True while this copy has taken itself out, as its disk cannot be trusted.</summary>
     public bool IsQuarantined => shared.Locked(() => OutOfService is not null);
 
-    /// <summary>Of a root: what its branches follow. Takes no lock.</summary>
+    /// <summary>In a root: the membership that its branches follow. Takes no lock.</summary>
     public RootSeat Seat => _seat ?? throw new InvalidOperationException("the ledger is still being opened");
 
-    /// <summary>Of a root, by volume id; null: none. Takes no lock.</summary>
+    /// <summary>In a root: this disk's standing in each branch, by volume id; null: none. Takes no lock.</summary>
     public IReadOnlyDictionary<string, BranchStanding>? Standings => shared.File.Standings;
 
     /// <summary>The newest configuration that is stored here; null: none.</summary>
     public VolumeConfiguration? Configuration => _configuration;
 
-    /// <summary>Of <see cref="Configuration"/>; 0: there is none.</summary>
     public ulong Generation => _configuration?.Generation ?? 0;
 
-    /// <summary>Counts votes under <see cref="Configuration"/>.</summary>
     public Quorum Quorum => QuorumOf(_configuration);
 
-    /// <summary>By which configurations name this disk.</summary>
+    /// <summary>The id by which configurations name this disk.</summary>
     public string DiskId => _voice?.Root.Disk ?? shared.File.DiskId;
 
     /// <summary>This disk's vote; null while it is a learner.</summary>
@@ -86,10 +84,10 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     internal ulong WantedGeneration { get; private set; } = BranchStanding.WantedGeneration(shared.File.Standings);
 
-    /// <summary>Of a branch: the generation to which the file's join target and learned pins belong.</summary>
+    /// <summary>In a branch: the generation to which the file's join target and learned pins belong.</summary>
     internal ulong JoinGeneration { get; private set; }
 
-    /// <summary>Of a branch, for which 0 is a valid join target.</summary>
+    /// <summary>In a branch: whether the join target is set, because 0 is a valid one there.</summary>
     internal bool HasTarget { get; set; }
 
     internal bool IsJoiningLocked => !Joined && IsNamed;
@@ -113,15 +111,14 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     private bool HasJoinTarget => context.Seat is null ? shared.File.JoinTarget != 0 : JoinGeneration == Generation && HasTarget;
 
-    /// <summary>Why this copy does not count.</summary>
     public SegmentNotReadyException DoesNotCount() => shared.Locked(() => new SegmentNotReadyException(
         NotReadyReason.Joining, $"{context.Name} does not count in quorums: {WhyNoVote}"));
 
     /// <summary>
-    /// Takes this copy out: it counts in no quorum, takes no log and serves nothing, also after a restart; or, as others are needed more,
-    /// in again: then it is as one that was away.
+    /// Puts this copy into quarantine, where it counts in no quorum, takes no log and serves nothing, also after a restart. When it leaves
+    /// quarantine because a write quorum needs it, it catches up like a copy that was away.
     /// </summary>
-    /// <param name="why">For people; null: in again.</param>
+    /// <param name="why">The reason for the status; null ends the quarantine.</param>
     public void Quarantine(string? why)
     {
         using var change = shared.Changes.EnterScope();
@@ -203,7 +200,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         shared.PinsWanted.Set();
     }
 
-    /// <summary>Of a root: changes <see cref="Standings"/> durably. Commits go on meanwhile.</summary>
+    /// <summary>In a root: changes <see cref="Standings"/> durably. Commits go on meanwhile.</summary>
     /// <param name="change">Edits a copy while the seat cannot change; false: it changed nothing.</param>
     public void ChangeStandings(Func<Dictionary<string, BranchStanding>, bool> change)
     {
@@ -217,7 +214,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         }
     }
 
-    /// <summary>Of a branch: takes over the root's seat, and this disk's standing in the branch, as they are now.</summary>
+    /// <summary>In a branch: adopts the root's current membership, and this disk's standing in the branch.</summary>
     public void FollowRoot()
     {
         lock (shared.Gate)

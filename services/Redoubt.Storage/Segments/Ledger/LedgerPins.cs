@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>
-/// The pins of snapshots and branches (docs/decisions/0033). All copies store one at the same time, so that happens outside the gate, and
-/// commits go on meanwhile.
+/// Stores the pins of snapshots and branches (docs/decisions/0033). All copies store a pin at the same time, so the write happens
+/// outside the gate, and commits go on meanwhile.
 /// </summary>
 internal sealed class LedgerPins(SegmentContext context, LedgerState shared, LedgerMembership members, LedgerChain chain)
 {
@@ -33,10 +33,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     public ulong PinsWantedFrom =>
         context.Window is { IsSuspended: false } window ? Math.Max(window.Start, OldestPinnable) : ulong.MaxValue;
 
-    /// <summary>
-    /// Goes the whole way of taking a pin, and takes none: the first time, with code that has not run before, it is longer than a snapshot
-    /// may take.
-    /// </summary>
+    /// <summary>Runs the code of taking a pin without taking one. Its first, cold run takes longer than a snapshot may.</summary>
     /// <exception cref="SegmentNotReadyException">None could be taken now.</exception>
     public void RehearsePut()
     {
@@ -45,10 +42,8 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
         _ = Put(shared.Locked(() => shared.Core.Epochs.Epoch), pin, 0, isRehearsal: true).ToMessage().ToByteArray();
     }
 
-    /// <summary>
-    /// Persists a pin. What is at or below it is durable on a write quorum of every group: who asks for it has seen to that.
-    /// </summary>
-    /// <param name="epoch">In which that was seen: a recovery since then may not have known of it.</param>
+    /// <summary>Persists a pin. The caller has ensured that the WAL up to it is durable on a write quorum of every group.</summary>
+    /// <param name="epoch">The epoch in which the caller saw that. A later recovery may not have known of the pin.</param>
     /// <param name="pin">Without <see cref="SnapshotPin.IsHeld"/> and <see cref="SnapshotPin.RecordStart"/>.</param>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="SegmentNotReadyException">The segment is not complete up to it, or counts in no quorum.</exception>
@@ -82,10 +77,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     public bool KeepsVersionsOf(string id, ulong at) =>
         shared.FindPin(id) is { DeletedUnixMs: 0 } pin ? pin.IsHeld : at >= shared.File.Horizon || shared.HeldAt(at) is not null;
 
-    /// <summary>
-    /// Logs the pins that were taken since this was called last. Not while somebody waits for one: the first line of a kind takes longer
-    /// than the pin.
-    /// </summary>
+    /// <summary>Logs the pins taken since the last call. It is deferred because a first log line takes longer than the pin.</summary>
     public void LogTaken()
     {
         while (_taken.TryDequeue(out var pin))
@@ -94,8 +86,8 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
         }
     }
 
-    /// <summary>Takes over what another copy knows of pins, durably, and says all that is known here.</summary>
-    /// <param name="floor">It is about to collect below: no new pin there is taken from now on.</param>
+    /// <summary>Merges another copy's pins durably, and returns all pins that are known here.</summary>
+    /// <param name="floor">The other copy is about to collect below this LSN, so no new pin is taken there any more.</param>
     public IReadOnlyList<SnapshotPin> Merge(IEnumerable<SnapshotPin> theirs, ulong floor = 0)
     {
         lock (shared.Changes)
@@ -187,7 +179,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
                     $"{context.Name} keeps versions from {new Lsn(OldestPinnable)} on, the snapshot is of {new Lsn(pin.At)}");
             }
 
-            // True whether the pin comes to stand here or not. A pin that was learned says nothing of the sort: its truncations may be
+            // The position is durable whether or not the pin is stored. A learned pin proves no such thing, because its truncations may be
             // unknown here.
             shared.Core.HearVdl(epoch, pin.At, pin.GroupEnd);
         }

@@ -3,7 +3,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>What replicas ask for: durable WAL as it comes, page versions, and a checkpoint to start from.</summary>
+/// <summary>Serves the needs of replicas: new durable WAL, old page versions, and a checkpoint to start from.</summary>
 internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, LedgerStatus status)
 {
     private volatile ushort _checkpointsAsked;
@@ -11,10 +11,10 @@ internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, 
     private ManualResetEventSlim[] _followers = [];
     private ulong _followersKnow;
 
-    /// <summary>Told to the writer, who has them made.</summary>
+    /// <summary>Counters of the replicas' requests, which are sent to the writer.</summary>
     public ReplicaRequests Requests => new(_checkpointsAsked, _snapshotsAsked);
 
-    /// <summary>True while a replica follows the log here; told to the writer, whose log then comes here at once.</summary>
+    /// <summary>True while a replica follows the log here. The writer is informed, and then sends its log here at once.</summary>
     public bool IsFollowed => Volatile.Read(ref _followers).Length > 0;
 
     /// <summary>A replica begins to follow the log here; its event is set whenever more has become durable.</summary>
@@ -27,7 +27,6 @@ internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, 
         }
     }
 
-    /// <summary>Ends what <see cref="AddFollower"/> began.</summary>
     public void RemoveFollower(ManualResetEventSlim more)
     {
         lock (shared.Gate)
@@ -37,7 +36,7 @@ internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, 
         }
     }
 
-    /// <summary>A replica tells from where on it reads, and hears how the segment is.</summary>
+    /// <summary>Takes a replica's read point and requests, and returns the segment's state.</summary>
     public AttendReply Attend(AttendRequest request)
     {
         // The only copy that had heard this from the writer may have gone with it, and the replica's reads wait for that log.
@@ -72,7 +71,6 @@ internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, 
         }
     }
 
-    /// <summary>Has the writer make a checkpoint, if there is one.</summary>
     public void AskForCheckpoint()
     {
         lock (shared.Gate)

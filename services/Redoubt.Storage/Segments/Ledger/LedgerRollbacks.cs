@@ -10,7 +10,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
     /// <summary>The disk was found to be rolled back, and that could not be stored yet.</summary>
     private bool _isOlder;
 
-    /// <summary>Of a root that starts: stores the new run, and does not vote until <see cref="AdmitVote"/>.</summary>
+    /// <summary>In a starting root: stores the new run, and withholds the vote until <see cref="AdmitVote"/>.</summary>
     public void WithholdVote()
     {
         lock (shared.Gate)
@@ -23,7 +23,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
         KeepDiskMemory(atOnce: true);
     }
 
-    /// <summary>Enough others know nothing better.</summary>
+    /// <summary>Lets the disk vote, once enough others have no evidence of a rollback.</summary>
     public void AdmitVote()
     {
         lock (shared.Gate)
@@ -40,8 +40,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
         shared.PinsWanted.Set();
     }
 
-    /// <summary>If a sighting shows that this disk was put back, it takes a new id, and so is a learner that has a head start.</summary>
-    /// <param name="sightings">Of any disks.</param>
+    /// <summary>Gives the disk a new id if a sighting shows that it was rolled back. It then rejoins as a learner that has data.</summary>
     /// <param name="witness">Whose they are, for the log.</param>
     public void CompareDisk(IReadOnlyList<Sighting> sightings, string witness)
     {
@@ -60,7 +59,8 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
 
             var memory = shared.Memory;
             var kind = members.Votes || memory.Rollback == RollbackKind.NoticedLate ? RollbackKind.NoticedLate : RollbackKind.Noticed;
-            (_isOlder, members.IsUnchecked) = (true, true);
+            _isOlder = true;
+            members.IsUnchecked = true;
             try
             {
                 shared.Persist(shared.File with
@@ -73,7 +73,8 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
                         ? memory
                         : memory.With(kind, context.Time) with { WasMember = memory.WasMember || shared.File.Joined },
                 });
-                (_isOlder, members.IsUnchecked) = (false, false);
+                _isOlder = false;
+                members.IsUnchecked = false;
                 context.Logger.DiskPutBack(context.Group, evidence.Disk, witness, evidence.Version, shared.File.DiskId);
             }
             finally
@@ -90,10 +91,9 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
                 s => s.Group == context.Group && s.Disk == shared.File.DiskId && s.Contradicts(shared.Witness.History));
     }
 
-    /// <inheritdoc cref="DiskWitness.See"/>
     public bool See(SegmentState peer) => shared.Locked(() => members.Configuration is { } known && shared.Witness.See(peer, known));
 
-    /// <summary>Of a root: stores a new version if anything was written, and new sightings. A failure is tried again later.</summary>
+    /// <summary>In a root: stores a new version if anything was written, and new sightings. A failure is retried later.</summary>
     /// <param name="atOnce">False: about once a second at most.</param>
     public void KeepDiskMemory(bool atOnce)
     {

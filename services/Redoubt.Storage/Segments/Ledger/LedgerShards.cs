@@ -12,16 +12,15 @@ internal sealed class LedgerShards(SegmentContext context, LedgerState shared, L
     /// <summary>Held by whoever fills the folder <c>rebuild</c>.</summary>
     public SemaphoreSlim RebuildFolder { get; } = new(1);
 
-    /// <summary>Why this copy does not have the partitions that it should yet, for people; null: nothing is in the way.</summary>
+    /// <summary>Why this copy does not hold its assigned partitions yet; null: nothing is in the way.</summary>
     public string? PartitionProblem { get; set; }
 
     /// <summary>True while it copies a store for the versions of pins that it lacks.</summary>
     public bool IsRegainingPins { get; set; }
 
-    /// <summary>Of a root: says why its branches cannot give up a shard yet, or null.</summary>
+    /// <summary>In a root: returns why its branches cannot give up a shard yet, or null.</summary>
     public Func<Partitions, CancellationToken, Task<string?>>? AskBranches { get; set; }
 
-    /// <summary>What the configuration says that this copy should hold.</summary>
     public Partitions Assigned => members.Configuration.AssignedTo(context.Options.Index);
 
     /// <summary>What it holds. A store that is not open yet promises nothing.</summary>
@@ -34,7 +33,7 @@ internal sealed class LedgerShards(SegmentContext context, LedgerState shared, L
     /// <summary>True while pages have to be copied, given up or deleted.</summary>
     public bool HasPartitionWork => Pages is var pages && (pages.Held != Assigned || pages.HasLeftovers);
 
-    /// <summary>Does something brief while the generation and this copy's assignment cannot change, and nobody is told of others.</summary>
+    /// <summary>Runs a brief action while the generation and this copy's assignment can neither change nor be announced anew.</summary>
     public void WithAssignment(Action<ulong, Partitions> action)
     {
         if (context.Seat is { } branch)

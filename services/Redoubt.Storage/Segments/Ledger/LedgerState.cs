@@ -7,7 +7,9 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>What all parts of a <see cref="SegmentLedger"/> share: the two locks, segment file, chain and writers.</summary>
+/// <summary>
+/// The state that all parts of a <see cref="SegmentLedger"/> share: two locks, the segment file, the chain and the writers.
+/// </summary>
 internal sealed class LedgerState
 {
     private SegmentFile _file;
@@ -45,7 +47,6 @@ internal sealed class LedgerState
 
     public SegmentLog Log { get; }
 
-    /// <summary>The read points that are in use.</summary>
     public ReadPins Reads { get; }
 
     /// <summary>The open streams. They are called under the gate, so they take no lock of another part of the segment.</summary>
@@ -65,7 +66,7 @@ internal sealed class LedgerState
     /// <summary>Null in a branch, whose <see cref="Witness"/> is its root's.</summary>
     public DiskWitness? OwnWitness { get; }
 
-    /// <summary>Somebody should ask the peers now.</summary>
+    /// <summary>Set when the peers should be polled now.</summary>
     public WakeUp PeersWanted { get; }
 
     /// <summary>A newer configuration was stored.</summary>
@@ -86,8 +87,14 @@ internal sealed class LedgerState
     {
         get
         {
-            var (pins, index) = (File.Pins, Volatile.Read(ref _pinIndex));
-            return index is not null && ReferenceEquals(index.All, pins) ? index : _pinIndex = new PinIndex(pins);
+            var pins = File.Pins;
+            var index = Volatile.Read(ref _pinIndex);
+            if (index is null || !ReferenceEquals(index.All, pins))
+            {
+                _pinIndex = index = new PinIndex(pins);
+            }
+
+            return index;
         }
     }
 
@@ -120,8 +127,8 @@ internal sealed class LedgerState
     }
 
     /// <summary>
-    /// Changes the segment file; what was decided takes effect when it is durable. The VDL goes with all that is persisted: a copy that has
-    /// nothing to do knows after a restart, too, that it is complete above the horizon, and recovery that it need not look below.
+    /// Writes the segment file; a change takes effect once it is durable. Every write includes the VDL, so that after a restart an idle
+    /// copy knows that it is complete above the horizon, and recovery knows that it need not look below.
     /// </summary>
     public void Persist(SegmentFile next, bool isChange = true)
     {

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>What the copy reports of itself, and what it needs from its peers.</summary>
+/// <summary>Reports this copy's state, and what it needs from its peers.</summary>
 internal sealed class LedgerStatus(
     SegmentContext context, LedgerState shared, LedgerDamage damage, LedgerMembership members, LedgerShards shards, LedgerStore store,
     LedgerArchive archive, LedgerAppends appends)
@@ -25,7 +25,7 @@ internal sealed class LedgerStatus(
     /// <summary>As <see cref="HasWork"/>, without shards to copy or delete, which may wait for other copies for long.</summary>
     public bool HasLogWork => appends.HasWriter || IsLogUnsettled;
 
-    /// <summary>Of a branch: a peer has WAL, truncations or a VDL that are not known here, as gossip or a pin has shown.</summary>
+    /// <summary>In a branch: gossip or a pin has shown that a peer has WAL, truncations or a VDL that are not known here.</summary>
     public bool Lags
     {
         get => shared.Locked(() => _lags
@@ -52,7 +52,7 @@ internal sealed class LedgerStatus(
         }
     }
 
-    /// <summary>Of a branch: what its peers compare themselves with.</summary>
+    /// <summary>In a branch: the state that its peers compare with their own.</summary>
     public BranchState Summary() => shared.Locked(() => new BranchState
     {
         Volume = shared.File.Volume,
@@ -70,7 +70,6 @@ internal sealed class LedgerStatus(
         Sound = !shared.Core.LacksLog && shared.Log.Loss is null && !damage.Exists && NeedLocked() != PeerNeed.Pages,
     });
 
-    /// <summary>What peers are needed for.</summary>
     public PeerNeed Need() => shared.Locked(NeedLocked);
 
     /// <summary>
@@ -167,7 +166,8 @@ internal sealed class LedgerStatus(
         {
             state.History = shared.OwnWitness.History;
             state.Seen.AddRange(shared.OwnWitness.Seen);
-            (state.Unchecked, state.FormerMember) = (members.IsUnchecked, shared.IsFormerMember);
+            state.Unchecked = members.IsUnchecked;
+            state.FormerMember = shared.IsFormerMember;
             state.Rollback = RollbackMessages.Describe(shared.Memory, context.Options.Name, shared.IsFormerMember, context.Time);
         }
     }

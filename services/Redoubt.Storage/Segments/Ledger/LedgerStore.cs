@@ -5,7 +5,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>Which page store counts, and how much WAL it has applied.</summary>
+/// <summary>Tracks which page store is the current one, and how much WAL it has applied.</summary>
 internal sealed class LedgerStore(SegmentContext context, LedgerState shared, LedgerChain chain, LedgerPins pinned, LedgerShards shards)
 {
     private ulong _applied;
@@ -44,7 +44,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>What repair is going on, for people; null: none.</summary>
+    /// <summary>Describes the repair in progress; null: there is none.</summary>
     public string? Repairing
     {
         get => Volatile.Read(ref _repairing);
@@ -76,8 +76,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>Pages are made up to here. Said of a store that does not count any more, it is not heard.</summary>
-    /// <param name="applied">End of the last record in pages.</param>
+    /// <summary>Publishes how far WAL is applied. A call for a store that has been replaced is ignored.</summary>
     /// <param name="position">End of the last entry taken: beyond <paramref name="applied"/> while a record's parts come.</param>
     public void PublishApplied(int generation, ulong applied, ulong position)
     {
@@ -85,12 +84,14 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         {
             if (generation == shared.File.StoreGeneration)
             {
-                (_applied, ApplyPosition, _applyFailure) = (applied, position, null);
+                _applied = applied;
+                ApplyPosition = position;
+                _applyFailure = null;
             }
         }
     }
 
-    /// <summary>Another, empty store counts from now on.</summary>
+    /// <summary>Replaces the page store by an empty one.</summary>
     public void BeginNewStore()
     {
         using var change = shared.Changes.EnterScope();
@@ -110,7 +111,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>An empty store counts until a peer's is copied. False: the store of this generation has been replaced meanwhile.</summary>
+    /// <summary>Uses an empty store until a peer's is copied. False: the store of this generation was already replaced.</summary>
     public bool TryDiscardStore(int generation)
     {
         using (shared.Changes.EnterScope())
@@ -128,7 +129,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         return true;
     }
 
-    /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>
+    /// <summary>Makes a store that was copied from a peer the current one, with the log after it.</summary>
     /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
     /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
     /// <param name="logFrom">
@@ -145,7 +146,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         using var change = shared.Changes.EnterScope();
         lock (shared.Gate)
         {
-            // Durable before it is said: a position that only memory knows may be taken into a quorum.
+            // Persist before publishing: a quorum may count a position that only memory has.
             bool movesOn = begins > shared.Core.Chain.Scl;
             SwitchStore(at, shared.File with
             {
@@ -207,7 +208,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         return true;
     }
 
-    /// <summary><see cref="SuspectStore"/>, and says so, when an error says that the store itself is damaged.</summary>
+    /// <summary>Calls <see cref="SuspectStore"/> and logs it, if an error shows that the store itself is damaged.</summary>
     public void SuspectStoreAfter(Exception e)
     {
         if (StoreCorruptException.SaysStore(e) && SuspectStore())
@@ -238,8 +239,8 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
     /// <summary>The store that counts is empty. The caller holds both locks.</summary>
     internal void ForgetApplied() => _applied = ApplyPosition = 0;
 
-    /// <summary>The store in the folder <c>rebuild</c> counts in place of one that has fewer partitions. The log stays as it is.</summary>
-    /// <param name="generation">Of the store that it replaces.</param>
+    /// <summary>Replaces the store by the one in the folder <c>rebuild</c>, which has more partitions. The log stays as it is.</summary>
+    /// <param name="generation">The generation of the store that is replaced.</param>
     /// <param name="oldest">Below it, the pages that have come have only the versions of pins.</param>
     /// <param name="keeps">Whether it has the versions of such a pin.</param>
     /// <returns>False: another store counts, the log behind it has gone, or a read that it could not serve is under way.</returns>
@@ -267,9 +268,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         return true;
     }
 
-    /// <summary>
-    /// Which pins a page store that was copied from a peer serves: those that the peer's did, and those that the log behind it makes.
-    /// </summary>
+    /// <summary>Marks the pins that a copied store holds: those that its source held, and those that the log after it covers.</summary>
     private List<SnapshotPin> PinsAfterRebuild(ulong oldest, IReadOnlyCollection<SnapshotPin> source)
     {
         var held = source.Where(s => s.Holds()).Select(s => (s.Id, s.At)).ToHashSet();
@@ -278,9 +277,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
             : p with { IsHeld = !p.IsHeld });
     }
 
-    /// <summary>
-    /// Under both locks: the store in the folder <c>rebuild</c>, which has applied so far, counts with a new segment file.
-    /// </summary>
+    /// <summary>Makes the store in the folder <c>rebuild</c> current, with a new segment file. The caller holds both locks.</summary>
     private void SwitchStore(ulong at, SegmentFile next)
     {
         int generation = NextGeneration();
@@ -298,7 +295,9 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
             throw;
         }
 
-        (_applied, ApplyPosition, _applyFailure) = (at, at, null);
+        _applied = at;
+        ApplyPosition = at;
+        _applyFailure = null;
         shared.PartitionsWanted.Set();
     }
 }

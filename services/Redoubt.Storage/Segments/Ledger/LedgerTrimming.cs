@@ -8,7 +8,7 @@ internal sealed class LedgerTrimming(LedgerState shared, LedgerDamage damage, Le
     /// <summary>Moves the log's beginning behind some files at its front, to where a record begins.</summary>
     /// <param name="finished">Log files, oldest first.</param>
     /// <param name="flushed">What the page store would come back to after a crash.</param>
-    /// <param name="limit">Of a file that ends at an LSN: it may go while more bytes than this are kept.</param>
+    /// <param name="limit">For a file's end LSN, the bytes of log to keep. The file may go while there are more.</param>
     /// <returns>That file, and where the log begins; null when there is none.</returns>
     public (ulong File, ulong Base)? BeginLogBehind(
         IReadOnlyList<(ulong Sequence, int Size, ulong MaxEnd)> finished, ulong flushed, Func<ulong, long> limit)

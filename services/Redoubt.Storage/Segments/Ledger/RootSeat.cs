@@ -2,8 +2,8 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>How a disk stands in one group of the root. All of it is durable, except the configuration's addresses.</summary>
-/// <param name="Disk">By which configurations name it.</param>
+/// <summary>A disk's membership in one group of the root. All of it is durable, except the configuration's addresses.</summary>
+/// <param name="Disk">The id by which configurations name the disk.</param>
 /// <param name="Configuration">The newest that it has stored; null: none.</param>
 /// <param name="Since">The generation since which it has voted without a break; 0: since the volume's first.</param>
 /// <param name="Quarantine">Why it has taken itself out; empty: it has not.</param>
