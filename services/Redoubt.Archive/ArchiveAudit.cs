@@ -21,7 +21,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
     /// <summary>About how many requests the audit has made.</summary>
     public long Requests { get; private set; }
 
-    /// <summary>Finds the window of the volume, or the window as far as one group's objects decide it.</summary>
+    /// <summary>Finds the restore window of the volume, or the window that one group's objects allow.</summary>
     /// <param name="only">The group; null: all.</param>
     /// <param name="archived">That group's log is known to have been archived up to here; 0: not known.</param>
     public async Task<AuditResult> RunAsync(int? only, ulong archived, CancellationToken cancellation)
@@ -60,7 +60,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return new AuditResult(bases.Count, null, problem);
     }
 
-    /// <summary>LSNs of the base backups of which every group's manifest is there, ascending, and the number of groups.</summary>
+    /// <summary>Returns the LSNs of the base backups that have a manifest for every group, ascending, and the group count.</summary>
     public async Task<(List<ulong> Bases, int Groups)> CompleteBasesAsync(CancellationToken cancellation)
     {
         var bases = await BasesAsync(cancellation).ConfigureAwait(false);
@@ -89,7 +89,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return null;
     }
 
-    /// <summary>A manifest; null: it is lost or damaged.</summary>
+    /// <summary>Reads a manifest. Returns null if it is lost or damaged.</summary>
     public async Task<BaseManifest?> ManifestAsync(ulong at, int group, CancellationToken cancellation)
     {
         if (_read is { } last && (last.At, last.Group) == (at, group))
@@ -112,11 +112,11 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return manifest;
     }
 
-    /// <summary>Whether all objects of a base backup are there, in all of so many groups.</summary>
+    /// <summary>Whether every object of a base backup exists, in all groups.</summary>
     public async Task<bool> IsWholeAsync(ulong at, int groups, CancellationToken cancellation) =>
         (await InspectAsync(at, Enumerable.Range(0, groups), cancellation).ConfigureAwait(false)).Lacks is null;
 
-    /// <summary>Ids of a group's objects of base backups that can be read at once.</summary>
+    /// <summary>Ids of a group's base backup objects that are not in a cold tier.</summary>
     public async Task<IReadOnlySet<string>> PartsAsync(int group, CancellationToken cancellation) =>
         await archive.PartsAsync(VolumeArchive.PartFolder(group), cancellation)
             .Concat(archive.PartsAsync(PartId.Folder(group), cancellation)).ToHashSetAsync(null, cancellation).ConfigureAwait(false);
@@ -127,7 +127,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
             ? await AllAsync(at, groups, manifest => manifest.IsConfirmed, cancellation).ConfigureAwait(false)
             : null;
 
-    /// <summary>Whether the manifests of a base backup meet a condition, in all of so many groups.</summary>
+    /// <summary>Whether every group's manifest of a base backup meets a condition.</summary>
     internal async Task<bool> AllAsync(ulong at, int groups, Func<BaseManifest, bool> holds, CancellationToken cancellation)
     {
         for (int group = 0; group < groups; group++)
@@ -163,7 +163,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return [.. manifest.Listed().SelectMany(id => there.Contains(id) ? _lostIn.GetValueOrDefault((manifest.Group, id), []) : [id])];
     }
 
-    /// <summary>Ids of the objects in a folder that can be read at once.</summary>
+    /// <summary>Ids of the objects in a folder that are not in a cold tier.</summary>
     internal async Task<IdSet> StoredAsync(string folder, CancellationToken cancellation)
     {
         if (!_parts.TryGetValue(folder, out var parts))
@@ -181,7 +181,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return parts;
     }
 
-    /// <summary>What there is of a group's log.</summary>
+    /// <summary>Lists which ranges of a group's log the archive holds.</summary>
     public async Task<LogCoverage> LogAsync(int group, CancellationToken cancellation)
     {
         if (!_logs.TryGetValue(group, out var log))
@@ -222,7 +222,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
         return null;
     }
 
-    /// <summary>Where each group's log goes on after a base backup, or what the base backup lacks.</summary>
+    /// <summary>Returns where each group's log continues after a base backup, or what the base backup lacks.</summary>
     private async Task<(List<LogObject> Starts, string? Lacks)> InspectAsync(
         ulong at, IEnumerable<int> groups, CancellationToken cancellation)
     {
@@ -234,7 +234,8 @@ public sealed class ArchiveAudit(VolumeArchive archive)
                 return (starts, $"the manifest of group {group} of the base backup at {new Lsn(at)} is lost or damaged");
             }
 
-            if ((await LostAsync(manifest, cancellation).ConfigureAwait(false)).Count is > 0 and int lost)
+            int lost = (await LostAsync(manifest, cancellation).ConfigureAwait(false)).Count;
+            if (lost > 0)
             {
                 return (starts, $"{lost} object(s) of group {group} of the base backup at {new Lsn(at)} are lost or in a cold tier");
             }

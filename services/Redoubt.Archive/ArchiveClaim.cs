@@ -6,13 +6,12 @@ namespace Redoubt.Archive;
 /// An empty object that a writer stores before it adds anything under an epoch. It ties the archive to one history of the volume, because
 /// only the disks of that history have its token (docs/decisions/0225).
 /// </summary>
-/// <param name="Sequence">Above those of all claims that its writer has seen.</param>
-/// <param name="Epoch">Of the newest truncation that its writer knew.</param>
+/// <param name="Sequence">Higher than that of every claim that the writer has seen.</param>
+/// <param name="Epoch">The epoch of the newest truncation that the writer knew.</param>
 /// <param name="Token">Random.</param>
 /// <param name="From">Volume LSN at which the group's archive ended then.</param>
 internal sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong Token, ulong From)
 {
-    /// <summary>The object's name.</summary>
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Folder(Group)}{Sequence:x16}-{Epoch:x16}-{Token:x16}-{From:x16}");
 
     /// <summary>A group's claims, oldest first. Those in a cold tier count too: the name says everything.</summary>
@@ -31,14 +30,13 @@ internal sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulon
         return claims;
     }
 
-    /// <summary>Stores it.</summary>
     public Task WriteAsync(VolumeArchive archive, CancellationToken cancellation) => archive.PutEmptyAsync(Name, cancellation);
 
-    /// <summary>Makes its writer look for a newer claim before each upload. Its name still vouches for what it has archived.</summary>
+    /// <summary>Makes the claim's writer check for a newer claim before each upload. The name still proves its history.</summary>
     public Task FenceAsync(VolumeArchive archive, CancellationToken cancellation) =>
         archive.PutAsync(Name, "fenced"u8.ToArray(), cancellation);
 
-    /// <summary>True when one read shows that the store has it, and that no newer claim has fenced it.</summary>
+    /// <summary>Whether the claim is stored and no newer claim has fenced it. Takes one read.</summary>
     public async Task<bool> IsInForceAsync(VolumeArchive archive, CancellationToken cancellation)
     {
         try

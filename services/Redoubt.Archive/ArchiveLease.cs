@@ -26,7 +26,7 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
     /// <summary>Why the last renewal does not protect the reader, or that the lease had lapsed before it; null: all is well.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>Gets <see cref="Problem"/> when one begins, on any thread.</summary>
+    /// <summary>Called on any thread when a <see cref="Problem"/> first appears.</summary>
     public Action<string>? Warn { get; init; }
 
     /// <summary>Renews the lease in the background, unless that was tried in the last ten minutes.</summary>
@@ -46,8 +46,7 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
         }
     }
 
-    /// <summary>Renews the lease until the result is disposed.</summary>
-    /// <param name="lsn">The newest base backup at or below it is kept, with everything after it.</param>
+    /// <summary>Calls <see cref="RenewAsync"/> periodically until the result is disposed.</summary>
     public IDisposable Hold(ulong lsn)
     {
         _ = RenewAsync(lsn);
@@ -56,14 +55,15 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
 
     private void Report(string? problem)
     {
-        (string? before, Problem) = (Problem, problem);
+        string? before = Problem;
+        Problem = problem;
         if (problem is not null && before is null)
         {
             Warn?.Invoke(problem);
         }
     }
 
-    /// <returns>The problem.</returns>
+    /// <returns>The new value of <see cref="Problem"/>.</returns>
     private async Task<string?> PutAsync(ulong lsn)
     {
         try
@@ -78,7 +78,8 @@ public sealed class ArchiveLease(VolumeArchive archive, TimeProvider time)
             long expires = (time.GetUtcNow() + Duration).ToUnixTimeMilliseconds();
             string name = string.Create(CultureInfo.InvariantCulture, $"{Folder}{lsn:x16}-{expires:x16}-{_holder}");
             await archive.PutEmptyAsync(name, timeout.Token).ConfigureAwait(false);
-            (string? before, _name) = (_name, name);
+            string? before = _name;
+            _name = name;
             bool hasLapsed = before is not null && await archive.FindAsync(before, timeout.Token).ConfigureAwait(false) is null;
             if (before is not null && before != name)
             {

@@ -11,13 +11,13 @@ internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
 {
     private readonly Dictionary<int, ulong?> _unbrokenTo = [];
 
-    /// <summary>What to tell a user of such base backups, without a full stop.</summary>
+    /// <summary>The warning about such base backups, without a full stop.</summary>
     public static string Describe(ulong first, ulong last) =>
         (first == last ? $"the base backup at {new Lsn(first)}" : $"the base backups from {new Lsn(first)} to {new Lsn(last)}")
         + " may mix two histories, if the cluster's disks were ever put back while it kept this archive: release 0.3.0 or older wrote "
         + (first == last ? "it" : "them") + ", and some of the WAL since the archive's first base backup is gone";
 
-    /// <summary>True unless a verified writer has written it, or the WAL is there from the archive's first base backup to it.</summary>
+    /// <summary>False if a verified writer wrote the backup, or the WAL from the archive's first base backup to it is whole.</summary>
     public async Task<bool> MayBeMixedAsync(BaseManifest manifest, CancellationToken cancellation)
     {
         if (manifest.ChainFrom is not null)
@@ -33,7 +33,7 @@ internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
         return end is null || manifest.GroupEnd > end;
     }
 
-    /// <summary>The same for all groups of a base backup.</summary>
+    /// <summary>Whether any group's part of a base backup may mix two histories.</summary>
     public async Task<bool> MayBeMixedAsync(ulong at, int groups, CancellationToken cancellation)
     {
         for (int group = 0; group < groups; group++)

@@ -1,7 +1,6 @@
 namespace Redoubt.Archive;
 
-/// <summary>What an <see cref="ArchiveAudit"/> found.</summary>
-/// <param name="Bases">Base backups of which every group's manifest is there.</param>
+/// <param name="Bases">The number of base backups that have a manifest for every group.</param>
 /// <param name="Window">What can be restored; null: nothing.</param>
 /// <param name="Problem">What is wrong with the newest base backup or the log after it; null: nothing, or there is no base backup.</param>
 public sealed record AuditResult(int Bases, RestoreWindow? Window, string? Problem)

@@ -1,7 +1,6 @@
 namespace Redoubt.Archive;
 
 /// <summary>A log object as a listing shows it.</summary>
-/// <param name="Length">Bytes in the store, compressed.</param>
 public readonly record struct ListedLog(LogObject Piece, long Length)
 {
     private const int MostCompression = 32;

@@ -1,15 +1,15 @@
 namespace Redoubt.Archive;
 
-/// <summary>Which ranges of a group's log an archive holds, however they are cut into pieces. Pieces in a cold tier do not count.</summary>
+/// <summary>The ranges of a group's log that an archive holds, regardless of object boundaries. Cold objects do not count.</summary>
 public sealed class LogCoverage
 {
     private readonly List<LogObject> _spans = [];
     private readonly List<LogObject> _cold = [];
 
-    /// <summary>Pieces that are listed, but cannot be read at once.</summary>
+    /// <summary>Pieces that are listed, but are in a cold tier.</summary>
     public IReadOnlyList<LogObject> Cold => _cold;
 
-    /// <summary>Adds a piece. Pieces come in the order of their names.</summary>
+    /// <summary>Pieces must be added in the order of their names.</summary>
     public void Add(LogObject piece, bool isCold)
     {
         if (isCold)
@@ -18,7 +18,7 @@ public sealed class LogCoverage
             return;
         }
 
-        while (_spans.Count > 0 && _spans[^1] is var last && piece.From <= last.To)
+        while (_spans is [.., var last] && piece.From <= last.To)
         {
             piece = Join(last, piece);
             _spans.RemoveAt(_spans.Count - 1);
@@ -32,7 +32,7 @@ public sealed class LogCoverage
     public LogObject Around(LogObject position) =>
         _spans.Where(span => span.From <= position.To && position.To <= span.To).Aggregate(position, Join);
 
-    /// <summary>Whether readable pieces hold all that a piece does.</summary>
+    /// <summary>Whether the readable pieces hold everything that this piece holds.</summary>
     public bool Covers(LogObject piece) => _spans.Exists(span => span.From <= piece.From && span.To >= piece.To && span.At >= piece.At);
 
     /// <summary>The gaps after a position, in order: the log before each, and where the gap ends.</summary>

@@ -42,7 +42,8 @@ public static class LogListing
         while (true)
         {
             // A little less than a page, so that most ranges take one request. The last range has no upper bound.
-            ulong span = 1 + (ulong)(0.9 * page * (last.To - first) / count), start = last.To;
+            ulong span = 1 + (ulong)(0.9 * page * (last.To - first) / count);
+            ulong start = last.To;
             ulong Bound(int i) => i == Ranges ? ulong.MaxValue : ulong.CreateSaturating(start + ((UInt128)span * (uint)i));
             var ranges = await Task.WhenAll(Enumerable.Range(0, Ranges).Select(i => RangeAsync(
                 archive,
@@ -51,12 +52,14 @@ public static class LogListing
                 Bound(i + 1),
                 i == Ranges - 1 ? page : MostPagesInRange * page,
                 cancellation))).ConfigureAwait(false);
-            (count, first) = (0, start);
+            count = 0;
+            first = start;
             foreach (var (pieces, end) in ranges)
             {
                 foreach (var listed in pieces)
                 {
-                    (last, count) = (listed.Piece, count + 1);
+                    last = listed.Piece;
+                    count++;
                     yield return listed;
                 }
 

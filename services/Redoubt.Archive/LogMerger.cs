@@ -1,4 +1,3 @@
-using Redoubt.Archive.Stores;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -9,20 +8,19 @@ namespace Redoubt.Archive;
 /// A merged object is what the writer would have stored had it waited: every release reads it. The small ones are deleted after a
 /// grace period, once the merged one has been read back.
 /// </summary>
-/// <param name="from">LSN from which on log is merged.</param>
+/// <param name="from">The LSN at which merging begins.</param>
 public sealed class LogMerger(VolumeArchive archive, int group, ulong from, TimeProvider time)
 {
-    /// <summary>Default of <see cref="RunLength"/>.</summary>
     public const int DefaultRunLength = 256;
 
     private const long SmallBytes = 1 << 20;
     private const long RunBytes = 4 << 20;
 
-    /// <summary>A run that cannot grow any more is merged when it has this part of a full one.</summary>
+    /// <summary>A run that cannot grow any more is merged if it has at least <see cref="RunLength"/> divided by this.</summary>
     private const int ShortestRunDivisor = 16;
     private const int RunsInPass = 16;
 
-    /// <summary>With a store that refuses deletions the queue must not grow without end.</summary>
+    /// <summary>Bounds the deletion queue, in case the store refuses deletions.</summary>
     private const int MostWaiting = 1024;
     private readonly List<Replacement> _waiting = [];
     private ulong _from = from;
@@ -36,10 +34,9 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
     /// <summary>Whether <see cref="DeleteReplacedAsync"/> has work.</summary>
     public bool IsDeletionDue => _waiting.Count > 0 && IsDue(_waiting[0]);
 
-    /// <summary>Merges some of the runs that are complete. The newest object is left alone: writers go on from it.</summary>
+    /// <summary>Merges some complete runs. The newest object is left alone, because writers continue from it.</summary>
     /// <returns>Bytes stored, and whether more runs may be waiting.</returns>
     /// <exception cref="ArchiveException">An object is missing or damaged; the next call goes on behind its run.</exception>
-    /// <exception cref="ObjectStoreException">The store fails.</exception>
     public async Task<(long Bytes, bool HasMore)> MergeAsync(CancellationToken cancellation)
     {
         int most = (RunsInPass * RunLength) + LogChain.Lookahead;
@@ -107,7 +104,6 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
 
     /// <summary>Deletes some of the objects whose grace period is over.</summary>
     /// <exception cref="ArchiveException">A merged object was damaged; what it was to replace stays.</exception>
-    /// <exception cref="ObjectStoreException">The store fails.</exception>
     public async Task DeleteReplacedAsync(CancellationToken cancellation)
     {
         // An object that is itself replaced goes only after all that it replaces.
@@ -205,7 +201,7 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
         }
         catch (ArchiveException)
         {
-            // Readers prefer it to the objects that it was made of, so it is made again. Those wait for the next look at it.
+            // Readers prefer the merged object to its pieces, so it is rebuilt. The pieces stay until the next check.
             var all = pieces.Reverse().ToList();
             pieces.Clear();
             ulong end = merged.From;
@@ -230,8 +226,12 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
             foreach (var bytes in LogFrames.Split(frames))
             {
                 var frame = LogFrame.Checked(bytes.Span);
-                end = frame.PrevEnd.Value == end ? frame.End.Value
-                    : throw new ArchiveException($"the WAL for {piece.Name} continues at {frame.PrevEnd} after {new Lsn(end)}");
+                if (frame.PrevEnd.Value != end)
+                {
+                    throw new ArchiveException($"the WAL for {piece.Name} continues at {frame.PrevEnd} after {new Lsn(end)}");
+                }
+
+                end = frame.End.Value;
             }
         }
         catch (LogFrameException e)

@@ -9,9 +9,7 @@ public static class LogReader
     /// <summary>The objects that continue the log, with their frames. The first may begin earlier, and they may overlap.</summary>
     /// <param name="from">LSN up to which the caller has the log.</param>
     /// <param name="until">The last object is the first one that is complete at this volume LSN.</param>
-    /// <param name="ahead">Bounds on the reads in flight.</param>
     /// <exception cref="ArchiveException">Log is missing or damaged.</exception>
-    /// <exception cref="ObjectStoreException">The store fails.</exception>
     public static async IAsyncEnumerable<(LogObject Piece, ReadOnlyMemory<byte> Frames)> ReadAsync(
         VolumeArchive archive, int group, ulong from, ulong until, ReadAhead ahead, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -22,7 +20,7 @@ public static class LogReader
             var goneBefore = gone;
             gone = null;
 
-            // An object without new log only says how far the group is complete, and its name says that.
+            // An object without new log only records how far the group is complete, and its name already has that.
             Task<ReadOnlyMemory<byte>?> Read(ListedLog listed, CancellationToken token) =>
                 listed.Piece.To <= Math.Max(known, listed.Piece.From)
                     ? Task.FromResult<ReadOnlyMemory<byte>?>(ReadOnlyMemory<byte>.Empty)

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Redoubt.Archive;
 
-/// <summary>Names that go on, after a prefix, with an LSN and a Unix time in milliseconds: both hexadecimal, separated by a dash.</summary>
+/// <summary>Parses object names of the form PREFIX LSN-TIME. Both are hexadecimal, and the time is in Unix milliseconds.</summary>
 internal static class LsnAndTime
 {
-    /// <summary>Reads a name; null: it is none of these.</summary>
+    /// <summary>Returns null for a name of another form.</summary>
     public static (ulong Lsn, DateTimeOffset Time)? Parse(string name, string prefix)
     {
         string[] fields = name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..].Split('-') : [];

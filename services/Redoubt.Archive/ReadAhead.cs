@@ -4,8 +4,8 @@ using System.Runtime.ExceptionServices;
 namespace Redoubt.Archive;
 
 /// <summary>Keeps many reads in flight and hands them out in order. Small objects are bounded by count, large ones by bytes.</summary>
-/// <param name="Requests">Most reads that are started and not handed out.</param>
-/// <param name="Bytes">No further read is started while those have so many bytes.</param>
+/// <param name="Requests">The most reads that may be started but not yet handed out.</param>
+/// <param name="Bytes">No further read starts while those reads hold this many bytes.</param>
 public sealed record ReadAhead(int Requests, long Bytes)
 {
     /// <summary>For a reader that has the store to itself.</summary>
@@ -43,7 +43,8 @@ public sealed record ReadAhead(int Requests, long Bytes)
                     }
                     catch (Exception e) when (e is not OperationCanceledException)
                     {
-                        (hasMore, failure) = (false, ExceptionDispatchInfo.Capture(e));
+                        hasMore = false;
+                        failure = ExceptionDispatchInfo.Capture(e);
                     }
 
                     if (hasMore)

@@ -1,6 +1,6 @@
 namespace Redoubt.Archive;
 
-/// <summary>How long a restore to the end of an archive takes until the cluster answers queries.</summary>
+/// <summary>Estimates how long a restore to the end of an archive takes until the cluster answers queries.</summary>
 /// <param name="Objects">Log objects after the newest base backup, in all groups.</param>
 /// <param name="LogBytes">Bytes of WAL after it.</param>
 /// <param name="Latency">Measured time of one request for a small object.</param>
@@ -18,7 +18,6 @@ public sealed record RestoreEstimate(long Objects, long LogBytes, TimeSpan Laten
     /// <summary>Copies that restore on this machine and so share its CPUs. 1: each copy has a machine of its own.</summary>
     public int LocalCopies { get; init; } = 1;
 
-    /// <summary>The estimate.</summary>
     public double Seconds => StartSeconds + ((SerialRequests + ((double)Objects / ReadAhead.Default.Requests)) * Latency.TotalSeconds)
         + (((LogBytes / LogBytesPerSecond) + (Objects * CpuSecondsPerObject)) * CopiesPerCpu);
 
@@ -27,17 +26,18 @@ public sealed record RestoreEstimate(long Objects, long LogBytes, TimeSpan Laten
 
     private double CopiesPerCpu => Math.Max(1, (double)LocalCopies / Environment.ProcessorCount);
 
-    /// <summary>Lists one group's log after a base backup and times a few reads. The other groups are taken to be like it.</summary>
-    /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
+    /// <summary>Lists one group's log after a base backup and times a few reads. Assumes that the other groups are similar.</summary>
     /// <exception cref="ArchiveException">Log is missing or damaged.</exception>
     public static async Task<RestoreEstimate> MeasureAsync(
         VolumeArchive archive, BaseManifest start, TimeProvider time, CancellationToken cancellation)
     {
-        var (objects, at) = (0L, start.At);
+        long objects = 0;
+        ulong at = start.At;
         ListedLog? smallest = null;
         await foreach (var listed in LogChain.ListAsync(archive, start.Group, start.GroupEnd, cancellation).ConfigureAwait(false))
         {
-            (objects, at) = (objects + 1, Math.Max(at, listed.Piece.At));
+            objects++;
+            at = Math.Max(at, listed.Piece.At);
             smallest = smallest?.Length < listed.Length ? smallest : listed;
         }
 

@@ -10,7 +10,6 @@ namespace Redoubt.Archive.Bases;
 /// </summary>
 internal static class BaseDrafts
 {
-    /// <summary>Makes a base backup visible.</summary>
     /// <param name="manifest">In format 4.</param>
     /// <param name="parent">The only base backup whose objects it may share; null: there is none.</param>
     /// <returns>The manifest that the archive has now.</returns>
@@ -45,7 +44,6 @@ internal static class BaseDrafts
         return manifest;
     }
 
-    /// <summary>A group's drafts by LSN, ascending.</summary>
     public static async Task<List<(ulong At, StoredObject Object)>> ListAsync(
         VolumeArchive archive, int group, CancellationToken cancellation)
     {

@@ -1,8 +1,7 @@
 namespace Redoubt.Archive.Bases;
 
 /// <summary>
-/// Millions of ids in 20 bytes each, as 64-bit FNV-1a hashes. It contains every id that was added, and another one with a chance below
-/// 1 in 10^12.
+/// A compact set for millions of ids: 20 bytes each, as 64-bit FNV-1a hashes. The chance of a false positive is below 1 in 10^12.
 /// </summary>
 internal sealed class IdSet
 {

@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Redoubt.Archive.Bases;
 
-/// <summary>Goes through the objects of a base backup without having its whole manifest in memory.</summary>
+/// <summary>Enumerates the objects of a base backup without loading its whole manifest into memory.</summary>
 internal static class ManifestObjects
 {
-    /// <summary>Ids begin with a hash: what a store has lost shows among so many names as among all.</summary>
+    /// <summary>Ids begin with a hash, so the first names of a listing are a fair sample of what the store has lost.</summary>
     private const int SampledNames = 10_000;
     private const int SampledSections = 10;
     private static readonly ReadAhead Ahead = new(16, long.MaxValue);
@@ -28,7 +28,7 @@ internal static class ManifestObjects
         manifest.Lists().ToAsyncEnumerable().SelectMany(list =>
             Ahead.ReadAsync(list.Sections.Where(section => reads(section.Id)).ToAsyncEnumerable(), _ => 0, list.ReadAsync, cancellation));
 
-    /// <summary><see cref="Listed"/>, and the packs of the sections whose ids meet a condition.</summary>
+    /// <summary>Returns the <see cref="Listed"/> ids, then the packs of the sections whose ids meet a condition.</summary>
     /// <exception cref="ArchiveException">Such a section is missing or damaged.</exception>
     public static async IAsyncEnumerable<string> ObjectsAsync(
         this BaseManifest manifest, Func<string, bool> reads, [EnumeratorCancellation] CancellationToken cancellation)

@@ -7,7 +7,6 @@ internal sealed class PackSweep(VolumeArchive archive, int group)
 {
     /// <param name="below">The base backups below this LSN were retired before this call, and no reader holds them.</param>
     /// <param name="unfinished">A younger object of format 3 stays: an older release may be writing its base backup.</param>
-    /// <returns>Objects deleted.</returns>
     /// <exception cref="ArchiveException">A manifest or a section cannot be read. It may name any pack, so none is deleted.</exception>
     public async Task<long> RunAsync(ulong below, DateTimeOffset unfinished, CancellationToken cancellation)
     {
@@ -59,7 +58,8 @@ internal sealed class PackSweep(VolumeArchive archive, int group)
 
     private async Task<IdSet> NeededAsync(List<(ulong At, StoredObject Object)> manifests, CancellationToken cancellation)
     {
-        var (needed, sections) = (new IdSet(), new HashSet<string>());
+        var needed = new IdSet();
+        var sections = new HashSet<string>();
         foreach (var (at, found) in manifests)
         {
             var manifest = await archive.ReadManifestAsync(found.Name, at, group, cancellation).ConfigureAwait(false);

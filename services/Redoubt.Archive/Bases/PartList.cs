@@ -17,12 +17,15 @@ internal sealed class PartList : IReadOnlyList<PagePart>
     private readonly int[] _starts = [];
     private readonly Lock _gate = new();
 
-    /// <summary>The one that was used last comes last.</summary>
+    /// <summary>The loaded sections, least recently used first.</summary>
     private readonly List<(PartSection Section, Task<PagePart[]> Parts)> _kept = [];
 
     public PartList(VolumeArchive archive, int group, IReadOnlyList<PartSection> sections)
     {
-        (_archive, _group, Sections, _starts) = (archive, group, sections, new int[sections.Count]);
+        _archive = archive;
+        _group = group;
+        _starts = new int[sections.Count];
+        Sections = sections;
         for (int i = 0; i < sections.Count; i++)
         {
             _starts[i] = Count;
@@ -55,7 +58,8 @@ internal sealed class PartList : IReadOnlyList<PagePart>
             return Inline[index];
         }
 
-        int found = Array.BinarySearch(_starts, index), section = found < 0 ? ~found - 1 : found;
+        int found = Array.BinarySearch(_starts, index);
+        int section = found < 0 ? ~found - 1 : found;
         return (await LoadAsync(Sections[section], cancellation).ConfigureAwait(false))[index - _starts[section]];
     }
 
@@ -68,7 +72,7 @@ internal sealed class PartList : IReadOnlyList<PagePart>
             : _starts[section] + LastUpTo(await LoadAsync(Sections[section], cancellation).ConfigureAwait(false), part => part.First, key);
     }
 
-    /// <summary>The packs that may have keys from one up to, and not including, another; null: to the end.</summary>
+    /// <summary>The packs that may hold keys from <paramref name="first"/> to before <paramref name="end"/> (null: no limit).</summary>
     public async ValueTask<List<PagePart>> BetweenAsync(string first, string? end, CancellationToken cancellation)
     {
         var parts = new List<PagePart>();

@@ -2,9 +2,9 @@ using System.Text.Json;
 
 namespace Redoubt.Archive.Bases;
 
-/// <summary>Makes a <see cref="PartList"/> of packs, and of sections that are taken over. Both come in key order.</summary>
+/// <summary>Builds a <see cref="PartList"/> from new packs and reused sections. Both must be added in key order.</summary>
 /// <param name="store">Stores a section, and returns its id.</param>
-/// <param name="most">Packs in a section. A list of up to a quarter of that stands in the manifest.</param>
+/// <param name="most">Packs per section. A list of up to a quarter of that is stored inline in the manifest.</param>
 internal sealed class PartListWriter(Func<byte[], string> store, int most = PartSection.MostParts)
 {
     private readonly List<PagePart> _pending = [];

@@ -1,7 +1,7 @@
 namespace Redoubt.Archive.Bases;
 
-/// <summary>An object that lists neighbouring packs. Base backups share it while none of them changes.</summary>
-/// <param name="First">Key of the first pack.</param>
+/// <summary>An object that lists neighbouring packs. Base backups share it as long as none of those packs changes.</summary>
+/// <param name="First">The key of the first pack.</param>
 /// <param name="Oldest">The lowest <see cref="PagePart.At"/> among them.</param>
 internal sealed record PartSection(string First, string Id, int Count, int Pages, ulong Oldest)
 {

@@ -4,13 +4,13 @@ namespace Redoubt.Archive.Bases;
 
 /// <summary>The JSON of a manifest in format 4.</summary>
 /// <param name="Base">As in format 3, but a list of packs that has sections is empty.</param>
-/// <param name="Sections">Of the packs, then of each change set.</param>
+/// <param name="Sections">The sections of the pack list, then those of each change set.</param>
 /// <param name="FreeSpace">Ids of the objects with the free space of heaps.</param>
 /// <param name="Confirmed"><see cref="BaseManifest.IsConfirmed"/>.</param>
 internal sealed record SplitManifest(
     BaseManifest Base, IReadOnlyList<IReadOnlyList<PartSection>> Sections, IReadOnlyList<string> FreeSpace, bool Confirmed)
 {
-    /// <summary>A manifest's contents, in the format that it has.</summary>
+    /// <summary>Serializes a manifest in its own format.</summary>
     public static byte[] Encode(BaseManifest manifest)
     {
         if (!manifest.IsSplit)
@@ -27,7 +27,7 @@ internal sealed record SplitManifest(
         return JsonSerializer.SerializeToUtf8Bytes(split, ManifestJson.Default.SplitManifest);
     }
 
-    /// <returns>Null: it contradicts itself.</returns>
+    /// <returns>Null if the manifest is inconsistent.</returns>
     public BaseManifest? Open(VolumeArchive archive)
     {
         if (Base?.IsSound != true || Sections?.Count != Base.Changes.Count + 1 || FreeSpace?.Contains(null!) != false

@@ -4,8 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Archive.Lineage;
 
 /// <summary>The volumes that archive under one URL, and how they descend from each other. Not thread-safe.</summary>
-/// <remarks>All methods throw <see cref="ObjectStoreException"/> when the store is away.</remarks>
-/// <param name="store">Stays the caller's.</param>
+/// <remarks>All methods throw <see cref="ObjectStoreException"/> when the store is unreachable.</remarks>
+/// <param name="store">The caller keeps ownership of it.</param>
 /// <param name="seal">Volumes with another key count as unrelated.</param>
 public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
 {
@@ -14,18 +14,21 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     /// <summary>Ids of the volumes, as of the last <see cref="ListAsync"/>.</summary>
     public IReadOnlyList<string> Volumes { get; private set; } = [];
 
-    /// <summary>Looks which volumes there are.</summary>
     public async Task ListAsync(CancellationToken cancellation) =>
         Volumes = [.. (await store.FoldersAsync(cancellation).ConfigureAwait(false)).Where(name => Guid.TryParseExact(name, "D", out _))];
 
-    /// <summary>A volume's archive.</summary>
     public VolumeArchive Open(string volume) => new(store, seal, volume);
 
-    /// <summary>What a volume's archive says of it; null: nothing.</summary>
+    /// <summary>Reads and caches a volume's lineage record. Returns null if it has none.</summary>
     public async Task<VolumeRecord?> RecordAsync(string volume, CancellationToken cancellation)
     {
-        if (!_records.TryGetValue(volume, out var record)
-            && (record = await VolumeRecord.ReadAsync(Open(volume), cancellation).ConfigureAwait(false)) is not null)
+        if (_records.TryGetValue(volume, out var record))
+        {
+            return record;
+        }
+
+        record = await VolumeRecord.ReadAsync(Open(volume), cancellation).ConfigureAwait(false);
+        if (record is not null)
         {
             _records[volume] = record;
         }
@@ -122,7 +125,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             ? $"the source cluster may have gone on as volume {other}, after an in-place restore was undone"
             : null;
 
-    /// <summary>What helps to choose among volumes, as phrases.</summary>
+    /// <summary>Describes a volume in phrases that help a user choose among several.</summary>
     public async Task<List<string>> DescribeAsync(string volume, CancellationToken cancellation)
     {
         var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
@@ -182,14 +185,15 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         }
 
         HashSet<string> seen = [volume];
-        for (var line = new Queue<string>(seen); line.TryDequeue(out string? known);)
+        var pending = new Queue<string>(seen);
+        while (pending.TryDequeue(out string? known))
         {
             foreach (var (from, to, began) in switches.Where(s => s.From == known || s.To == known))
             {
                 string other = from == known ? to : from;
                 if (seen.Add(other) && Volumes.Contains(other))
                 {
-                    line.Enqueue(other);
+                    pending.Enqueue(other);
                     if ((other == to && began > newest) || await HasServedAsync(other, isLater: other == to).ConfigureAwait(false))
                     {
                         return other;
@@ -221,7 +225,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         }
         catch (ArchiveException)
         {
-            // Who names this volume hears what is wrong with it.
+            // The error is reported when a user names this volume.
             return null;
         }
     }

@@ -2,8 +2,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Archive.Lineage;
 
-/// <summary>Checks the archives of a volume's earlier volumes, from which the times before it are restored.</summary>
-/// <param name="progress">As for <see cref="ArchiveCheck"/>, of one volume after the other.</param>
+/// <summary>Checks the archives of a volume's ancestors, which are needed to restore points in time before it began.</summary>
+/// <param name="progress">As for <see cref="ArchiveCheck"/>. It starts again for each volume.</param>
 internal sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> progress)
 {
     private readonly Dictionary<string, ArchiveCheck.Report?> _reports = [];
@@ -11,11 +11,11 @@ internal sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> pr
     private readonly List<string> _warnings = [];
 
     /// <summary>Adds what it finds to the report of a volume's own check.</summary>
-    /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
     public async Task<ArchiveCheck.Report> RunAsync(ArchiveCheck.Report own, CancellationToken cancellation)
     {
         _reports[own.Volume] = own;
-        for (var volumes = new Queue<string>([own.Volume]); volumes.TryDequeue(out string? volume);)
+        var volumes = new Queue<string>([own.Volume]);
+        while (volumes.TryDequeue(out string? volume))
         {
             if (await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false) is not { Parent: { } parent } record)
             {

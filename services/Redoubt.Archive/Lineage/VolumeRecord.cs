@@ -7,12 +7,12 @@ namespace Redoubt.Archive.Lineage;
 /// The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore or a major upgrade, its ancestry.
 /// </summary>
 /// <param name="Began">When the volume began to archive.</param>
-/// <param name="Format">Of the object. One with another number is ignored.</param>
+/// <param name="Format">The object's format. An object of another format is ignored.</param>
 public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
 {
     private const string Name = "lineage";
 
-    /// <summary>It may have commits from before <see cref="Began"/>: who wrote this was started when it was in use already.</summary>
+    /// <summary>The volume was in use before this record's writer started, so it may have commits before <see cref="Began"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool MayHaveBegunEarlier { get; init; }
 
@@ -25,10 +25,10 @@ public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
     /// <summary>The volume that this one was restored from. It may be older than <see cref="Replaces"/>.</summary>
     public string? Parent { get; init; }
 
-    /// <summary>Up to this LSN the volume is its parent, in PostgreSQL's notation.</summary>
+    /// <summary>The LSN up to which the volume equals its parent, in PostgreSQL's notation.</summary>
     public string? ForkLsn { get; init; }
 
-    /// <summary>When the newest transaction up to there ended.</summary>
+    /// <summary>When the newest transaction up to <see cref="ForkLsn"/> ended.</summary>
     public DateTimeOffset? ForkTime { get; init; }
 
     /// <summary>Major version of a volume that has a <see cref="Parent"/>; null: it is not known.</summary>
@@ -37,18 +37,15 @@ public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
     /// <summary>True when the reset of a branch has made the volume: it shares no history with the one that it replaces.</summary>
     public bool IsOfReset() => Replaces is not null && Parent is null;
 
-    /// <summary>Reads it; null: there is none that can be read.</summary>
-    /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
+    /// <summary>Returns null if there is no readable record.</summary>
     public static async Task<VolumeRecord?> ReadAsync(VolumeArchive archive, CancellationToken cancellation) =>
         await archive.ReadNoteAsync(Name, NoteJson.Default.VolumeRecord, cancellation).ConfigureAwait(false) is { Format: 1 } found
             ? found
             : null;
 
-    /// <summary>Stores it.</summary>
     public Task WriteAsync(VolumeArchive archive, CancellationToken cancellation) =>
         archive.PutNoteAsync(Name, this, NoteJson.Default.VolumeRecord, cancellation);
 
-    /// <summary>A time as PostgreSQL prints it in UTC.</summary>
     internal static string Show(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.FFFFFF'+00'", CultureInfo.InvariantCulture);
 }

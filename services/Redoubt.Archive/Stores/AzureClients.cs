@@ -24,7 +24,7 @@ internal sealed class AzureClients(AzureLocation location) : IDisposable
     private string? _key;
     private long _keyReadAt;
 
-    /// <summary>Asked for each request, so that bad credentials keep the archive waiting, and do not stop the process.</summary>
+    /// <summary>Called for each request, so that bad credentials stall archiving instead of stopping the process.</summary>
     /// <exception cref="InvalidOperationException">The credentials or the endpoint cannot be used.</exception>
     public BlobContainerClient Current()
     {
@@ -34,8 +34,13 @@ internal sealed class AzureClients(AzureLocation location) : IDisposable
             {
                 // A client is kept as long as it can be: it holds the identity's access token.
                 string? key = location.Credentials is { } folder ? ReadKey(folder) : Variable(KeyName);
-                _client = _client is not null && key == _key ? _client : Create(key);
-                (_key, _keyReadAt) = (key, Stopwatch.GetTimestamp());
+                if (_client is null || key != _key)
+                {
+                    _client = Create(key);
+                }
+
+                _key = key;
+                _keyReadAt = Stopwatch.GetTimestamp();
             }
 
             return _client;

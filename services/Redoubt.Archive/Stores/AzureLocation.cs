@@ -2,8 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Archive.Stores;
 
-/// <summary>What <c>azure://account/container/prefix?endpoint=URL&amp;credentials=/folder&amp;ca=/file</c> says.</summary>
-/// <param name="Account">Name of the storage account.</param>
+/// <summary>A parsed <c>azure://account/container/prefix?endpoint=URL&amp;credentials=/folder&amp;ca=/file</c>.</summary>
 /// <param name="Container">It must exist.</param>
 /// <param name="Prefix">Before all names; empty, or ends in <c>/</c>.</param>
 internal sealed partial record AzureLocation(string Account, string Container, string Prefix)
@@ -20,7 +19,7 @@ internal sealed partial record AzureLocation(string Account, string Container, s
     /// <summary>File with CA certificates (PEM) that are trusted beside the system's; null: none.</summary>
     public string? Authorities { get; init; }
 
-    /// <exception cref="FormatException">The URL says something else. The message shows no value: it might be a pasted secret.</exception>
+    /// <exception cref="FormatException">The URL is invalid. The message quotes no value, which might be a pasted secret.</exception>
     public static AzureLocation Parse(string url)
     {
         string[] halves = url.Split('?', 2);

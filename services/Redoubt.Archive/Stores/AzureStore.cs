@@ -9,10 +9,10 @@ using Azure.Storage.Blobs.Specialized;
 
 namespace Redoubt.Archive.Stores;
 
-/// <summary>A container of Azure Blob Storage, or what is below a prefix of one. An object is a block blob.</summary>
+/// <summary>An object store in an Azure Blob Storage container, or under a prefix of one. Each object is a block blob.</summary>
 internal sealed class AzureStore(AzureLocation location) : IObjectStore
 {
-    /// <summary>As S3's. Azure's default is 5,000, and many listings are left after their first names.</summary>
+    /// <summary>The same as S3's. Azure's default is 5,000, and many callers read only the first few names.</summary>
     private const int NamesPerPage = 1000;
     private readonly AzureClients _clients = new(location);
     private readonly string _place = $"azure://{location.Account}/{location.Container}/{location.Prefix}";
@@ -22,7 +22,6 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
 
     private StoreRequests Requests => new(_place, StallTimeout, IsOfSdk, Reason);
 
-    /// <inheritdoc/>
     public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation)
     {
         try
@@ -37,7 +36,6 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
         }
     }
 
-    /// <inheritdoc/>
     public Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation) =>
         Requests.RunAsync<ArraySegment<byte>?>(name, async deadline =>
         {
@@ -54,7 +52,6 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
             }
         }, cancellation);
 
-    /// <inheritdoc/>
     public IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, CancellationToken cancellation)
     {
         string? start = after.Length == 0 ? null : location.Prefix + after;
@@ -70,7 +67,6 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
             });
     }
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> FoldersAsync(CancellationToken cancellation)
     {
         var options = new GetBlobsByHierarchyOptions { Prefix = location.Prefix, Delimiter = "/" };
@@ -81,7 +77,6 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
             .ToListAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
     public async Task DeleteAsync(string name, CancellationToken cancellation)
     {
         try
@@ -95,15 +90,14 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _clients.Dispose();
 
-    /// <summary>Beside its own exceptions: the failures of all attempts, a malformed answer, and an identity's malformed setting.</summary>
+    /// <summary>The SDK's own exceptions, and those for exhausted retries, a malformed answer or a malformed identity setting.</summary>
     private static bool IsOfSdk(Exception e) =>
         e is RequestFailedException or AuthenticationFailedException or AggregateException or XmlException or FormatException
             or NullReferenceException or ArgumentException;
 
-    /// <summary>Leaves out the request's ID and time, with which the same problem would change the status at each attempt.</summary>
+    /// <summary>Omits the request's ID and time, which would change the status at each attempt although the problem is the same.</summary>
     private static string Reason(Exception e) => e switch
     {
         RequestFailedException { ErrorCode: "BlobArchived" } =>

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Redoubt.Archive.Stores;
 
-/// <summary>Connections to an object store: any number at once, trusting a private CA beside the system's.</summary>
+/// <summary>Creates HTTP clients for an object store. They have no connection limit, and can trust a private CA.</summary>
 /// <param name="authorities">File with CA certificates, read at each handshake so that a renewed one needs no restart; null: none.</param>
 /// <param name="variable">The environment variable that can name that file, for errors; null: there is none.</param>
 internal sealed class StoreConnections(string? authorities, string? variable)
@@ -24,7 +24,7 @@ internal sealed class StoreConnections(string? authorities, string? variable)
         return new HttpClient(wrap?.Invoke(sockets) ?? sockets) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    /// <exception cref="AuthenticationException">Instead of false, for which .NET has no more to say than that it was rejected.</exception>
+    /// <exception cref="AuthenticationException">Thrown instead of returning false, for which .NET gives no reason.</exception>
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors == SslPolicyErrors.None)
@@ -50,7 +50,12 @@ internal sealed class StoreConnections(string? authorities, string? variable)
                 $"{which} is valid from {shown.NotBefore.ToUniversalTime():u} to {shown.NotAfter.ToUniversalTime():u}; renew it");
         }
 
-        return authorities is not null && IsSignedByAuthority(shown, chain) ? true : throw new AuthenticationException(
+        if (authorities is not null && IsSignedByAuthority(shown, chain))
+        {
+            return true;
+        }
+
+        throw new AuthenticationException(
             $"{which} is not trusted{(authorities is null ? "" : $" by the system or by {authorities}")}; "
             + $"name its CA {(variable is null ? "" : $"with {variable}, ")}with ca=/FILE in the URL, or with objectStore.caSecretName");
     }
@@ -59,8 +64,9 @@ internal sealed class StoreConnections(string? authorities, string? variable)
     {
         using var chain = new X509Chain();
         var policy = chain.ChainPolicy;
-        (policy.TrustMode, policy.RevocationMode, policy.DisableCertificateDownloads) =
-            (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck, true);
+        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        policy.RevocationMode = X509RevocationMode.NoCheck;
+        policy.DisableCertificateDownloads = true;
         _ = policy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
         policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
         try

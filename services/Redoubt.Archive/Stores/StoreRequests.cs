@@ -1,8 +1,8 @@
 namespace Redoubt.Archive.Stores;
 
 /// <summary>
-/// Deadlines and retries of requests to a store (docs/decisions/0124). An SDK's own timeout may end with the headers, and it may not
-/// repeat a request whose body breaks off.
+/// Applies deadlines and retries to a store's requests (docs/decisions/0124). An SDK's own timeout may cover only the headers, and an SDK
+/// may not retry a request whose body breaks off.
 /// </summary>
 /// <param name="Place">URL that an object's name is appended to in errors.</param>
 /// <param name="StallTimeout">A request fails when the server sends nothing for so long.</param>
@@ -17,10 +17,9 @@ internal readonly record struct StoreRequests(
     public TimeSpan UploadTimeout(int bytes) => StallTimeout + TimeSpan.FromSeconds(bytes / SlowestUploadBytesPerSecond);
 
     /// <summary>Runs a request, which may extend its deadline. One that stalls or breaks off is run once more.</summary>
-    /// <exception cref="ObjectStoreException">It failed.</exception>
     public async Task<T> RunAsync<T>(string name, Func<CancellationTokenSource, Task<T>> request, CancellationToken cancellation)
     {
-        for (bool isLast = false; ; isLast = true)
+        for (int attempt = 1; ; attempt++)
         {
             using var deadline = cancellation.WithTimeout(StallTimeout);
             try
@@ -32,7 +31,7 @@ internal readonly record struct StoreRequests(
             {
                 cancellation.ThrowIfCancellationRequested();
                 bool stalled = e is OperationCanceledException || deadline.IsCancellationRequested;
-                if (isLast || !(stalled || e is IOException))
+                if (attempt > 1 || !(stalled || e is IOException))
                 {
                     throw new ObjectStoreException($"{Place}{name}: {(stalled ? "the store stopped answering" : Reason(e))}", e);
                 }

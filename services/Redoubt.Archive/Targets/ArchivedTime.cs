@@ -3,8 +3,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Archive.Targets;
 
-/// <summary>What a <see cref="TimeSearch"/> finds in the archived log behind one base.</summary>
-/// <param name="Point">The point; invalid when it is not behind the base.</param>
+/// <summary>The result of a <see cref="TimeSearch"/> in the archived log after one base backup.</summary>
+/// <param name="Point">The LSN that was found; invalid if it is not after the base backup.</param>
 /// <param name="Time">Time of the transaction that ends there (<c>TimestampTz</c>); 0: there is none.</param>
 internal sealed record ArchivedTime(Lsn Point, long Time)
 {
@@ -15,12 +15,14 @@ internal sealed record ArchivedTime(Lsn Point, long Time)
     public static async Task<ArchivedTime?> FindAsync(
         VolumeArchive archive, BaseManifest start, DateTimeOffset target, ulong? completeAt, CancellationToken cancellation)
     {
-        var (wanted, newest, end) = (TransactionTime.Of(target), start.Time, start.GroupEnd);
+        long wanted = TransactionTime.Of(target), newest = start.Time;
+        ulong end = start.GroupEnd;
         var earlier = new Stack<LogObject>();
         var search = new TimeSearch(target);
         await foreach (var piece in LogChain.FollowAsync(archive, 0, start.GroupEnd, cancellation).ConfigureAwait(false))
         {
-            (newest, end) = (Math.Max(newest, piece.Time), piece.To);
+            newest = Math.Max(newest, piece.Time);
+            end = piece.To;
             if (piece.Time > wanted && await SearchAsync(piece).ConfigureAwait(false) is { Next: not null } over)
             {
                 search = over;
@@ -35,7 +37,7 @@ internal sealed record ArchivedTime(Lsn Point, long Time)
             return null;
         }
 
-        // Names do not tell of prepared transactions, so the pieces since the last transaction are read.
+        // Object names do not show prepared transactions, so the pieces since the last transaction are read.
         while (!search.Point.IsValid && earlier.TryPop(out var piece))
         {
             search = await SearchAsync(piece).ConfigureAwait(false);

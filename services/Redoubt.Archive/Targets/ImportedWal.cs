@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Redoubt.Archive.Bases;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -8,16 +7,20 @@ namespace Redoubt.Archive.Targets;
 /// <summary>Finds the points before the cutover of a physical import, at which no server starts (docs/decisions/0197).</summary>
 internal sealed class ImportedWal(VolumeArchive archive)
 {
-    /// <summary>As <c>StoreRows</c> and <c>StoreKeys</c> of storage write them: two lengths, the key, the value.</summary>
+    /// <summary>The row layout of storage's <c>StoreRows</c> and <c>StoreKeys</c>: two lengths, the key, the value.</summary>
     private const int RowHeader = 6, ControlKey = 'C';
 
     /// <param name="start">Group 0's part of a base backup.</param>
     /// <param name="target">An LSN from there on.</param>
     public async Task<bool> IsBeforeCutoverAsync(BaseManifest start, ulong target, CancellationToken cancellation)
     {
-        if (start.Rows is not [var first, ..]
-            || ControlIn((await archive.ReadPartAsync(0, first, cancellation).ConfigureAwait(false)).Span)
-                is not { ForeignTimeline: not null } control)
+        if (start.Rows is not [var first, ..])
+        {
+            return false;
+        }
+
+        var rows = await archive.ReadPartAsync(0, first, cancellation).ConfigureAwait(false);
+        if (ControlIn(rows.Span) is not { ForeignTimeline: not null } control)
         {
             return false;
         }

@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Archive.Targets;
 
-/// <summary>Up to where an archive shall be restored. The cases are closed.</summary>
+/// <summary>The point up to which an archive is restored. The nested records are the only cases.</summary>
 public abstract record RecoveryTarget
 {
     private RecoveryTarget()

@@ -7,16 +7,14 @@ namespace Redoubt.Archive.Targets;
 /// Finds a recovery target for the command line and for the operator: under the volume that is named, or under an earlier volume of the
 /// same cluster. It returns what was asked for or refuses.
 /// </summary>
-/// <param name="notice">Takes sentences for the user.</param>
+/// <param name="notice">Receives messages for the user.</param>
 public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
 {
-    /// <summary>How long after a transaction or a heartbeat is due a working archive has it, in all groups.</summary>
+    /// <summary>The longest time that a working archive takes to store a transaction or a due heartbeat, in all groups.</summary>
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// How the user can accept a base backup that may mix two histories, which is refused until then; null: it is accepted.
-    /// </summary>
+    /// <summary>How the user can accept a base backup that may mix two histories. Null means that it is already accepted.</summary>
     public string? ConsentBy { get; init; }
 
     /// <summary>The user has not named the volume, so a time at which the cluster may have had another one is refused.</summary>
@@ -24,7 +22,6 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
 
     /// <summary>Finds the point. Its base names the volume that has it.</summary>
     /// <exception cref="ArchiveException">The archive does not hold the target.</exception>
-    /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
     public async Task<RestorePoint> FindAsync(string volume, RecoveryTarget target, CancellationToken cancellation)
     {
         if (target is RecoveryTarget.AtTime future && future.Time > DateTimeOffset.UtcNow)
@@ -33,8 +30,8 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         }
 
         string holder = volume;
-        for (HashSet<string> seen = [volume];
-            await EarlierAsync(holder, target, cancellation).ConfigureAwait(false) is { } earlier && seen.Add(earlier);)
+        HashSet<string> seen = [volume];
+        while (await EarlierAsync(holder, target, cancellation).ConfigureAwait(false) is { } earlier && seen.Add(earlier))
         {
             if (target is RecoveryTarget.AtTime wanted)
             {
@@ -51,7 +48,12 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         bool isReset = holder != volume && (await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false))?.IsOfReset() == true;
         bool isUpgrade = holder != volume
             && await catalog.SuccessorAsync(holder, cancellation).ConfigureAwait(false) is { IsUpgrade: true };
-        var (change, whose) = isReset ? ("a reset", "branch") : (isUpgrade ? "a major upgrade" : "an in-place restore", "cluster");
+        var (change, whose) = (isReset, isUpgrade) switch
+        {
+            (true, _) => ("a reset", "branch"),
+            (_, true) => ("a major upgrade", "cluster"),
+            _ => ("an in-place restore", "cluster"),
+        };
         var archive = catalog.Open(holder);
         var planner = new RestorePlanner(archive);
         try
@@ -102,7 +104,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         return warning;
     }
 
-    /// <summary>A release may have gone on with another key behind the base: the newest log that is needed shows it.</summary>
+    /// <summary>Reads the newest log object that is needed, because a release may have changed the key after the base backup.</summary>
     private static async Task RequireLastPieceAsync(VolumeArchive archive, RestorePoint point, CancellationToken cancellation)
     {
         if (point.At > point.Base.At)
@@ -173,7 +175,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
         }
     }
 
-    /// <summary>The archive of a volume that is in use again seems to cover the time in which it was put aside.</summary>
+    /// <summary>Refuses a time at which the volume may have been set aside. Once it is in use again, its archive hides that.</summary>
     private async Task RequireInUseAsync(RestorePoint point, DateTimeOffset time, CancellationToken cancellation)
     {
         var (volume, newest) = (point.Base.Volume, TransactionTime.ToMoment(point.Time));

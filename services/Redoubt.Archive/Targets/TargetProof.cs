@@ -4,16 +4,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Archive.Targets;
 
-/// <summary>Reads what a step that cannot be taken back will need of an archive (docs/decisions/0232).</summary>
+/// <summary>Verifies, before an irreversible step, that everything it needs from an archive can be read (docs/decisions/0232).</summary>
 internal sealed class TargetProof(VolumeArchive archive)
 {
     private const int UsualPartBytes = 2 << 20;
 
     /// <summary>Reads every object of a base backup, and the WAL from there to a recovery target.</summary>
-    /// <param name="baseAt">LSN of the base backup.</param>
-    /// <param name="target">LSN of the recovery target.</param>
     /// <exception cref="ArchiveException">An object is missing or damaged, the WAL has a gap, or no server starts there.</exception>
-    /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
     public async Task RequireRestorableAsync(ulong baseAt, ulong target, CancellationToken cancellation)
     {
         // The lease outlasts this call, so retention deletes nothing between the proof and the restore.
@@ -55,7 +52,6 @@ internal sealed class TargetProof(VolumeArchive archive)
     /// <summary>Reads the WAL that a standby cluster has yet to replay. It must reach the heartbeat and the newest base backup.</summary>
     /// <param name="replayed">The standby's LSN; 0: not known, and the WAL is read from the newest base backup on.</param>
     /// <exception cref="ArchiveException">That WAL is damaged or has a gap, or its last objects are missing.</exception>
-    /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>
     public async Task RequireEndAsync(ulong replayed, CancellationToken cancellation)
     {
         // Both are read before the WAL is listed, or an archive that is being written would seem to lack its end.
@@ -67,7 +63,8 @@ internal sealed class TargetProof(VolumeArchive archive)
 
         foreach (var manifest in await ManifestsAsync(newest, cancellation).ConfigureAwait(false))
         {
-            ulong known = Math.Max(manifest.GroupEnd, manifest.Group == 0 ? beat : 0), from = replayed == 0 ? manifest.GroupEnd : replayed;
+            ulong known = Math.Max(manifest.GroupEnd, manifest.Group == 0 ? beat : 0);
+            ulong from = replayed == 0 ? manifest.GroupEnd : replayed;
             var (end, _) = await ReadLogAsync(manifest.Group, from, ulong.MaxValue, cancellation).ConfigureAwait(false);
             if (end < known)
             {
@@ -111,13 +108,14 @@ internal sealed class TargetProof(VolumeArchive archive)
     /// <returns>The end of the group's last entry, and the LSN of the volume at which the group is complete.</returns>
     private async Task<(ulong End, ulong At)> ReadLogAsync(int group, ulong from, ulong until, CancellationToken cancellation)
     {
-        var (end, at) = (from, from);
+        ulong end = from, at = from;
         var pieces = LogReader.ReadAsync(archive, group, from, until, ReadAhead.Default, cancellation);
         await foreach (var (piece, frames) in pieces.ConfigureAwait(false))
         {
             try
             {
-                (end, at) = (Follow(frames, from, end), Math.Max(at, piece.At));
+                end = Follow(frames, from, end);
+                at = Math.Max(at, piece.At);
             }
             catch (LogFrameException e)
             {

@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Archive.Targets;
 
 /// <summary>
-/// The rule by which every command turns a time into an LSN: the point is behind the last transaction that ended, or was prepared, at or
-/// before the time. The search is over at the first transaction that ended later.
+/// Turns a time into an LSN, by the rule that every command uses: the point is after the last transaction that ended, or was prepared, at
+/// or before the time. The search ends at the first transaction that ended later.
 /// </summary>
 /// <remarks>
 /// PostgreSQL stops before that later transaction's last record instead. That keeps what it changed in place, such as the mark with which
@@ -35,7 +35,6 @@ public sealed class TimeSearch(DateTimeOffset target)
     }
 
     /// <summary>Takes the next entry of the log. The first one may be anywhere, also inside a long record.</summary>
-    /// <returns>False when the search is over.</returns>
     /// <exception cref="LogFrameException">Parts of a long record are missing.</exception>
     /// <exception cref="WalFormatException">A transaction's record contradicts itself.</exception>
     public bool Take(in LogEntry entry)
@@ -59,7 +58,8 @@ public sealed class TimeSearch(DateTimeOffset target)
         bool ends = TransactionTime.TryRead(record, out long time);
         if ((ends || TransactionTime.TryReadPrepared(record, out time)) && time <= _target)
         {
-            (Point, Time) = (entry.End, Math.Max(Time, time));
+            Point = entry.End;
+            Time = Math.Max(Time, time);
         }
         else if (ends)
         {
