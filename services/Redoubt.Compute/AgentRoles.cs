@@ -14,15 +14,13 @@ internal sealed class AgentRoles(
 {
     private volatile IAgent? _agent;
 
-    /// <summary>Those of the present role.</summary>
+    /// <summary>The options of the current role.</summary>
     public ComputeOptions Options { get; private set; } = options;
 
-    /// <inheritdoc cref="IAgent.ReloadAsync"/>
     public Task<bool> ReloadAsync(CancellationToken cancellation) => _agent?.ReloadAsync(cancellation) ?? Task.FromResult(true);
 
     /// <param name="storage">The connections of a process that starts as a replica.</param>
     /// <param name="promoted">Completes with a port when such a process shall become the primary.</param>
-    /// <returns>The exit status.</returns>
     public async Task<int> RunAsync(IReadOnlyList<StorageProcess> storage, Task<int> promoted, CancellationToken stop)
     {
         _agent = Options switch
@@ -68,7 +66,8 @@ internal sealed class AgentRoles(
         ReplicaAgent Follower(IReadOnlyList<StorageProcess>? known = null)
         {
             status.Set(ProcessStates.Recovering, "becoming its peer's standby");
-            (status.IsReplica, status.PrimaryData) = (true, null);
+            status.IsReplica = true;
+            status.PrimaryData = null;
             var segments = Options.Segments.Select((segment, copy) => segment with { Address = known?[copy].Address ?? segment.Address });
             Options = Options with { IsReplica = true, FollowsPeer = true, Segments = [.. segments] };
             storage = ReplicaAgent.FindStorage(Options);
@@ -78,7 +77,8 @@ internal sealed class AgentRoles(
         PrimaryAgent Successor(ReplicaAgent former, int port)
         {
             logger.Promoting(port);
-            (status.IsReplica, status.Agent) = (false, null);
+            status.IsReplica = false;
+            status.Agent = null;
             Options = Options with { IsReplica = false, FollowsPeer = false, Port = port };
             return new PrimaryAgent(Options, account, metrics, status, logger, serverLog)
             {

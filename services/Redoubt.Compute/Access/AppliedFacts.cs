@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Access;
 
 /// <summary>
-/// What the agent has applied of the manifest and the Secrets. It applies only what differs from this, so a change by SQL stays.
-/// The volume keeps it as a <see cref="KeptFile"/> with JSON, which copies inherit along with the roles.
+/// Records what the agent has applied from the manifest and the Secrets. The agent applies only what differs from this record, so a change
+/// made by SQL stays. It is a <see cref="KeptFile"/> with JSON, which copies inherit along with the roles.
 /// </summary>
 internal sealed class AppliedFacts
 {
@@ -21,7 +21,7 @@ internal sealed class AppliedFacts
 
     public IReadOnlyList<Fact> All => [.. _values.Keys];
 
-    /// <summary>Reads them from the small files of a volume. There are none without a record.</summary>
+    /// <summary>Reads the record from the small files of a volume. It is empty if there is none.</summary>
     /// <exception cref="InvalidOperationException">The record is damaged, or of a newer release.</exception>
     public static AppliedFacts Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         new(KeptRecord.Find(files, Path, AccessJson.Default.Record, record => record.Format == AccessJson.Format)?.Applied ?? []);

@@ -1,6 +1,6 @@
 namespace Redoubt.Compute.Access;
 
-/// <summary>How the last application of the declared roles, databases and extensions has ended.</summary>
-/// <param name="ReadAt">A time before they were read.</param>
-/// <param name="Missing">A sentence for each that has failed, or whose object SQL has dropped.</param>
+/// <summary>The result of the last attempt to apply the declared roles, databases and extensions.</summary>
+/// <param name="ReadAt">A time before the declarations were read.</param>
+/// <param name="Missing">One sentence for each declaration that failed, or whose object was dropped by SQL.</param>
 public sealed record DeclarationResult(DateTimeOffset ReadAt, IReadOnlyList<string> Missing);

@@ -1,13 +1,13 @@
 namespace Redoubt.Compute.Access;
 
-/// <summary>Names one thing that a manifest or a Secret asks for.</summary>
+/// <summary>The key of one thing that a manifest or a Secret asks for. The constants are the kinds.</summary>
 /// <param name="Part">The group of a membership, or the extension.</param>
 internal sealed record Fact(string Kind, string Subject, string Part = "")
 {
-    /// <summary>Of the <c>superuser</c> or the <c>app</c>, whatever their names are. Its value is a SCRAM verifier.</summary>
+    /// <summary>The password of the <c>superuser</c> or the <c>app</c> role, whatever its name. Its value is a SCRAM verifier.</summary>
     public const string Account = "account";
 
-    /// <summary>Of a declared role. Its value is a SCRAM verifier.</summary>
+    /// <summary>The password of a declared role. Its value is a SCRAM verifier.</summary>
     public const string Password = "password";
 
     /// <summary>Its value is <c>LOGIN</c> or <c>NOLOGIN</c>.</summary>

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Access;
 
-/// <summary>Has a running server check the pg_hba.conf in its directory, which it has not loaded yet.</summary>
+/// <summary>Asks a running server to check its pg_hba.conf before it loads the file.</summary>
 internal static class HbaCheck
 {
     private const string FirstError = "SELECT error FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL ORDER BY line_number LIMIT 1";

@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Access;
 
-/// <summary>A volume's record of the last settings that its primary accepted whole. It is a <see cref="KeptFile"/> with JSON.</summary>
+/// <summary>The last settings that a volume's primary accepted in full. It is a <see cref="KeptFile"/> with JSON.</summary>
 /// <param name="Volume">Copies inherit the record. It holds only for this volume, because a copy may have stricter rules.</param>
 /// <param name="Running">A parameters file with what was in force: without the changes that wait for a restart.</param>
 internal sealed record SettingsRecord(string Volume, string Parameters, string Hba, string Running)
@@ -13,7 +13,6 @@ internal sealed record SettingsRecord(string Volume, string Parameters, string H
 
     public int Format { get; init; } = AccessJson.Format;
 
-    /// <inheritdoc cref="KeptRecord.Find"/>
     public static SettingsRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         KeptRecord.Find(files, Path, AccessJson.Default.SettingsRecord, record => record.Format == AccessJson.Format);
 

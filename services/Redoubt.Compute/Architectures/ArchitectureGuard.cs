@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Architectures;
 
-/// <summary>Keeps one run of PostgreSQL 17 from data that another CPU architecture has written (docs/decisions/0254).</summary>
+/// <summary>Keeps PostgreSQL 17 from running on data that another CPU architecture has written (docs/decisions/0254).</summary>
 internal sealed class ArchitectureGuard(ComputeOptions options)
 {
     private readonly byte[] _own = ArchitectureRecord.Encode(options.Architecture);
@@ -22,7 +22,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
         ArchitectureRecord.Find(data.Files)
         ?? await Task.Run(() => InitDbArchitecture.Find(data, fetcher), cancellation).ConfigureAwait(false);
 
-    /// <summary>Gives a new volume this architecture.</summary>
+    /// <summary>Records this architecture in a new volume.</summary>
     public void AddTo(Importer importer)
     {
         if (Matters)
@@ -31,7 +31,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
         }
     }
 
-    /// <summary>Comes before PostgreSQL starts.</summary>
+    /// <summary>Call it before PostgreSQL starts.</summary>
     /// <exception cref="ConfigurationException">The volume needs another architecture.</exception>
     public async Task CheckAsync(BootstrapData data, PageFetcher fetcher, ILogger logger, CancellationToken cancellation)
     {
@@ -41,7 +41,6 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
         }
     }
 
-    /// <inheritdoc cref="CheckAsync"/>
     public void Check(string? written, ILogger logger)
     {
         Written = written;
@@ -58,7 +57,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
         logger.Warn($"Data from {written} now runs on {options.Architecture}: REINDEX every trigram index, or it will miss rows");
     }
 
-    /// <summary>The record with which a primary continues the log after the check; null: none is due.</summary>
+    /// <summary>After the check, returns the record that a primary must append to the log; null if none is due.</summary>
     public MadeRecord? Advance(BootstrapData data, ControlState control)
     {
         // Without evidence only the user can say that this architecture is right.

@@ -17,7 +17,7 @@ internal static class InitDbArchitecture
     /// <summary>pg_proc of template0, to which no user adds functions (pg_database.dat, pg_proc.h).</summary>
     public static readonly RelFileLocator Functions = new(RelPath.DefaultSpace, 4, 1255);
 
-    /// <summary>Null when template0 was dropped or rewritten. Blocks.</summary>
+    /// <summary>Returns null if template0 was dropped or rewritten. Blocks on storage.</summary>
     public static string? Find(BootstrapData data, PageFetcher fetcher)
     {
         var buffer = new byte[PagesAtOnce * PageRedo.PageSize];
@@ -35,7 +35,7 @@ internal static class InitDbArchitecture
         return found;
     }
 
-    /// <summary>What pages of pg_proc show; null: they lack the row.</summary>
+    /// <summary>Finds the architecture in pages of pg_proc; null if they lack the row.</summary>
     public static string? In(ReadOnlySpan<byte> pages)
     {
         if (pages.IndexOf(":constvalue 6 [ 24 0 0 0 -128 -128 ]"u8) >= 0)

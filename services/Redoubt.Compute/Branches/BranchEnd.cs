@@ -4,8 +4,8 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Branches;
 
-/// <summary>Notices from the answers to the agent's ordinary calls that its branch was deleted or reset, or has expired.</summary>
-/// <remarks>It counts once those copies rule out a write quorum, so one copy with a wrong clock ends nothing.</remarks>
+/// <summary>Detects from storage's answers to ordinary calls that the agent's branch was deleted or reset, or has expired.</summary>
+/// <remarks>Enough copies must report it to rule out a write quorum, so one copy with a wrong clock ends nothing.</remarks>
 internal sealed class BranchEnd
 {
     private readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,6 +27,6 @@ internal sealed class BranchEnd
         }
     }
 
-    /// <summary>Completes with a sentence for people.</summary>
+    /// <summary>Completes with a message for the user.</summary>
     public Task<string> Ended => _ended.Task;
 }

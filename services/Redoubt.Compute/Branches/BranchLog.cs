@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Branches;
 
-/// <summary>The log messages of a branch's agent.</summary>
 internal static partial class BranchLog
 {
     [LoggerMessage(LogLevel.Information, "Script {Id} has committed {Statements} statements in database {Database}")]

@@ -1,11 +1,11 @@
 namespace Redoubt.Compute.Branches;
 
-/// <summary>Statistics, materialized views and indexes hold copies of values that a script may have masked.</summary>
+/// <summary>SQL that clears statistics, materialized views and indexes, which hold copies of values that a script has masked.</summary>
 internal static class DerivedData
 {
     /// <summary>
-    /// After the commit, because rows that a transaction has deleted are not dead before. <c>EXPLAIN ANALYZE</c> counts their index
-    /// entries for any role, which spells their keys out.
+    /// Runs after the commit, because deleted rows are not dead before it. <c>EXPLAIN ANALYZE</c> counts their index entries for any role,
+    /// which reveals their keys.
     /// </summary>
     public const string Vacuum = "VACUUM (INDEX_CLEANUP ON)";
 
@@ -99,7 +99,7 @@ internal static class DerivedData
         END $$
         """;
 
-    /// <summary>The end of a script's transaction. The first ones undo what it has set.</summary>
+    /// <summary>The statements that end a script's transaction. The first ones undo the script's settings.</summary>
     public static readonly IReadOnlyList<string> Statements =
     [
         "CLOSE ALL", "RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL",

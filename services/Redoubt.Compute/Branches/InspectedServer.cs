@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Branches;
 
-/// <summary>PostgreSQL on a history command's temporary branch. It keeps the cluster's libraries, which the data may need.</summary>
+/// <summary>PostgreSQL's settings on a history command's temporary branch. It keeps the cluster's libraries for the data.</summary>
 internal static class InspectedServer
 {
     private static readonly string[] Parameters =

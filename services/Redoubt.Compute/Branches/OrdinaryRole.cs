@@ -3,7 +3,7 @@ using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Branches;
 
-/// <summary>The pages of a masked branch still have the old row versions. Its clients' role must not reach them.</summary>
+/// <summary>SQL that keeps a masked branch's client role from reading whole pages, which still have the old row versions.</summary>
 internal static class OrdinaryRole
 {
     // A superuser, a base backup and the server's files all show whole pages.
@@ -53,7 +53,7 @@ internal static class OrdinaryRole
         """;
 
     /// <summary>For the end of a script's transaction, after <see cref="DerivedData.Statements"/>.</summary>
-    /// <param name="name">Of the application's role; null: there is none.</param>
+    /// <param name="name">The application's role; null if there is none.</param>
     public static IReadOnlyList<string> Statements(string? name) => name is null ? [] :
     [
         $"SET LOCAL script.role = {Quote.Escaped(name)}", $"SET LOCAL script.mark = {Quote.Escaped(AppRole.Mark)}",

@@ -2,10 +2,8 @@ using Redoubt.Postgres;
 
 namespace Redoubt.Compute.Branches;
 
-/// <summary>
-/// A script masks one database, and the others keep their originals. A branch's first script closes them to all but superusers.
-/// </summary>
-/// <remarks>An owner could lift a limit or copy the database, so that changes too. A row in a shared catalog has what it was.</remarks>
+/// <summary>SQL that closes a branch's other databases to all but superusers, because a script masks only its own database.</summary>
+/// <remarks>An owner could lift the limit or copy the database, so the owner changes too. A shared catalog keeps the old values.</remarks>
 internal static class OtherDatabases
 {
     /// <summary>Name and <c>datallowconn</c> of each. None after an earlier script: a database made since has no original.</summary>

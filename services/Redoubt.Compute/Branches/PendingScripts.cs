@@ -8,11 +8,11 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Branches;
 
 /// <summary>
-/// Which of a branch's scripts its volume has no record of. A start that finds any runs them on a private server and ends. The next start
-/// records them, and serves.
+/// Tracks the scripts of a branch that its volume has no record of. A start that finds any runs them on a private server and ends. The next
+/// start records them, and serves clients.
 /// </summary>
-/// <remarks>Belongs to the agent, not to one start.</remarks>
-/// <param name="file">With the <see cref="BranchScripts"/>; null: there are none.</param>
+/// <remarks>One instance lasts for all starts of the agent.</remarks>
+/// <param name="file">The file with the <see cref="BranchScripts"/>; null if there are none.</param>
 internal sealed class PendingScripts(string? file)
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
@@ -23,8 +23,7 @@ internal sealed class PendingScripts(string? file)
     /// <summary>What the current start has to run, in order.</summary>
     public IReadOnlyList<BranchScript> Due { get; private set; } = [];
 
-    /// <summary>Begins a start.</summary>
-    /// <param name="files">The small files of the volume.</param>
+    /// <summary>Works out which scripts are due at this start.</summary>
     /// <param name="control">State at the end of the log.</param>
     /// <returns>The record that must continue the log before PostgreSQL starts; null when there is none.</returns>
     /// <exception cref="ConfigurationException">The file cannot be used, so nobody can tell whether the branch may open.</exception>
@@ -41,13 +40,14 @@ internal sealed class PendingScripts(string? file)
         return done.Count == recorded.Count ? null : KeptFile.Here(control, ScriptRecord.Path, ScriptRecord.Encode(done));
     }
 
-    /// <summary>All that were due have committed, and those commits are on a write quorum.</summary>
+    /// <summary>Call it when all due scripts have committed, and those commits are on a write quorum.</summary>
     public void Committed() => _committed.AddRange(Due.Select(script => script.Id));
 
-    /// <summary>Completes when the file says something else than at the last start.</summary>
+    /// <summary>Completes when the file differs from what the last start read.</summary>
     public async Task WhenChangedAsync(CancellationToken cancellation)
     {
-        for (string? now = _text; now == _text;)
+        string? now = _text;
+        while (now == _text)
         {
             await Task.Delay(LookPeriod, cancellation).ConfigureAwait(false);
             now = TextFile.TryRead(file) ?? now;
@@ -58,10 +58,10 @@ internal sealed class PendingScripts(string? file)
     {
         try
         {
-            var scripts = BranchScripts.Parse(_text = File.ReadAllText(file!, Strict)).Scripts;
-            return scripts.All(IsComplete) && scripts.DistinctBy(script => script.Id).Count() == scripts.Count
-                ? scripts
-                : throw new JsonException("each script needs a UUID of its own and a database");
+            _text = File.ReadAllText(file!, Strict);
+            var scripts = BranchScripts.Parse(_text).Scripts;
+            bool isValid = scripts.All(IsComplete) && scripts.DistinctBy(script => script.Id).Count() == scripts.Count;
+            return isValid ? scripts : throw new JsonException("each script needs a UUID of its own and a database");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or DecoderFallbackException)
         {

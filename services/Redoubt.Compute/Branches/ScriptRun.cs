@@ -66,12 +66,12 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
         NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
         connection.RowsAsync(sql, row => (row.GetString(0), row.GetString(1)), cancellation);
 
-    /// <summary>A page that storage did not send in time, or a server that stops.</summary>
+    /// <summary>Whether the server is at fault rather than the script: storage did not send a page in time, or the server stops.</summary>
     private static bool IsOfServer(Npgsql.PostgresException error) =>
         error.SqlState is PostgresErrorCodes.IoError or PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown
             or PostgresErrorCodes.CannotConnectNow;
 
-    /// <summary>The status shows it, so the value that a data exception quotes is left out.</summary>
+    /// <summary>Omits the value that a data exception quotes, because the status shows this text.</summary>
     private static string Describe(Npgsql.PostgresException error)
     {
         string text = error.MessageText;
@@ -117,7 +117,8 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
                 }
             }
 
-            (running, place) = (null, "at its commit");
+            running = null;
+            place = "at its commit";
             await session.RunAsync("SET CONSTRAINTS ALL IMMEDIATE", cancellation).ConfigureAwait(false); // deferred triggers may write
             place = "at a materialized view, which it can empty with REFRESH MATERIALIZED VIEW … WITH NO DATA";
             foreach (string sql in DerivedData.Statements)

@@ -13,25 +13,17 @@ namespace Redoubt.Compute.Branches;
 /// A script's session on PostgreSQL's own socket. Each statement goes by the extended protocol, so PostgreSQL refuses text that holds two,
 /// however the script was split. Rows are discarded as they arrive.
 /// </summary>
-internal sealed class ScriptSession : IDisposable
+internal sealed class ScriptSession(NetworkStream output) : IDisposable
 {
     private const int CopyChunkBytes = 64 << 10;
     private static readonly byte[] Sync = Frame('S', []);
     private static readonly byte[] BindAndExecute = [.. Frame('B', new byte[8]), .. Frame('E', new byte[5])];
     private readonly byte[] _buffer = new byte[64 << 10];
-    private readonly NetworkStream _output;
-    private readonly BufferedStream _input;
-
-    private ScriptSession(NetworkStream stream)
-    {
-        _output = stream;
-        _input = new BufferedStream(_output);
-    }
+    private readonly BufferedStream _input = new(output);
 
     /// <summary>Whether the last statement has left a transaction open.</summary>
     public bool IsInTransaction { get; private set; }
 
-    /// <exception cref="Npgsql.PostgresException">PostgreSQL refuses.</exception>
     public static Task<ScriptSession> OpenAsync(string path, string role, string database, CancellationToken cancellation) =>
         ConnectAsync(path, async stream =>
         {
@@ -45,18 +37,17 @@ internal sealed class ScriptSession : IDisposable
 
     /// <summary>Runs one statement. After an exception the session is useless.</summary>
     /// <param name="copyData">For <c>COPY … FROM stdin</c>.</param>
-    /// <exception cref="Npgsql.PostgresException">It fails.</exception>
     public Task RunAsync(string sql, string? copyData, CancellationToken cancellation) =>
         ExchangeAsync([.. Frame('P', [0, .. Encoding.UTF8.GetBytes(sql), 0, 0, 0]), .. BindAndExecute, .. Sync], copyData, cancellation);
 
     public Task RunAsync(string sql, CancellationToken cancellation) => RunAsync(sql, copyData: null, cancellation);
 
     /// <summary>An open transaction is rolled back.</summary>
-    public void Dispose() => _output.Dispose();
+    public void Dispose() => output.Dispose();
 
     private async Task ExchangeAsync(byte[] request, string? copyData, CancellationToken cancellation)
     {
-        await _output.WriteAsync(request, cancellation).ConfigureAwait(false);
+        await output.WriteAsync(request, cancellation).ConfigureAwait(false);
         var copying = Task.CompletedTask;
         byte[] header = new byte[5];
         while (true)
@@ -81,7 +72,7 @@ internal sealed class ScriptSession : IDisposable
         }
     }
 
-    /// <returns>As much of its beginning as fits the buffer, if it is wanted. An added zero ends a field that was cut.</returns>
+    /// <returns>If wanted, as much of the body as fits the buffer. An added zero byte ends a field that was cut off.</returns>
     private async Task<byte[]> ReadBodyAsync(int length, bool isWanted, CancellationToken cancellation)
     {
         byte[]? kept = null;
@@ -99,11 +90,11 @@ internal sealed class ScriptSession : IDisposable
     {
         foreach (byte[] chunk in Encoding.UTF8.GetBytes(data ?? "").Chunk(CopyChunkBytes))
         {
-            await _output.WriteAsync(Frame('d', chunk), cancellation).ConfigureAwait(false);
+            await output.WriteAsync(Frame('d', chunk), cancellation).ConfigureAwait(false);
         }
 
         // PostgreSQL has ignored the first Sync, because it came during the copy.
         byte[] end = [.. data is null ? Frame('f', "the script has no data for it\0"u8) : Frame('c', []), .. Sync];
-        await _output.WriteAsync(end, cancellation).ConfigureAwait(false);
+        await output.WriteAsync(end, cancellation).ConfigureAwait(false);
     }
 }

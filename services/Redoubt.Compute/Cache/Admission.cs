@@ -10,13 +10,13 @@ namespace Redoubt.Compute.Cache;
 /// <param name="hasSpareRoom">True while more pages evict nothing.</param>
 internal sealed class Admission(long cacheBytes, Func<bool> hasSpareRoom)
 {
-    /// <summary>It remembers about as many misses as this share of the cache has pages.</summary>
+    /// <summary>The number of remembered misses is about the cache's page count divided by this.</summary>
     private const int RememberedShare = 4;
     private const int MostRemembered = 1 << 21;
 
     private ushort[]? _missed;
 
-    /// <summary>Takes note of a miss. True if the page is to be written into its file.</summary>
+    /// <summary>Records a miss. Returns true if the page should be written into its file.</summary>
     public bool Admits(in PageKey key)
     {
         if (key.Fork != Fork.Main || hasSpareRoom())

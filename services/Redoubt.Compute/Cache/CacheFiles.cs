@@ -4,11 +4,10 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Cache;
 
 /// <summary>
-/// What all who put pages into the data directory share. They use it only between <see cref="TryEnter"/> and <see cref="Exit"/>, and never
-/// wait for storage in between, so that PostgreSQL's end need not wait for storage either.
+/// The state shared by all threads that put pages into the data directory. They use it only between <see cref="TryEnter"/> and
+/// <see cref="Exit"/>, and never wait for storage in between, so that stopping PostgreSQL need not wait for storage either.
 /// </summary>
 /// <param name="page">Free space, and the limits of dirty pages.</param>
-/// <param name="map">Which pages are local.</param>
 internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, PageMap map)
 {
     private int _users;

@@ -5,15 +5,15 @@ using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Takes pages out of one open file, first in the map and then on the disk. Each call returns freed bytes.</summary>
-/// <param name="file">It, as it was listed.</param>
-/// <param name="handle">Belongs to this.</param>
-/// <param name="serial">Of its entry in the map, from before the open.</param>
+/// <summary>Evicts pages from one open file, first in the map and then on the disk. Each call returns the bytes freed.</summary>
+/// <param name="file">The file as it was listed.</param>
+/// <param name="handle">Owned by this object.</param>
+/// <param name="serial">The serial number of the file's map entry, read before the file was opened.</param>
 internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile file, SafeFileHandle handle, ulong serial) : IDisposable
 {
     private const int Size = PageMap.PageSize;
 
-    /// <summary>Null when the file is another's by now, or nobody's.</summary>
+    /// <summary>Returns null if the file was deleted or replaced since it was listed.</summary>
     public static ChunkEviction? Open(CacheFiles cache, in LocalFiles.RelationFile file)
     {
         try
@@ -35,7 +35,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         return null;
     }
 
-    /// <summary>For a relation whose WAL storage has up to <paramref name="durable"/>. It reads no page.</summary>
+    /// <summary>Evicts a chunk of a relation whose WAL is in storage up to <paramref name="durable"/>. Reads no page.</summary>
     public long Evict(uint chunk, ulong durable) => Locked(() =>
     {
         ushort stay, go;
@@ -62,7 +62,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         return Punch(chunk, go, stay);
     });
 
-    /// <summary>Sends the pages of a temporary file's chunk to storage. Nobody waits for that: what is written meanwhile stays.</summary>
+    /// <summary>Sends a temporary file's chunk to storage. Writers do not wait, and pages written meanwhile stay local.</summary>
     public long Spill(uint chunk, SpilledFiles spilled, byte[] buffer)
     {
         int pages = RandomAccess.Read(handle, buffer, chunk * (long)PageMap.ChunkLength) / Size;
@@ -132,7 +132,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         }
     }
 
-    /// <summary>One call reaches across the pages that neither go nor stay.</summary>
+    /// <summary>Punches holes for the pages in <paramref name="go"/>. One hole also spans pages that are in neither mask.</summary>
     private long Punch(uint chunk, ushort go, ushort stay)
     {
         long freed = 0;

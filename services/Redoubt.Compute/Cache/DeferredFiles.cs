@@ -89,7 +89,7 @@ internal sealed class DeferredFiles : IDisposable
         }
     }
 
-    /// <summary>Tells which relations have a deferred main or init fork now. For one thread, and quickest in ascending order.</summary>
+    /// <summary>Returns a test for relations with a deferred main or init fork now. For one thread; fastest in ascending order.</summary>
     public Func<RelFileLocator, bool> Snapshot()
     {
         var forks = _forks.Value;

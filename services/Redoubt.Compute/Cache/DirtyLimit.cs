@@ -35,10 +35,10 @@ internal sealed class DirtyLimit
 
     public bool IsSaturated { get; private set; }
 
-    /// <summary>Beyond so many dirty bytes, pages are dropped.</summary>
+    /// <summary>Above this many dirty bytes, pages are dropped.</summary>
     public long Most => IsSaturated ? Math.Clamp((long)(Rate * BacklogSeconds), Least, Burst) : Burst;
 
-    /// <summary>Beyond so many, a page that cannot be dropped waits.</summary>
+    /// <summary>Above this many dirty bytes, a page that cannot be dropped has to wait.</summary>
     public long MostForced => Burst * 3 / 2;
 
     /// <summary>Bytes to write at once, so that the disk's queue stays short.</summary>
@@ -48,7 +48,7 @@ internal sealed class DirtyLimit
 
     private double Rate => _seconds > 0 ? _bytes / _seconds : 0;
 
-    /// <summary>A batch is on the disk. <paramref name="dirty"/> bytes were dirty until then.</summary>
+    /// <summary>Records that a batch has reached the disk. <paramref name="dirty"/> bytes were dirty until then.</summary>
     public void NoteBatch(long bytes, TimeSpan took, long dirty)
     {
         // Batches count by their time: pages that the kernel has written already say little.

@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Forks with their sizes, in ascending order and in the form in which storage sends them. Immutable.</summary>
+/// <summary>An immutable sorted list of relation forks with their sizes, in the packed form that storage sends.</summary>
 internal sealed class ForkSizes
 {
     private readonly ReadOnlyMemory<byte> _bytes;
@@ -70,7 +70,8 @@ internal sealed class ForkSizes
 
     public ForkSizes Where(Func<PackedFork, bool> stays)
     {
-        var (all, kept, from) = (Count, new MemoryStream(), 0);
+        var kept = new MemoryStream();
+        int all = Count, from = 0;
         var forks = All;
         for (int i = 0; i < all; i++)
         {

@@ -19,10 +19,10 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
     private readonly PageKey[] _keys = new PageKey[PageStream.MaxPages];
     private readonly ulong[] _atLeast = new ulong[PageStream.MaxPages];
 
-    /// <summary>While the disk has a backlog, <see cref="Fill"/> waits as long as this returns true. Without it, it ends at once.</summary>
+    /// <summary>While the disk has a backlog, <see cref="Fill"/> waits as long as this returns true. If null, it never waits.</summary>
     public Func<bool>? WaitsForDisk { get; set; }
 
-    /// <summary>Fills those of the pages that are absent. It stops when the cache has no room or is closed.</summary>
+    /// <summary>Fetches those of the pages that are absent. Stops when the cache is full or closed.</summary>
     /// <returns>How many pages it has put into their files.</returns>
     /// <exception cref="PageUnavailableException">No segment served them at the first attempt.</exception>
     public int Fill(ReadOnlySpan<PageKey> sorted)
@@ -109,14 +109,15 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         }
     }
 
-    /// <summary>Gives the evictor a moment: a page that finds no room was fetched in vain.</summary>
+    /// <summary>Waits briefly for the evictor, because a page that finds no free space was fetched in vain.</summary>
     private bool WaitForRoom()
     {
         for (int waited = 0; cache.TryEnter(); Thread.Sleep(1))
         {
             bool hasRoom = cache.Page.HasRoomToPrefetch, hasBacklog = cache.Map.Dirty >= cache.Page.MostDirty;
             cache.Exit();
-            if (hasBacklog ? WaitsForDisk?.Invoke() != true : hasRoom || waited++ == RoomWaitMs)
+            bool stopsWaiting = hasBacklog ? WaitsForDisk?.Invoke() != true : hasRoom || waited++ == RoomWaitMs;
+            if (stopsWaiting)
             {
                 return hasRoom && !hasBacklog;
             }
@@ -219,7 +220,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         return placed;
     }
 
-    /// <summary>A drop needs no file lock, so the page is checked again.</summary>
+    /// <summary>Enters a written page into the map. A drop takes no file lock, so the page is checked again.</summary>
     private bool Enter(int i, uint sum)
     {
         ushort page = (ushort)(1 << PageOf(_keys[i]));

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>The logged and the unlogged relations: those at the start of the run, and the changes since. Not thread-safe.</summary>
+/// <summary>Tracks which relations are logged and unlogged: those at the start of the run, plus changes. Not thread-safe.</summary>
 /// <remarks>A relation that a transaction has dropped stays until its files are seen to be gone.</remarks>
 internal sealed class KnownRelations(ForkSizes atStart)
 {
@@ -93,10 +93,7 @@ internal sealed class KnownRelations(ForkSizes atStart)
     private ForkSizes List(ForkSizes ofStart, Func<RelFileLocator, bool> isWanted)
     {
         var notLogged = new HashSet<RelFileLocator>(_goneSinceStart);
-        foreach (var fork in ofStart.InitForks())
-        {
-            notLogged.Add(fork.Rel);
-        }
+        notLogged.UnionWith(ofStart.InitForks().Select(fork => fork.Rel));
 
         var added = new List<PackedFork>();
         Add(_logged, Fork.Main);

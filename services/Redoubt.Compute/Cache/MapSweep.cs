@@ -3,7 +3,7 @@ using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Frees what the page map need not remember any more, so that it grows with the cache and not with the database.</summary>
+/// <summary>Removes page map entries that are no longer needed, so that the map grows with the cache, not with the database.</summary>
 internal sealed class MapSweep(PageMap map)
 {
     private const int LeastPauseMs = 5_000;
@@ -32,7 +32,7 @@ internal sealed class MapSweep(PageMap map)
         _dueAt = Environment.TickCount64 + (long)Math.Max(LeastPauseMs, Stopwatch.GetElapsedTime(began).TotalMilliseconds * PauseFactor);
     }
 
-    /// <returns>False if something can go only later.</returns>
+    /// <returns>False if some entry can only be removed later.</returns>
     public bool Run(ulong readPoint, ulong finishedAt)
     {
         bool isDone = true;

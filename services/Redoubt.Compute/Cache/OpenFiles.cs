@@ -23,7 +23,8 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         var name = (key.Rel, Segment: key.Block / RelPath.SegmentBlocks);
         if (_files.TryGetValue(name, out var file))
         {
-            if (cache.Map.Look(file.Id, MapEntry.OfFile) is var entry && entry.Serial == file.Serial)
+            var entry = cache.Map.Look(file.Id, MapEntry.OfFile);
+            if (entry.Serial == file.Serial)
             {
                 file.Length = entry.Length;
                 return file;
@@ -70,7 +71,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         _closedAt = Environment.TickCount64;
     }
 
-    /// <summary>Under the file's lock, which an unlink takes too, the file and its entry in the map belong together.</summary>
+    /// <summary>Holds the file's lock, which an unlink takes too, so that the file and its map entry belong together.</summary>
     private OpenFile? Open(string name)
     {
         var id = FileId.Of(name);

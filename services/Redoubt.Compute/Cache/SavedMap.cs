@@ -4,8 +4,8 @@ using Redoubt.Processes.PageMaps;
 namespace Redoubt.Compute.Cache;
 
 /// <summary>
-/// What the next run needs of a <see cref="PageMap"/>. That run reads storage at the end of this one's WAL, and none of these transactions
-/// runs in it, so LSNs and details are left out.
+/// A serialized <see cref="PageMap"/> for the next run. That run reads storage at the end of this run's WAL, and none of this run's
+/// transactions continues in it, so LSNs and details are left out.
 /// </summary>
 internal sealed class SavedMap(byte[] bytes)
 {

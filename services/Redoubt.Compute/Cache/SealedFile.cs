@@ -14,7 +14,6 @@ internal static class SealedFile
         file.Write(XxHash128.Hash(contents));
     }
 
-    /// <exception cref="IOException">It is missing or damaged.</exception>
     public static byte[] Read(string path) => TryRead(path) ?? throw new IOException($"{path} is missing or damaged");
 
     /// <summary>Null if it is missing or damaged.</summary>

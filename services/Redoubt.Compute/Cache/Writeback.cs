@@ -157,7 +157,7 @@ internal sealed class Writeback : IDisposable
         }
     }
 
-    /// <summary>The pages still count as dirty bytes. One that is written again from now on counts anew.</summary>
+    /// <summary>Clears a chunk's dirty bits. Its pages still count as dirty bytes, and one that is written again counts twice.</summary>
     private int TakeDirty(FileId file, uint chunk)
     {
         using var hold = _cache.Map.Enter(file, chunk);

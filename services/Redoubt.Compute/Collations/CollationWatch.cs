@@ -32,7 +32,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     private Dictionary<string, CollationMismatch> _mismatches = [];
     private string? _logged;
 
-    /// <summary>Before the first check.</summary>
+    /// <summary>The delay before the first check.</summary>
     public TimeSpan Delay { get; init; }
 
     /// <summary>Ends as soon as it is stopped, also in the middle of a statement.</summary>
@@ -45,7 +45,8 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
         await Task.Delay(Delay, stop).ConfigureAwait(false);
 
         // PostgreSQL logs a warning at each connection to a database with a mismatch, so checks get rarer while it lasts.
-        for (long began = Stopwatch.GetTimestamp(); !await CheckAllAsync(stop).ConfigureAwait(false);)
+        long began = Stopwatch.GetTimestamp();
+        while (!await CheckAllAsync(stop).ConfigureAwait(false))
         {
             long pause = Math.Clamp(Stopwatch.GetElapsedTime(began).Ticks / 20, ShortestPause.Ticks, LongestPause.Ticks);
             await Task.Delay(TimeSpan.FromTicks(pause), stop).ConfigureAwait(false);
@@ -66,7 +67,8 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
             return false; // clients may have taken every connection
         }
 
-        var (before, failed) = (_mismatches, false);
+        var before = _mismatches;
+        bool failed = false;
         _mismatches = [];
         foreach (var (oid, name, isOpen) in databases.Where(d => !_matching.Contains(d[0])).Select(d => (d[0], d[1], d[2] == "true")))
         {
@@ -121,9 +123,11 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     private void Report(List<CollationMismatch> mismatches)
     {
         status.CollationMismatches = mismatches;
-        if (mismatches.Count > 0 && CollationMismatch.Summarize(mismatches) is var summary && summary != _logged)
+        string? summary = mismatches.Count > 0 ? CollationMismatch.Summarize(mismatches) : null;
+        if (summary is not null && summary != _logged)
         {
-            logger.Warn(_logged = summary);
+            _logged = summary;
+            logger.Warn(summary);
         }
     }
 }

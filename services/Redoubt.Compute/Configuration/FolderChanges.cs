@@ -33,7 +33,6 @@ internal sealed class FolderChanges : IDisposable
     /// <summary>True when changes may go unnoticed, so the caller has to poll.</summary>
     public bool IsBlind { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <inheritdoc cref="ChangeSignal.Next"/>
     public Task Next => _signal.Next;
 
     public void Dispose() => _watchers.ForEach(watcher => watcher.Dispose());

@@ -25,6 +25,9 @@ public sealed record ImportFiles(string? OrderFile, string? UriFile)
 
     /// <summary>The other server; null while the file is missing or empty.</summary>
     /// <exception cref="FormatException">The file holds no URI.</exception>
-    public Conninfo? ReadUri() =>
-        ConfigurationFiles.One(UriFile) is var text && string.IsNullOrWhiteSpace(text) ? null : Conninfo.Parse(text);
+    public Conninfo? ReadUri()
+    {
+        string text = ConfigurationFiles.One(UriFile);
+        return string.IsNullOrWhiteSpace(text) ? null : Conninfo.Parse(text);
+    }
 }

@@ -10,7 +10,7 @@ public sealed class OwnZone(string? name, string? file)
     private volatile string? _name = name;
     private long _readAt;
 
-    /// <summary>No copy is in it.</summary>
+    /// <summary>A zone that matches no copy.</summary>
     public static OwnZone Unknown { get; } = new(null, null);
 
     /// <exception cref="ConfigurationException">The file is missing, or both variables are set.</exception>

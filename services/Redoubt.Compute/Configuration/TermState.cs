@@ -6,8 +6,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Configuration;
 
 /// <summary>
-/// What an agent knows of its cluster's role, from the WAL, the peer's archive and the peer file. Any of them can make it a standby. Only
-/// a record in its own WAL makes it the primary again. Any thread may use it.
+/// Tracks whether the cluster is the primary or the standby of its peer. The WAL, the peer's archive and the peer file can each make it a
+/// standby. Only a record in its own WAL makes it the primary again. Thread-safe.
 /// </summary>
 internal sealed class TermState(string volume, string? file)
 {
@@ -55,12 +55,18 @@ internal sealed class TermState(string volume, string? file)
     public bool IsPromotionDue =>
         Get(() => IsStandby && Settings.Promote == Term && (Settings.PromotesNow || ReferenceEquals(CaughtUpFor, Settings)));
 
-    /// <summary>Completes at the next change.</summary>
     public Task Changed => Get(() => _changed.Task);
 
-    /// <summary>Peers are one database, so a handover passes on whether that is a restored copy.</summary>
-    public Guid? CopyId(Guid? configured) => Settings is { Url: null, Known: null } || Newest is not { Lsn: not null } newest ? configured
-        : Guid.TryParse(newest.CopyId, out var id) ? id : null;
+    /// <summary>Whether the database is a restored copy. Peers are one database, so a handover passes the copy id on.</summary>
+    public Guid? CopyId(Guid? configured)
+    {
+        if (Settings is { Url: null, Known: null } || Newest is not { Lsn: not null } newest)
+        {
+            return configured;
+        }
+
+        return Guid.TryParse(newest.CopyId, out var id) ? id : null;
+    }
 
     /// <exception cref="ConfigurationException">The file is unusable. The settings stay as they were.</exception>
     public void ReadFile()
@@ -77,9 +83,12 @@ internal sealed class TermState(string volume, string? file)
 
         if (text != _text)
         {
-            var read = PeerJson.TryParse(Encoding.UTF8.GetBytes(text ?? "{}"), PeerJson.Default.PeerSettings);
-            var settings = read is not null && read.Known?.IsValid() != false ? read
-                : throw new ConfigurationException($"The peer file {file} is damaged, or of a newer release.");
+            var settings = PeerJson.TryParse(Encoding.UTF8.GetBytes(text ?? "{}"), PeerJson.Default.PeerSettings);
+            if (settings is null || settings.Known?.IsValid() == false)
+            {
+                throw new ConfigurationException($"The peer file {file} is damaged, or of a newer release.");
+            }
+
             WasPaired = true;
             Change(() => (_text, Settings, Newest) = (text, settings, TermRecord.NewestOf(volume, Newest, settings.Known)));
         }

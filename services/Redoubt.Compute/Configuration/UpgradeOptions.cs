@@ -17,7 +17,7 @@ public sealed record UpgradeOptions(string OldBin, bool Only, bool Rehearses, st
     public static bool CharIsSignedHere =>
         RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 or Architecture.LoongArch64;
 
-    /// <summary>Reads them; null when the agent does not upgrade.</summary>
+    /// <summary>Returns null if the agent does not upgrade.</summary>
     /// <exception cref="ConfigurationException">A value is wrong, or has no effect.</exception>
     public static UpgradeOptions? Read(Settings s, bool isBranch)
     {
@@ -39,8 +39,11 @@ public sealed record UpgradeOptions(string OldBin, bool Only, bool Rehearses, st
         return new(
             Path.GetFullPath(oldBin), mode is not null, mode == "rehearse", s.Optional(Variables.UpgradeSuperuser) ?? "postgres", isSigned);
 
-        string? OneOf(string name, string one, string other) => s.Optional(name) is not { } value ? null
-            : value == one || value == other ? value
-            : throw new ConfigurationException($"{name} must be '{one}' or '{other}', not {UserText.Quote(value)}.");
+        string? OneOf(string name, string one, string other) => s.Optional(name) switch
+        {
+            null => null,
+            var value when value == one || value == other => value,
+            var value => throw new ConfigurationException($"{name} must be '{one}' or '{other}', not {UserText.Quote(value)}."),
+        };
     }
 }

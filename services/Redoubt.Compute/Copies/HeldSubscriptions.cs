@@ -17,7 +17,7 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reads the list once. A failure leaves the last one; it costs no session when no hold has disabled anything.</summary>
+    /// <summary>Refreshes the list once. A failure keeps the old list. Opens no session if no hold has disabled anything.</summary>
     public async Task LookAsync(CancellationToken cancellationToken)
     {
         if (!record.Holds.Any(hold => hold.End > hold.First))

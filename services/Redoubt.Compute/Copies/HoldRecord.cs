@@ -12,7 +12,7 @@ namespace Redoubt.Compute.Copies;
 /// <param name="Holds">Only the last one can be unfinished.</param>
 internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
 {
-    /// <summary>Among the statistics, because storage of earlier releases keeps only files in the folders that it knows.</summary>
+    /// <summary>Stored among the statistics, because storage of earlier releases keeps files only in folders that it knows.</summary>
     public const string Path = KeptFile.Statistics + ".holds";
 
     private const string Format = "1";
@@ -34,7 +34,7 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
     /// <summary>The hold of a copy; null when it has not begun.</summary>
     public Hold? Of(Guid copy) => Holds is [.., var last] && last.Copy == copy ? last : null;
 
-    /// <summary>The record with a hold added, or in place of the same copy's unfinished one.</summary>
+    /// <summary>Returns the record with a hold added. It replaces the same copy's unfinished hold.</summary>
     public HoldRecord With(Hold hold)
     {
         // A source that was copied before it finished its own hold: its transactions end where this copy's begin.
@@ -45,7 +45,6 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
     /// <summary>Whether a row with this <c>xmin</c> was written by a hold.</summary>
     public bool Wrote(uint xmin) => Holds.Any(h => h.IsFinished && unchecked(xmin - (uint)h.First) < h.End - h.First);
 
-    /// <summary>The file's contents.</summary>
     public byte[] Encode() => Encoding.UTF8.GetBytes(
         $"{Format}\n{string.Concat(Holds.Select(h => string.Create(CultureInfo.InvariantCulture, $"{h.Copy:D} {h.First} {h.End}\n")))}");
 
@@ -56,7 +55,6 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
             ? new Hold(id, from, to)
             : throw KeptRecord.Unknown(Path);
 
-    /// <summary>One copy's hold.</summary>
     /// <param name="First">The first full transaction id that it could use.</param>
     /// <param name="End">The first one after it; 0 while it is unfinished.</param>
     internal sealed record Hold(Guid Copy, ulong First, ulong End)

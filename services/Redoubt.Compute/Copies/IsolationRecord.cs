@@ -6,12 +6,12 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Copies;
 
 /// <summary>
-/// Tells a copy that refuses outbound connections (docs/decisions/0162) from one that has served under an earlier release, and may have
-/// replaced its original long ago. It is a <see cref="KeptFile"/>. Format 1: a line <c>1</c>, then a line with the id of the copy.
+/// Marks a copy that refuses outbound connections (docs/decisions/0162). A copy without the mark has served under an earlier release, and
+/// may have replaced its original long ago. Format 1 of this <see cref="KeptFile"/>: a line <c>1</c>, then the id of the copy.
 /// </summary>
 internal static class IsolationRecord
 {
-    /// <summary>Apart from <see cref="HoldRecord"/>, whose format earlier releases must still read.</summary>
+    /// <summary>Separate from <see cref="HoldRecord"/>, whose format earlier releases must still read.</summary>
     public const string Path = KeptFile.Statistics + ".isolated";
 
     private const string Format = "1";

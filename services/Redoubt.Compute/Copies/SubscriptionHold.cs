@@ -9,13 +9,15 @@ namespace Redoubt.Compute.Copies;
 /// Detaches the subscriptions of a copy once, before its first primary starts (docs/decisions/0122). One start records that the hold has
 /// begun and detaches them in single-user mode, which runs no worker. The next start records that it is finished, and serves.
 /// </summary>
-/// <remarks>Belongs to the agent, not to one start. After a crash in between the work is repeated; no client has been in.</remarks>
+/// <remarks>One instance lasts for all starts. After a crash between the two, the work is repeated; no client has connected.</remarks>
 internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account)
 {
     /// <summary>How the connection string of a detached subscription begins. libpq parses it, and fails before it connects.</summary>
     public const string Marker = "sslmode=held_in_a_copy ";
 
     private const uint SubscriptionRelation = 6100; // SubscriptionRelationId, catalog/pg_subscription.h
+
+    private bool _hasDisabled;
 
     /// <summary>
     /// For all databases at once. Without a slot name a subscription cannot be enabled or refreshed, and without a connection DROP
@@ -39,8 +41,6 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
 
     private string Connection => HasServers ? "coalesce(subconninfo, 'use_alter_subscription_server=' || subserver)" : "subconninfo";
 
-    private bool _hasDisabled;
-
     /// <summary>The volume's record, as of the current start.</summary>
     public HoldRecord Record { get; private set; } = new([]);
 
@@ -53,7 +53,7 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     /// <summary>Why the subscriptions could not be disabled at the current start; null when they were, or need not be.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Begins a start.</summary>
+    /// <summary>Loads the volume's record at a start, and begins or finishes this copy's hold.</summary>
     /// <param name="control">State at the end of the log.</param>
     /// <returns>The record that must continue the log before PostgreSQL starts; null when there is none.</returns>
     public MadeRecord? Advance(BootstrapData data, ControlState control)

@@ -16,7 +16,6 @@ internal static class InterimStandby
 
     /// <summary>Waits until PostgreSQL has to start again; the result says why.</summary>
     /// <param name="volume">Keeps itself up to date.</param>
-    /// <param name="shown">The LSN that PostgreSQL shows.</param>
     public static async Task<string> WaitUntilOutdatedAsync(
         VolumeWatch volume, FollowProgress progress, Lsn shown, CancellationToken cancellationToken)
     {

@@ -6,10 +6,10 @@ using Redoubt.Control.Peers;
 
 namespace Redoubt.Compute.Follow;
 
-/// <summary>Reads the notes of the volumes under the peer's URL.</summary>
+/// <summary>Reads the notes that the volumes under the peer's archive URL have stored.</summary>
 internal sealed class PeerArchive : IDisposable
 {
-    /// <summary>A peer that rejoins, or is created again, has a new volume.</summary>
+    /// <summary>The search is repeated, because a peer that rejoins or is created again has a new volume.</summary>
     private const int SearchEveryMs = 30_000, SearchAloneEveryMs = 4_000;
 
     private readonly IObjectStore _store;
@@ -21,7 +21,9 @@ internal sealed class PeerArchive : IDisposable
     /// <exception cref="FormatException">The URL cannot be used.</exception>
     public PeerArchive(string url, string? keyFile, string own)
     {
-        (_store, _own, Place) = (ObjectStores.Open(url), own, (url, keyFile));
+        _store = ObjectStores.Open(url);
+        _own = own;
+        Place = (url, keyFile);
         _catalog = new ArchiveCatalog(_store, ObjectSeal.FromFileWhenThere(keyFile));
     }
 
@@ -30,14 +32,19 @@ internal sealed class PeerArchive : IDisposable
     /// <summary>Why a note of the last search could not be read. It may be another cluster's, with another key.</summary>
     public string? Unreadable { get; private set; }
 
-    /// <exception cref="ArchiveException">It cannot be read.</exception>
-    public static async Task<PeerNote?> ReadNoteAsync(VolumeArchive archive, CancellationToken stop) =>
-        await archive.TryReadObjectAsync(PeerNote.Name, stop).ConfigureAwait(false) is not { } json ? null
-        : PeerJson.TryParse(json.Span, PeerJson.Default.PeerNote) is { Format: 1 } note && note.Record?.IsValid() != false ? note
-        : throw new ArchiveException($"the archive's object {PeerNote.Name} is of a newer release");
+    public static async Task<PeerNote?> ReadNoteAsync(VolumeArchive archive, CancellationToken stop)
+    {
+        if (await archive.TryReadObjectAsync(PeerNote.Name, stop).ConfigureAwait(false) is not { } json)
+        {
+            return null;
+        }
 
-    /// <summary>The notes that name this volume, and that of the one that it follows.</summary>
-    /// <exception cref="ObjectStoreException">The store is away.</exception>
+        return PeerJson.TryParse(json.Span, PeerJson.Default.PeerNote) is { Format: 1 } note && note.Record?.IsValid() != false
+            ? note
+            : throw new ArchiveException($"the archive's object {PeerNote.Name} is of a newer release");
+    }
+
+    /// <summary>Returns the notes that name this volume, and the note of the volume that it follows.</summary>
     public async Task<Dictionary<string, PeerNote>> ReadAsync(string? followed, bool searches, CancellationToken stop)
     {
         searches |= Environment.TickCount64 >= _searchAt;

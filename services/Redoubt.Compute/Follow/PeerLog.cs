@@ -2,7 +2,6 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Follow;
 
-/// <summary>The log messages of a cluster that has a peer.</summary>
 internal static partial class PeerLog
 {
     [LoggerMessage(LogLevel.Information, "Term {Term} begins at {Lsn}, with volume {Primary} as the primary")]

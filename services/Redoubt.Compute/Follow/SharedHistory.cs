@@ -9,12 +9,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Follow;
 
-/// <summary>Proves that an archive continues the WAL of an opened volume. Equal LSNs do not: two primaries count the same ones.</summary>
+/// <summary>Proves that an archive continues an opened volume's WAL. Equal LSNs are no proof: two primaries use the same ones.</summary>
 internal sealed class SharedHistory(TermState terms, OpenedVolume volume, IReadOnlyList<GrpcSegment> segments)
 {
     private static readonly TimeSpan EntryTimeout = TimeSpan.FromSeconds(2), CountTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Judges by the record of the peer's term, without the store.</summary>
+    /// <summary>Decides from the record of the peer's term alone, without reading the store.</summary>
     /// <exception cref="DivergedException">The peer was promoted before the volume's end, or may have vacuumed for no slot.</exception>
     public async Task RequireBeforeForkAsync(BootstrapData data, string own, CancellationToken stop)
     {
@@ -35,7 +35,12 @@ internal sealed class SharedHistory(TermState terms, OpenedVolume volume, IReadO
             if (await StoredEntryAsync(group, end, stop).ConfigureAwait(false) is { } stored
                 && await ArchivedEntryAsync(archive, group, end, stop).ConfigureAwait(false) is { } archived)
             {
-                isProven |= stored.AsSpan().SequenceEqual(archived) ? end == volume.End.Vdl : throw new DivergedException(null);
+                if (!stored.AsSpan().SequenceEqual(archived))
+                {
+                    throw new DivergedException(null);
+                }
+
+                isProven |= end == volume.End.Vdl;
             }
         }
 
@@ -73,12 +78,14 @@ internal sealed class SharedHistory(TermState terms, OpenedVolume volume, IReadO
         void Take(in LogEntry entry) => body = entry.End.Value == end ? entry.Body.ToArray() : body;
     }
 
-    /// <summary>Group 0 has the ends of all transactions.</summary>
+    /// <summary>Counts the commits after the fork. Group 0 has the ends of all transactions.</summary>
     private async Task<long?> CountCommitsAsync(ulong fork, CancellationToken stop)
     {
         foreach (var segment in segments.Where(segment => segment.Group == 0))
         {
-            var (records, commits, reached) = (new RecordAssembler(), 0L, fork);
+            var records = new RecordAssembler();
+            long commits = 0;
+            ulong reached = fork;
             await FetchAsync(segment, fork, CountTimeout, Take, stop).ConfigureAwait(false);
             if (reached >= volume.End.GroupEnds[0])
             {

@@ -9,7 +9,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Follow;
 
-/// <summary>What a writer reads of the volume that it has opened, before it adds to it.</summary>
+/// <summary>Reads the state at the end of a volume that a writer has opened, before the writer appends to it.</summary>
 internal static class VolumeEnd
 {
     /// <summary>The small files and the counters, without what grows with the number of tables. It waits for storage.</summary>
@@ -24,7 +24,8 @@ internal static class VolumeEnd
     /// <exception cref="InvalidOperationException">The counters are not those of the WAL's end.</exception>
     public static ControlState ControlOf(BootstrapData data, OpenedVolume volume)
     {
-        var (control, end) = (ControlState.Decode(data.Control.Span), volume.End);
+        var control = ControlState.Decode(data.Control.Span);
+        var end = volume.End;
         if (volume.IsNew)
         {
             return control;

@@ -10,25 +10,19 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Compute.Gateways;
 
 /// <summary>One link to one gateway. Messages leave in the order in which they are posted, and posting never waits.</summary>
-internal sealed class GatewayConnection : IDisposable
+internal sealed class GatewayConnection(Stream stream, IPEndPoint address) : IDisposable
 {
-    /// <summary>A gateway that leaves so many messages unread loses its link.</summary>
+    /// <summary>A gateway that leaves this many messages unread loses its link.</summary>
     private const int MaxQueued = 16_384;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-    private readonly GatewayLink _link;
+    private readonly GatewayLink _link = new(stream);
     private readonly Channel<LinkMessage> _outbox = Channel.CreateBounded<LinkMessage>(MaxQueued);
     private readonly ConcurrentDictionary<long, TaskCompletionSource<LinkMessage>> _asked = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _lastId;
 
-    private GatewayConnection(Stream stream, IPEndPoint address)
-    {
-        _link = new GatewayLink(stream);
-        Address = address;
-    }
-
-    public IPEndPoint Address { get; }
+    public IPEndPoint Address => address;
 
     /// <summary>Why this gateway must refuse all clients; null if it may serve them.</summary>
     public string? Refusal { get; set; }
@@ -84,9 +78,7 @@ internal sealed class GatewayConnection : IDisposable
         return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) as T : null;
     }
 
-    /// <summary>Runs until the link ends.</summary>
     /// <param name="take">Gets every message that is no answer.</param>
-    /// <exception cref="IOException">It broke.</exception>
     public async Task RunAsync(Action<LinkMessage> take, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -112,7 +104,8 @@ internal sealed class GatewayConnection : IDisposable
     {
         while (await _link.ReceiveAsync(cancellation).ConfigureAwait(false) is { } message)
         {
-            if (((message as ActivityAnswer)?.Id ?? (message as DrainAnswer)?.Id ?? (message as SignalAnswer)?.Id) is not { } id)
+            long? answerId = (message as ActivityAnswer)?.Id ?? (message as DrainAnswer)?.Id ?? (message as SignalAnswer)?.Id;
+            if (answerId is not { } id)
             {
                 take(message);
             }

@@ -8,7 +8,6 @@ namespace Redoubt.Compute.Gateways;
 /// <summary>Keeps one connection to every address that the gateways' names have. One caller at a time.</summary>
 /// <param name="identity">For mutual TLS; null: none.</param>
 /// <param name="serve">Runs a connection until it ends.</param>
-/// <param name="logger">Told when a gateway stays unreachable.</param>
 internal sealed class GatewayDialer(TlsIdentity? identity, Func<GatewayConnection, CancellationToken, Task> serve, ILogger logger)
 {
     private const int FirstRetryMs = 20;
@@ -89,11 +88,14 @@ internal sealed class GatewayDialer(TlsIdentity? identity, Func<GatewayConnectio
             // In TLS 1.3 a refused certificate shows only after the handshake, as a link that ends at once.
             if (linkedAt < Environment.TickCount64 - LongestRetryMs)
             {
-                (downSince, warned, pause) = (Environment.TickCount64, null, FirstRetryMs);
+                downSince = Environment.TickCount64;
+                warned = null;
+                pause = FirstRetryMs;
             }
             else if (Environment.TickCount64 - downSince >= WarnAfterMs && problem != warned && !either.IsCancellationRequested)
             {
-                logger.GatewayUnreachable(address, warned = problem);
+                warned = problem;
+                logger.GatewayUnreachable(address, problem);
             }
 
             await Task.Delay(pause, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

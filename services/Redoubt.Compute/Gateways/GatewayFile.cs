@@ -68,6 +68,7 @@ internal sealed class GatewayFile(string path)
         }
 
         Gateways = [.. settings.Gateways.Select(Parse).Distinct()];
-        (Settings, Problem) = (settings, "");
+        Settings = settings;
+        Problem = "";
     }
 }

@@ -8,10 +8,10 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>A primary's links to its gateways: tells them every change of state, answers their questions, and drains them.</summary>
+/// <summary>A primary's links to its gateways. It publishes every change of state, answers their queries, and drains them.</summary>
 internal sealed class GatewayLinks : IAsyncDisposable
 {
-    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan SignalTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(200);
@@ -21,16 +21,14 @@ internal sealed class GatewayLinks : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly GatewayDialer _dialer;
     private readonly CancellationTokenSource _stop = new();
-    private readonly Nudge _look = new();
+    private readonly Nudge _reread = new();
     private readonly Lock _gate = new();
     private readonly List<GatewayConnection> _linked = [];
     private readonly Task _running;
     private volatile GatewaySettings _settings = GatewayFile.None;
-    private ComputeState _told;
+    private ComputeState _published;
     private LoginReader? _reader;
     private Logins? _logins;
-    private LoginPolicy? _policy;
-    private int _connections;
     private bool _isHeld;
     private bool _isDraining;
     private string? _loginProblem;
@@ -39,31 +37,29 @@ internal sealed class GatewayLinks : IAsyncDisposable
     {
         (_options, _status, _logger) = (options, status, logger);
         _dialer = new GatewayDialer(options.Tls, ServeAsync, logger);
-        _told = Current();
+        _published = Current();
         status.Changed += Publish;
         _running = options.GatewayFile is { } path ? Task.Run(() => RunAsync(new GatewayFile(path))) : Task.CompletedTask;
     }
 
     public GatewaySettings Settings => _settings;
 
-    /// <summary>See <see cref="ComputeState.Connections"/>.</summary>
     public int Connections
     {
-        get => _connections;
+        get;
         set
         {
-            _connections = value;
+            field = value;
             Publish();
         }
     }
 
-    /// <summary>See <see cref="ComputeState.Policy"/>.</summary>
     public LoginPolicy? Policy
     {
-        get => _policy;
+        get;
         set
         {
-            _policy = value;
+            field = value;
             Publish();
         }
     }
@@ -71,20 +67,19 @@ internal sealed class GatewayLinks : IAsyncDisposable
     /// <summary>Answers a <see cref="FloorQuery"/>; null unless PostgreSQL admits clients.</summary>
     public ReadFloor? Floor { get; set; }
 
-    /// <summary>Reads the gateway file now.</summary>
-    public void Reread() => _look.Set();
+    public void Reread() => _reread.Set();
 
-    /// <summary>Sets who answers logins: null unless PostgreSQL admits clients. Without one the compute is never told as ready.</summary>
+    /// <summary>Sets who answers logins; null unless PostgreSQL admits clients. Without a reader, the state is never ready.</summary>
     public void Serve(LoginReader? reader)
     {
         _reader = reader;
         Publish();
     }
 
-    /// <summary>Sets what precedes the state <c>sleeping</c>.</summary>
+    /// <summary>Sets the logins that are sent to the gateways before the state <c>sleeping</c>.</summary>
     public void KeepLogins(Logins? logins) => _logins = logins;
 
-    /// <summary>Tells no change of state until <see cref="Release"/>: a new state ends a drain, or keeps clients out too early.</summary>
+    /// <summary>Publishes no state until <see cref="Release"/>. A new state would end a drain, or keep clients out too early.</summary>
     public void Hold()
     {
         lock (_gate)
@@ -93,14 +88,14 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends a hold or a drain by telling the current state.</summary>
+    /// <summary>Ends a hold or a drain by publishing the current state.</summary>
     public void Release()
     {
         lock (_gate)
         {
             bool wasDraining = _isDraining;
             _isHeld = _isDraining = false;
-            Tell(wasDraining);
+            PublishLocked(wasDraining);
         }
     }
 
@@ -108,7 +103,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
     public async Task<ActivityAnswer?[]> AskActivityAsync(CancellationToken cancellation)
     {
         using var timeout = cancellation.WithTimeout(ActivityTimeout);
-        return await AskAllAsync<ActivityAnswer>(id => new ActivityQuery(id), timeout.Token).ConfigureAwait(false);
+        return await Task.WhenAll(AskEach<ActivityAnswer>(id => new ActivityQuery(id), timeout.Token)).ConfigureAwait(false);
     }
 
     /// <summary>Signals the session that has a process ID, and returns its role; null if no gateway says in time that it has it.</summary>
@@ -152,7 +147,6 @@ internal sealed class GatewayLinks : IAsyncDisposable
 
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
     /// <param name="deadlineMs">For open transactions.</param>
-    /// <param name="force">See <see cref="DrainRequest"/>.</param>
     /// <param name="cancellation">Ends the wait as the timeout does.</param>
     public async Task<DrainAnswer?[]> DrainAsync(int deadlineMs, bool force, int timeoutMs, CancellationToken cancellation)
     {
@@ -162,7 +156,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
 
         using var timeout = cancellation.WithTimeout(TimeSpan.FromMilliseconds(timeoutMs));
-        return await AskAllAsync<DrainAnswer>(id => new DrainRequest(id, deadlineMs, force), timeout.Token).ConfigureAwait(false);
+        var asked = AskEach<DrainAnswer>(id => new DrainRequest(id, deadlineMs, force), timeout.Token);
+        return await Task.WhenAll(asked).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -176,12 +171,9 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
 
         await _dialer.Ended.WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _dialer.UpdateAsync([], LookPeriod, _stop.Token).ConfigureAwait(false);
+        await _dialer.UpdateAsync([], ReadPeriod, _stop.Token).ConfigureAwait(false);
         _stop.Dispose();
     }
-
-    private Task<T?[]> AskAllAsync<T>(Func<long, LinkMessage> request, CancellationToken giveUp)
-        where T : LinkMessage => Task.WhenAll(AskEach<T>(request, giveUp));
 
     private Task<T?>[] AskEach<T>(Func<long, LinkMessage> request, CancellationToken giveUp)
         where T : LinkMessage
@@ -203,8 +195,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
             }
 
             Take(file.Settings);
-            await _dialer.UpdateAsync(file.Gateways, LookPeriod, _stop.Token).ConfigureAwait(false);
-            await _look.WaitAsync(Cadence.Left(LookPeriod), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _dialer.UpdateAsync(file.Gateways, ReadPeriod, _stop.Token).ConfigureAwait(false);
+            await _reread.WaitAsync(Cadence.Left(ReadPeriod), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -239,8 +231,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
                 ProcessStates.Failed => "its status says why",
                 _ => _status.Message is { Length: > 0 } message ? message : null,
             },
-            Connections = _connections,
-            Policy = _policy,
+            Connections = Connections,
+            Policy = Policy,
             LeaseMs = _options.LeaseMs,
             Route = _options.Branch,
             Volume = _options.Branch is null && _settings.Volume is null ? null : _options.Volume,
@@ -258,16 +250,17 @@ internal sealed class GatewayLinks : IAsyncDisposable
         {
             if (!_isHeld)
             {
-                Tell(isDue: false);
+                PublishLocked(isDue: false);
             }
         }
     }
 
-    private void Tell(bool isDue)
+    private void PublishLocked(bool isDue)
     {
-        if (Current() is var state && (isDue || state != _told))
+        var state = Current();
+        if (isDue || state != _published)
         {
-            _told = state;
+            _published = state;
             _linked.ForEach(connection => Post(connection, state));
         }
     }
@@ -283,11 +276,11 @@ internal sealed class GatewayLinks : IAsyncDisposable
     }
 
     private void PostLastState(GatewayConnection connection) =>
-        Post(connection, _isDraining ? _told with { State = ProcessStates.Stopping } : _told);
+        Post(connection, _isDraining ? _published with { State = ProcessStates.Stopping } : _published);
 
     /// <summary>
-    /// A gateway tells no version, but lists sessions only since release 0.4.0. An older one keeps its link, so that it can tell its
-    /// clients why they are refused.
+    /// Refuses a gateway older than 0.4.0. A gateway reports no version, but only lists sessions since that release. An older one keeps its
+    /// link, so that it can tell its clients why they are refused.
     /// </summary>
     private async Task CheckReleaseAsync(GatewayConnection connection, CancellationToken cancellation)
     {

@@ -2,7 +2,6 @@ using System.Net;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>Log messages about gateways.</summary>
 internal static partial class GatewayLog
 {
     [LoggerMessage(3801, LogLevel.Warning, "No link to the gateway at {Address}: {Problem}")]

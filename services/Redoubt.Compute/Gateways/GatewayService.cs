@@ -7,12 +7,12 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>What one run of PostgreSQL does for the gateways: it answers logins, and lets sessions move before it stops.</summary>
+/// <summary>Serves the gateways during one run of PostgreSQL: it answers logins, and lets sessions move before a stop.</summary>
 internal sealed class GatewayService : IDisposable
 {
     private const int DrainDeadlineMs = 5_000;
 
-    /// <summary>After the deadline, for ending the sessions that remain and for the answer.</summary>
+    /// <summary>Extra time after the deadline, to end the remaining sessions and to answer.</summary>
     private const int DrainAnswerMs = 1_000;
 
     private const string FreeConnections = "SELECT current_setting('max_connections')::int "
@@ -24,7 +24,7 @@ internal sealed class GatewayService : IDisposable
     private readonly SignalServer _signals;
     private bool _knowsConnections;
 
-    /// <summary>To be made when the configuration is written, before PostgreSQL starts.</summary>
+    /// <summary>Create it after the configuration is written, and before PostgreSQL starts.</summary>
     public GatewayService(ComputeOptions options, GatewayLinks links, ServerFiles files, OsAccount owner, AgentLogin login, ILogger logger)
     {
         (_options, _links, _logger) = (options, links, logger);
@@ -38,14 +38,14 @@ internal sealed class GatewayService : IDisposable
 
     public LoginReader Logins { get; }
 
-    /// <summary>PostgreSQL admits clients.</summary>
+    /// <summary>Call it when PostgreSQL admits clients.</summary>
     public void Begin(VolumeWriter writer, LogPage page)
     {
         _links.Floor = new ReadFloor(writer, page, Session);
         _links.Serve(Logins);
     }
 
-    /// <summary>Tells the gateways how many backends there are, once.</summary>
+    /// <summary>Reports the number of available connections to the gateways, once.</summary>
     public async Task TellConnectionsAsync(CancellationToken cancellation)
     {
         if (!_knowsConnections && _links.Settings.Gateways.Count > 0)
@@ -70,7 +70,7 @@ internal sealed class GatewayService : IDisposable
         }
     }
 
-    /// <summary>PostgreSQL is about to stop, or has ended: the gateways are told.</summary>
+    /// <summary>Notifies the gateways that PostgreSQL is about to stop, or has ended.</summary>
     public void Dispose()
     {
         _links.Floor = null;

@@ -1,10 +1,9 @@
-using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Compute.Postgres;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>The connection for frequent, short questions to PostgreSQL. Questions take turns.</summary>
+/// <summary>A briefly cached connection for the agent's frequent, short queries. They run one at a time.</summary>
 /// <remarks>
 /// It is a WAL sender that streams nothing, so it takes none of <c>max_connections</c> and is not counted in <c>pg_stat_database</c>.
 /// Only when <c>max_wal_senders</c> is used up is it an ordinary session.
@@ -75,7 +74,7 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
     {
         try
         {
-            return await Open().ConfigureAwait(false);
+            return await LogInAsync(cancellation).ConfigureAwait(false);
         }
         catch (Npgsql.PostgresException e) when (e.SqlState == PostgresErrorCodes.TooManyConnections)
         {
@@ -87,22 +86,20 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
             await (await login.OpenAsync(cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         }
 
-        return await Open().ConfigureAwait(false);
-
-        async Task<SimpleSession> Open()
-        {
-            if (_isDisposed)
-            {
-                throw new IOException("PostgreSQL is stopping");
-            }
-
-            var opening = () => SimpleSession.OpenAsync(files.ServerSocket, login.Role, login.Database, _isWalSender, cancellation);
-            return await (_isWalSender ? opening() : files.OwnSessions.CountAsync(opening)).ConfigureAwait(false);
-        }
+        return await LogInAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <param name="session">Null: whichever is open.</param>
-    /// <param name="delay">Before that.</param>
+    private Task<SimpleSession> LogInAsync(CancellationToken cancellation)
+    {
+        if (_isDisposed)
+        {
+            throw new IOException("PostgreSQL is stopping");
+        }
+
+        return SimpleSession.OpenAsync(files, login, _isWalSender, cancellation);
+    }
+
+    /// <summary>Closes a session after a delay, if it is still the open one. Null closes whichever is open.</summary>
     private async Task CloseAsync(SimpleSession? session, TimeSpan delay)
     {
         await Task.Delay(delay).ConfigureAwait(false);

@@ -2,14 +2,13 @@ using System.Threading.Channels;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>Ends the current or the next pause of a loop early.</summary>
+/// <summary>A signal that ends the current or the next pause of a polling loop early.</summary>
 internal sealed class Nudge
 {
     private readonly Channel<bool> _set = Channel.CreateBounded<bool>(1);
 
     public void Set() => _set.Writer.TryWrite(true);
 
-    /// <exception cref="OperationCanceledException">Cancelled.</exception>
     public async Task WaitAsync(TimeSpan pause, CancellationToken cancellation)
     {
         // Not the token's own timeout: that would throw an exception in every round of an idle process.

@@ -5,10 +5,9 @@ using Redoubt.Control.Values;
 namespace Redoubt.Compute.Gateways;
 
 /// <summary>Tells the gateways how far a replica must have replayed (docs/internals/replica-reads.md).</summary>
-/// <param name="writer">Of this run of PostgreSQL.</param>
 internal sealed class ReadFloor(VolumeWriter writer, LogPage page, KeptSession session)
 {
-    /// <summary>The gateway has given up by then.</summary>
+    /// <summary>After this time the gateway has given up.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public async Task<FloorAnswer> AnswerAsync(FloorQuery query) =>

@@ -26,7 +26,7 @@ internal sealed class ReplicaLinks : IAsyncDisposable
         _running = options is { GatewayFile: { } path, AsOf: null } ? Task.Run(() => RunAsync(new GatewayFile(path))) : Task.CompletedTask;
     }
 
-    /// <summary>Tells the gateways the state now.</summary>
+    /// <summary>Sends the current state to the gateways.</summary>
     public void Publish()
     {
         lock (_gate)
@@ -40,7 +40,7 @@ internal sealed class ReplicaLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes no new reads, for good.</summary>
+    /// <summary>Stops taking new reads, permanently.</summary>
     public void Withdraw()
     {
         lock (_gate)

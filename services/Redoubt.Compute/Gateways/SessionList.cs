@@ -3,14 +3,13 @@ using Redoubt.Control.Gateway;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>The gateways' sessions, as pgshim's identity/activity.c reads them.</summary>
+/// <summary>Encodes the gateways' sessions in the form that pgshim's identity/activity.c reads.</summary>
 internal static class SessionList
 {
-    /// <summary>Stands in the place of a <see cref="SessionSignal"/>.</summary>
+    /// <summary>The request code for a list. It takes the place of a <see cref="SessionSignal"/>.</summary>
     public const byte Request = 3;
 
-    /// <param name="sessions">In any order.</param>
-    /// <param name="isComplete">Whether every gateway has listed its own.</param>
+    /// <param name="isComplete">Whether every gateway has listed its sessions.</param>
     public static byte[] Write(IEnumerable<ListedSession> sessions, bool isComplete)
     {
         using var bytes = new MemoryStream();

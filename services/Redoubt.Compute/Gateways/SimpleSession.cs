@@ -8,50 +8,48 @@ using static Redoubt.Postgres.Wire.FrontendMessages;
 namespace Redoubt.Compute.Gateways;
 
 /// <summary>A session on PostgreSQL's own socket that speaks the simple query protocol, the only one that a WAL sender accepts.</summary>
-internal sealed class SimpleSession : IDisposable
+internal sealed class SimpleSession(NetworkStream stream) : IDisposable
 {
     private static readonly byte[] Terminate = Frame('X', []);
-    private readonly NetworkStream _stream;
-    private readonly BufferedStream _input;
-
-    private SimpleSession(NetworkStream stream)
-    {
-        _stream = stream;
-        _input = new BufferedStream(_stream);
-    }
+    private readonly BufferedStream _input = new(stream);
 
     /// <summary>How the columns of rows are read.</summary>
     public Encoding TextEncoding { get; set; } = Encoding.UTF8;
 
     /// <summary>Logs in, with the agent's <see cref="SessionSettings"/>. Text is not converted.</summary>
-    /// <exception cref="Npgsql.PostgresException">PostgreSQL refuses.</exception>
-    /// <exception cref="SocketException">It does not listen.</exception>
-    public static Task<SimpleSession> OpenAsync(
-        string path, string role, string database, bool isWalSender, CancellationToken cancellation) =>
-        ConnectAsync(path, async stream =>
+    public static Task<SimpleSession> OpenAsync(ServerFiles files, AgentLogin login, bool isWalSender, CancellationToken cancellation)
+    {
+        return isWalSender ? Open() : files.OwnSessions.CountAsync(Open);
+
+        Task<SimpleSession> Open()
         {
-            var session = new SimpleSession(stream);
-            byte[] startup = Startup(
-                "user", role, "database", database, "replication", isWalSender ? "database" : "off",
-                "application_name", AgentLogin.ApplicationName, "client_encoding", "SQL_ASCII", "jit", "off",
-                "options", SessionSettings.ForConnection(role));
-            await session.ExchangeAsync(startup, cancellation).ConfigureAwait(false);
-            return session;
-        }, cancellation);
+            string role = login.Role, database = login.Database;
+            return ConnectAsync(files.ServerSocket, async stream =>
+            {
+                var session = new SimpleSession(stream);
+                byte[] startup = Startup(
+                    "user", role, "database", database, "replication", isWalSender ? "database" : "off",
+                    "application_name", AgentLogin.ApplicationName, "client_encoding", "SQL_ASCII", "jit", "off",
+                    "options", SessionSettings.ForConnection(role));
+                await session.ExchangeAsync(startup, cancellation).ConfigureAwait(false);
+                return session;
+            }, cancellation);
+        }
+    }
 
     /// <summary>The rows of each statement that returns any, as text. After an exception the session is useless.</summary>
     public Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken cancellation) => ExchangeAsync(Query(sql), cancellation);
 
     public void Dispose()
     {
-        _stream.Socket.Blocking = false;
-        _stream.Socket.Send(Terminate, SocketFlags.None, out _);
+        stream.Socket.Blocking = false;
+        stream.Socket.Send(Terminate, SocketFlags.None, out _);
         _input.Dispose();
     }
 
     private async Task<List<List<string?[]>>> ExchangeAsync(byte[] message, CancellationToken cancellation)
     {
-        await _stream.WriteAsync(message, cancellation).ConfigureAwait(false);
+        await stream.WriteAsync(message, cancellation).ConfigureAwait(false);
         var results = new List<List<string?[]>>();
         while (true)
         {

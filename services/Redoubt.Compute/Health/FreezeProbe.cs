@@ -4,8 +4,8 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Health;
 
 /// <summary>
-/// Finds a process that PostgreSQL needs to serve and that does not run. It opens no connection: whether one succeeds also depends on the
-/// load, on free slots and on storage, and a restart helps with none of those.
+/// Finds a PostgreSQL process that is needed to serve clients but does not run. It opens no connection, because that can also fail from
+/// load, a lack of free slots or storage, and a restart helps with none of those.
 /// </summary>
 internal sealed partial class FreezeProbe(int postmaster)
 {
@@ -16,7 +16,7 @@ internal sealed partial class FreezeProbe(int postmaster)
     private Dictionary<int, string?> _children = [];
     private Dictionary<int, ulong> _switches = [];
 
-    /// <summary>Says which process has not run since the last call; null when there is none.</summary>
+    /// <summary>Describes a process that has not run since the last call; null if there is none.</summary>
     /// <param name="isServing">The postmaster has reached its loop.</param>
     public string? Look(bool isServing)
     {
@@ -51,7 +51,11 @@ internal sealed partial class FreezeProbe(int postmaster)
         }
 
         // The next call sees whether it has taken the signal. Before its loop it would leave the signal pending.
-        _ = isServing && ProcessTree.Signal(postmaster, WakeUp);
+        if (isServing)
+        {
+            ProcessTree.Signal(postmaster, WakeUp);
+        }
+
         if (!StandsStill(postmaster, now, before))
         {
             return null;

@@ -24,7 +24,8 @@ internal sealed partial class FreezeWatch(PostgresServer server, string data, st
     public async Task RunAsync()
     {
         var probe = new FreezeProbe(server.Pid);
-        for (int rounds = 0; await WaitForRoundAsync().ConfigureAwait(false);)
+        int rounds = 0;
+        while (await WaitForRoundAsync().ConfigureAwait(false))
         {
             if (FindDeletion() is { } deletion)
             {

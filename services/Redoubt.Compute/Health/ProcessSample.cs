@@ -3,13 +3,13 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Health;
 
-/// <summary>What the kernel says of a process with one thread (proc_pid_status(5)).</summary>
+/// <summary>The kernel's state of a single-threaded process (proc_pid_status(5)).</summary>
 /// <param name="State">The letter of its state.</param>
 /// <param name="Switches">Its context switches. They stay the same only while it does not run, or never leaves the CPU.</param>
 /// <param name="PendingSignals">Bit n − 1 is set while it has not taken signal n.</param>
 internal readonly record struct ProcessSample(char State, ulong Switches, ulong PendingSignals)
 {
-    /// <summary>By a signal, or by a debugger.</summary>
+    /// <summary>Whether a signal or a debugger has stopped it.</summary>
     public bool IsStopped => State is 'T' or 't';
 
     /// <summary>It runs, or waits for a CPU.</summary>

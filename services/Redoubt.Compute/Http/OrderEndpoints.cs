@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Http;
 /// <summary>Takes the operator's orders (<see cref="AgentOrder"/>), and answers each with the status after it.</summary>
 public static class OrderEndpoints
 {
-    /// <summary>Most preparations are over by then, and the operator need not poll for their end.</summary>
+    /// <summary>Most preparations end within this time, so the operator need not poll for them.</summary>
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(250);
 
     public static void MapOrders(this IEndpointRouteBuilder routes, ComputeOptions options, AgentStatus status, AgentMetrics metrics)

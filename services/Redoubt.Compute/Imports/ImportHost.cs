@@ -10,13 +10,10 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Imports;
 
-/// <summary>Gives a logical import one run of the primary's PostgreSQL.</summary>
-/// <param name="options">Names the order's files.</param>
-/// <param name="login">Its own: the import drops and creates the databases that a login remembers.</param>
+/// <summary>Gives a logical import access to one run of the primary's PostgreSQL.</summary>
+/// <param name="login">A login of its own, because the import drops and creates the databases that a login remembers.</param>
 /// <param name="account">Runs <c>pg_dump</c> and the scratch server.</param>
-/// <param name="parameters">The user's that are in force.</param>
-/// <param name="publish">Puts a report into the status.</param>
-/// <param name="logger">Gets each phase and problem.</param>
+/// <param name="parameters">The user's parameters that are in force.</param>
 internal sealed partial class ImportHost(
     ComputeOptions options,
     AgentLogin login,

@@ -29,7 +29,6 @@ internal static class HistoryMode
         Variables.PeerFile,
     ];
 
-    /// <returns>The exit status.</returns>
     public static async Task<int> RunAsync(string[] flags)
     {
         // Not disposed: a signal or the end of the input may come until the process has ended.
@@ -87,9 +86,12 @@ internal static class HistoryMode
         }
     }
 
-    /// <summary>Nothing listens, so the address is only there to be read.</summary>
-    private static string? Variable(string name) =>
-        name == Variables.HttpListen ? "127.0.0.1:0" : Ignored.Contains(name) ? null : Environment.GetEnvironmentVariable(name);
+    /// <summary>Reads the environment without the ignored variables. Nothing listens, so the HTTP address is a placeholder.</summary>
+    private static string? Variable(string name) => name switch
+    {
+        Variables.HttpListen => "127.0.0.1:0",
+        _ => Ignored.Contains(name) ? null : Environment.GetEnvironmentVariable(name),
+    };
 
     private static HistoryEnvironment ReadLive(Settings settings) => new()
     {
@@ -123,7 +125,7 @@ internal static class HistoryMode
             }
             catch (IOException)
             {
-                // As the end.
+                // Treated as the end of the input.
             }
 
             _ = stop.CancelAsync();

@@ -12,7 +12,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Inspection;
 
-/// <summary>A primary's agent on a temporary branch, inside the command's own process (docs/decisions/0206).</summary>
+/// <summary>Runs a primary's agent on a temporary branch, inside a history command's process (docs/decisions/0206).</summary>
 internal sealed class Inspector : IBranchServer
 {
     /// <summary>The second start leaves out the parameters that PostgreSQL has refused in the first.</summary>
@@ -48,7 +48,6 @@ internal sealed class Inspector : IBranchServer
     public string ConnectionString { get; private set; } = "";
 
     /// <param name="root">The cluster's settings. Its certificate opens every branch.</param>
-    /// <param name="account">Whom PostgreSQL runs as.</param>
     /// <exception cref="HistoryException">PostgreSQL does not start there.</exception>
     public static async Task<IBranchServer> StartAsync(
         ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)

@@ -2,7 +2,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Inspection;
 
-/// <summary>A pipe whose reader may never read. A write that blocks cannot be cancelled, so a stop leaves it behind.</summary>
+/// <summary>Writes to a pipe whose reader may never read. A blocked write cannot be cancelled, so a stop abandons it.</summary>
 /// <param name="pipe">Unbuffered.</param>
 /// <param name="stop">Ends this write and all later ones.</param>
 internal sealed class StoppableOutput(Stream pipe, CancellationToken stop) : SequentialStream

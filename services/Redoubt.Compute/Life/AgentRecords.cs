@@ -12,14 +12,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>Continues the log with records of the agent's own, while no PostgreSQL runs.</summary>
+/// <summary>Appends the agent's own records to the WAL while no PostgreSQL runs.</summary>
 /// <param name="router">Follows <paramref name="control"/>.</param>
 /// <param name="control">State at the end of the log; it moves with the records.</param>
 internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
 {
     private Lsn _shipped;
 
-    /// <summary>For records after which no PostgreSQL starts in this run, so that nobody needs their facts.</summary>
+    /// <summary>For records after which no PostgreSQL starts in this run, so that nobody needs their <see cref="LogFacts"/>.</summary>
     public static AgentRecords At(ControlState control, ComputeOptions options, VolumeWriter writer, ILogger logger) => new(
         options, writer, new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, [])),
         control, logger);
@@ -34,7 +34,7 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
         logger.TermBegins(term.Term, term.Primary, record.End);
     }
 
-    /// <summary>Rolls back transactions that died with files of their own; before anything else is made of what storage knows.</summary>
+    /// <summary>Rolls back crashed transactions that had created files. Call it before anything else uses the bootstrap data.</summary>
     public async Task EndDeadTransactionsAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop)
     {
         if (data.Undecided.Count == 0)
@@ -92,7 +92,7 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
     /// <summary>Appends records and a shutdown checkpoint to storage, and then to a directory that was shut down cleanly.</summary>
     /// <param name="directory">Its log ends where storage's does, before and after.</param>
     /// <param name="records">Each is made when the one before has been applied.</param>
-    /// <param name="stop">Gives up; the directory is unchanged then.</param>
+    /// <param name="stop">Cancels the append, and leaves the directory unchanged.</param>
     public async Task AppendAsync(DataDirectory directory, IEnumerable<MadeRecord> records, TimeSpan timeout, CancellationToken stop)
     {
         Lsn end = control.Lsn, page = WalAddress.PageStart(end);

@@ -6,10 +6,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>A replica whose pod is deleted or evicted serves on while Kubernetes takes it out of the Services.</summary>
+/// <summary>Keeps a replica serving while Kubernetes takes its deleted or evicted pod out of the Services.</summary>
 internal static partial class PodDrain
 {
-    /// <summary>Every node's kube-proxy hears of the deletion, and rewrites its rules at most once a second.</summary>
+    /// <summary>The time for every node's kube-proxy to learn of the deletion. It rewrites its rules at most once a second.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns when the replica may stop.</summary>

@@ -16,10 +16,13 @@ internal sealed class PromotedVolume : IAsyncDisposable
     private readonly TaskCompletionSource<Action> _failure = new();
 
     /// <param name="writer">Not started yet.</param>
-    /// <param name="owner">As whom the volume was opened.</param>
+    /// <param name="owner">The identity under which the volume was opened.</param>
     public PromotedVolume(VolumeWriter writer, GrpcSegment[] segments, WriterId owner)
     {
-        (Writer, Segments, Owner, Volume) = (writer, segments, owner, writer.Volume);
+        Writer = writer;
+        Segments = segments;
+        Owner = owner;
+        Volume = writer.Volume;
         writer.Fenced = e => _failure.TrySetResult(() => writer.Fenced?.Invoke(e));
         writer.Broken = e => _failure.TrySetResult(() => writer.Broken?.Invoke(e));
         writer.LeaseLost = reason => _failure.TrySetResult(() => writer.LeaseLost?.Invoke(reason));
@@ -31,7 +34,7 @@ internal sealed class PromotedVolume : IAsyncDisposable
 
     public WriterId Owner { get; }
 
-    /// <summary>Its end is that of the promotion's checkpoint, from <see cref="EndsWith"/> on.</summary>
+    /// <summary>After <see cref="EndsWith"/>, its end is that of the promotion's checkpoint.</summary>
     public OpenedVolume Volume { get; private set; }
 
     /// <summary>The replica's idle page streams.</summary>
@@ -40,7 +43,7 @@ internal sealed class PromotedVolume : IAsyncDisposable
     /// <summary>The writer is fenced or broken, or has lost its lease.</summary>
     public bool HasFailed => _failure.Task.IsCompleted;
 
-    /// <summary>The checkpoint is on a write quorum, and nothing was added after it.</summary>
+    /// <summary>Call it when the checkpoint is on a write quorum, and nothing was added after it.</summary>
     public void EndsWith(in ShutdownCheckpoint checkpoint)
     {
         ulong[] groupEnds = [.. Enumerable.Range(0, Writer.Streams.Count).Select(group => Writer.Durable(group).GroupEnd)];

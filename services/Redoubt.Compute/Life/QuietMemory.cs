@@ -2,7 +2,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>Frees what a start or a load has left in the agent's heaps, once no WAL is written that a collection would delay.</summary>
+/// <summary>Releases the agent's unused heap memory once no WAL is being written, which a collection would delay.</summary>
 internal static class QuietMemory
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);

@@ -4,7 +4,7 @@ using Redoubt.Compute.Volume;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>Makes every writer of an agent, so that one which changes hands has the settings that its next owner expects.</summary>
+/// <summary>Creates all of an agent's writers, so that a writer that changes owners has the settings that each expects.</summary>
 internal static class VolumeWriters
 {
     /// <summary>The writer is not started, and has no callbacks.</summary>

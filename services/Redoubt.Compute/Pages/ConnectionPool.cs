@@ -2,14 +2,14 @@ using System.Net.Sockets;
 
 namespace Redoubt.Compute.Pages;
 
-/// <summary>The page streams to one segment that no read uses now. Thread-safe.</summary>
+/// <summary>The idle page streams to one segment. Thread-safe.</summary>
 /// <remarks>
 /// A stream that has lost a race is kept until its answer or its handshake is through. A new one costs a TLS handshake,
 /// so replacing each would slow a busy machine further, and more reads would lose their races.
 /// </remarks>
 internal sealed class ConnectionPool
 {
-    /// <summary>Each takes a thread in storage. With fewer than there are reads at a time, reads would keep opening new ones.</summary>
+    /// <summary>Each stream takes a thread in storage. With fewer than the concurrent reads, reads would keep opening new ones.</summary>
     private const int MostIdle = 64;
     private const int MostUnfinished = 32;
 
@@ -28,7 +28,7 @@ internal sealed class ConnectionPool
         }
     }
 
-    /// <summary>A stream to that run of the storage process which owes no answer; null: there is none.</summary>
+    /// <summary>Returns a stream to that run of the storage process, with no answer outstanding; null if there is none.</summary>
     public PageConnection? Rent(ulong run)
     {
         for (int owing = 0; Take(owing) is { } connection;)
@@ -90,7 +90,7 @@ internal sealed class ConnectionPool
         }
     }
 
-    /// <param name="passed">So many unfinished ones at the queue's end have been looked at.</param>
+    /// <param name="passed">The number of unfinished streams at the queue's end that the caller has already tried.</param>
     private PageConnection? Take(int passed)
     {
         lock (_gate)

@@ -3,12 +3,12 @@ using System.Runtime.InteropServices;
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// The order in which a read asks the copies. It keeps reads in the compute's zone, where they are faster and cost no traffic charge.
-/// Where the zones do not tell two copies apart, it goes by each one's fastest answer.
+/// Orders the copies that a read asks. It keeps reads in the compute's zone, where they are faster and cost no traffic charge. If zones do
+/// not distinguish two copies, their fastest answers do.
 /// </summary>
 internal static class ReadOrder
 {
-    /// <summary>A copy whose fastest answer took so much longer than another's is further away (ms).</summary>
+    /// <summary>A copy is further away than another if its fastest answer took this much longer.</summary>
     private const double FurtherMs = 0.5;
 
     /// <summary>A near copy is overloaded when it takes longer than this (ms), and that many times as long as another.</summary>
@@ -22,7 +22,7 @@ internal static class ReadOrder
 
     private enum Rank { Trial, Near, Other, Overloaded, FarBehind }
 
-    /// <summary>By rank, near copies first; within one, those that have least to apply, then those that have been quickest.</summary>
+    /// <summary>Sorts by rank, near copies first. Within a rank, by least WAL to apply, and then by latency.</summary>
     public static void Sort(List<ReadTarget> copies)
     {
         var all = CollectionsMarshal.AsSpan(copies);
@@ -63,7 +63,12 @@ internal static class ReadOrder
 
         if (isFar || isOverloaded || copy.Latency.HasMissed)
         {
-            return copy.Latency.PassOver() && mayBeTried ? Rank.Trial : isOverloaded ? Rank.Overloaded : Rank.Other;
+            if (copy.Latency.PassOver() && mayBeTried)
+            {
+                return Rank.Trial;
+            }
+
+            return isOverloaded ? Rank.Overloaded : Rank.Other;
         }
 
         copy.Latency.Prefer();

@@ -1,9 +1,8 @@
 namespace Redoubt.Compute.Pages;
 
-/// <summary>How a question to a segment has ended.</summary>
+/// <summary>How a request to a segment has ended.</summary>
 public enum ReadOutcome
 {
-    /// <summary>With its answer.</summary>
     Answered,
 
     /// <summary>Another segment has answered first, so the time says nothing of its distance.</summary>

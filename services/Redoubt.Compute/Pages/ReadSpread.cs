@@ -21,18 +21,18 @@ internal sealed class ReadSpread
     /// <summary>2 MiB: the kernel's read-ahead and a block of a table file seldom reach into another copy's range.</summary>
     public const uint RangeBlocks = 256;
 
-    /// <summary>A share of all ranges. A request takes 1 from a share, or adds <see cref="Growth"/>.</summary>
+    /// <summary>The share that stands for all ranges. Each request subtracts 1 from a share, or adds <see cref="Growth"/>.</summary>
     public const int Whole = 1 << 16;
 
     private const int Growth = 256;
 
-    /// <summary>Near copies divide their pages from this mean disk wait on (ms). That costs only the sharing of requests.</summary>
+    /// <summary>Near copies divide their pages above this mean disk wait. The only cost is that fewer reads share a request.</summary>
     private const double ReadingMs = 0.1;
 
     /// <summary>A read leaves the zone only to gain more than this (ms). Against noise, the far copy's disk wait counts twice.</summary>
     private const double WorthLeavingMs = 1;
 
-    /// <summary>For each shard, a bit for each copy that holds it and is well.</summary>
+    /// <summary>For each shard, a bit for each healthy copy that holds it.</summary>
     private readonly uint[] _near = new uint[Partitions.Shards.Count], _all = new uint[Partitions.Shards.Count];
     private volatile int _amongNear;
     private volatile int _amongAll;
@@ -40,7 +40,7 @@ internal sealed class ReadSpread
     /// <summary>False while no page has a preferred holder.</summary>
     public bool IsActive => _amongNear > 0 || _amongAll > 0;
 
-    /// <summary>Takes a step for one request.</summary>
+    /// <summary>Adjusts the divided shares by one step. Call it for each request.</summary>
     /// <param name="copies">After <see cref="ReadOrder.Sort"/>.</param>
     public void Observe(ReadOnlySpan<ReadTarget> copies)
     {

@@ -10,12 +10,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Peers;
 
-/// <summary>One attempt at an order to demote the primary. It changes nothing until it approves the handover.</summary>
+/// <summary>One attempt to carry out an order to demote the primary. It changes nothing until it approves the handover.</summary>
 internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentStatus status, ILogger logger)
 {
     private const int AnswerTimeoutMs = 30_000;
 
-    /// <summary>Whoever gave the order has so long to withdraw it after a refusal.</summary>
+    /// <summary>How long a refusal stands, so that whoever gave the order can withdraw it.</summary>
     private const int RetryMs = 120_000;
 
     private long _deadline = Environment.TickCount64 + AnswerTimeoutMs;
@@ -35,7 +35,8 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
     /// <param name="problem">Why notes cannot be exchanged.</param>
     public async Task AdvanceAsync(Dictionary<string, PeerNote> notes, string? problem, CancellationToken stop)
     {
-        if (Refusal is not null || (_isApproved && (status.Epoch == _asked?.Epoch || status.State != ProcessStates.Ready)))
+        bool isHandingOver = _isApproved && (status.Epoch == _asked?.Epoch || status.State != ProcessStates.Ready);
+        if (Refusal is not null || isHandingOver)
         {
             return;
         }
@@ -46,7 +47,9 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
             : await JudgeAsync(notes, problem, stop).ConfigureAwait(false);
         if (why is not null && (isFinal || Environment.TickCount64 > _deadline))
         {
-            (Challenge, Refusal, _deadline) = (null, why, Environment.TickCount64 + RetryMs);
+            Challenge = null;
+            Refusal = why;
+            _deadline = Environment.TickCount64 + RetryMs;
             logger.DemotionRefused(why);
         }
     }
@@ -65,7 +68,8 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
 
         if (_asked is not var (epoch, vdl) || epoch != writer.Volume.Epoch)
         {
-            (_asked, Challenge) = ((writer.Volume.Epoch, writer.Vdl), Guid.NewGuid().ToString("N"));
+            _asked = (writer.Volume.Epoch, writer.Vdl);
+            Challenge = Guid.NewGuid().ToString("N");
             return ("its primary has restarted", false);
         }
 
@@ -81,7 +85,8 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
         };
         if (verdict.Why is null && options.Terms.Settings.Demote == order)
         {
-            (options.Terms.Approved, _isApproved) = ((successor, epoch), true);
+            options.Terms.Approved = (successor, epoch);
+            _isApproved = true;
         }
 
         return verdict;

@@ -8,7 +8,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Peers;
 
-/// <summary>The cluster's own archive, as the storage copies that write it report it.</summary>
+/// <summary>The state of the cluster's own archive, as reported by the storage copies that write it.</summary>
 /// <param name="HasNote">The note that was passed is stored.</param>
 /// <param name="Problem">Why it is stalled, or cannot be restored.</param>
 /// <param name="At">The LSN up to which it has all groups.</param>

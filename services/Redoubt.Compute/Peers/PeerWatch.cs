@@ -11,8 +11,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Peers;
 
 /// <summary>
-/// Exchanges notes with the peer cluster, and carries out an order to demote. Reading and writing are separate loops: a primary must hear
-/// of its successor while its own archive does not answer, and a successor must say so while its peer's does not.
+/// Exchanges notes with the peer cluster, and carries out an order to demote. Reading and writing are separate loops. A primary must learn
+/// of its successor while its own archive is down, and a successor must announce itself while its peer's is.
 /// </summary>
 internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILogger logger)
 {
@@ -32,8 +32,19 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     private (string? Text, long At) _challenge;
     private long _heartbeatTicks, _heartbeatAt, _hurriesUntil;
 
-    private string Role => (_terms.Newest is null ? status.Follow is null : !_terms.IsStandby) ? PeerRoles.Primary
-        : status.Follow?.Divergence is null ? PeerRoles.Standby : PeerRoles.Diverged;
+    private string Role
+    {
+        get
+        {
+            bool isPrimary = _terms.Newest is null ? status.Follow is null : !_terms.IsStandby;
+            if (isPrimary)
+            {
+                return PeerRoles.Primary;
+            }
+
+            return status.Follow?.Divergence is null ? PeerRoles.Standby : PeerRoles.Diverged;
+        }
+    }
 
     private bool OwesLastNote => _terms.WasPaired && _written.Note?.Role != PeerNote.Left;
 
@@ -61,7 +72,6 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         }
     }
 
-    /// <summary>Reads the peer file now.</summary>
     public void Reread() => _reread.Set();
 
     private static long? SecondsSince(DateTimeOffset? time) =>
@@ -76,7 +86,9 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             return null;
         }
 
-        var (peer, own, refused) = (Peer.Value, _own, _demotion is { Refusal: not null } demotion ? demotion : null);
+        var peer = Peer.Value;
+        var own = _own;
+        var refused = _demotion is { Refusal: not null } demotion ? demotion : null;
         var report = new PeerStatus(Role, term) { Record = record, UnarrivedCommits = status.Follow?.Divergence?.Commits };
         if (_terms.Settings.Url is null)
         {
@@ -108,9 +120,17 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             PeerRoles.Standby => report with { LagSeconds = status.Follow?.LagMs / 1000, AtRiskSeconds = SecondsSince(CompleteUntil) },
             PeerRoles.Primary => report with
             {
-                LagSeconds = peer?.Role != PeerRoles.Standby ? null : peer.Received >= vdl ? 0 : SecondsSince(peer.CompleteUntil),
-                AtRiskSeconds = own?.At >= vdl || peer?.Received >= vdl ? 0
-                    : own is { Problem: null } or { LagMs: > 0 } ? (own.LagMs / 1000) + (long)UsualPause.TotalSeconds : null,
+                LagSeconds = peer switch
+                {
+                    not { Role: PeerRoles.Standby } => null,
+                    _ => peer.Received >= vdl ? 0 : SecondsSince(peer.CompleteUntil),
+                },
+                AtRiskSeconds = own switch
+                {
+                    _ when own?.At >= vdl || peer?.Received >= vdl => 0,
+                    { Problem: null } or { LagMs: > 0 } => (own.LagMs / 1000) + (long)UsualPause.TotalSeconds,
+                    _ => null,
+                },
             },
             _ => report,
         };
@@ -165,11 +185,12 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             if (_terms.Settings is { Url: { } url, KeyFile: var key } && _archive?.Place != (url, key))
             {
                 Interlocked.Exchange(ref _archive, null)?.Dispose();
-                (_archive, _notes) = (new PeerArchive(url, key, options.Volume), []);
+                _archive = new PeerArchive(url, key, options.Volume);
+                _notes = [];
             }
 
             bool isUnanswered = _demotion?.Challenge is { } asked && _notes.Values.All(note => note.Challenge != asked);
-            Hear(await _archive!.ReadAsync(Followed, isUnanswered, stop).ConfigureAwait(false));
+            ApplyNotes(await _archive!.ReadAsync(Followed, isUnanswered, stop).ConfigureAwait(false));
             if (Followed is { } followed && status.Writer is { } writer && Environment.TickCount64 >= _heartbeatAt)
             {
                 var heartbeat = await _archive.HeartbeatAsync(followed, stop).ConfigureAwait(false);
@@ -189,7 +210,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         _firstRead.TrySetResult();
     }
 
-    private void Hear(Dictionary<string, PeerNote> notes)
+    private void ApplyNotes(Dictionary<string, PeerNote> notes)
     {
         _notes = notes;
         foreach (var (volume, note) in notes)
@@ -221,8 +242,12 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         }
 
         var order = _terms.Settings.Demote is { } given && given.Term == _terms.Term && Role == PeerRoles.Primary ? given : null;
-        _demotion = order is null ? null : _demotion is { IsOver: false } running && running.Order == order ? running
-            : new Demotion(order, options, status, logger);
+        _demotion = _demotion switch
+        {
+            _ when order is null => null,
+            { IsOver: false } running when running.Order == order => running,
+            _ => new Demotion(order, options, status, logger),
+        };
         if (_demotion is { Refusal: null } demotion)
         {
             _hurriesUntil = Environment.TickCount64 + (ProgressEveryMs / 2);
@@ -239,7 +264,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
 
     private async Task<PeerNote> NoteAsync(ulong vdl, CancellationToken stop)
     {
-        // The term first: this volume must never claim one that it has only heard of.
+        // Read the term first: this volume must never claim a term that it has only heard of.
         var (term, record) = (_terms.Term, _terms.Newest);
         string role = _terms.Settings.Url is null ? PeerNote.Left : Role;
         var note = new PeerNote(role, term, Followed ?? Peer.Key, record?.Lsn is null ? null : record);
@@ -252,9 +277,16 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         return note.Challenge is null ? note : await StandbyAnswer.AddToAsync(note, options, status, _own, stop).ConfigureAwait(false);
     }
 
-    /// <summary>Stores charge for each write, so mere progress is told less often. An unchanged note replaces one that is lost.</summary>
-    private bool IsDue(PeerNote note) => _written.Note is not { } last || Environment.TickCount64 - _written.At >= (
-        note == last ? UnchangedEveryMs
-        : note.Challenge is null && last == note with { Received = last.Received, CompleteUntil = last.CompleteUntil } ? ProgressEveryMs
-        : 0);
+    /// <summary>Stores charge for each write, so mere progress is written less often. An unchanged note replaces a lost one.</summary>
+    private bool IsDue(PeerNote note)
+    {
+        if (_written.Note is not { } last)
+        {
+            return true;
+        }
+
+        bool isProgress = note.Challenge is null && last == note with { Received = last.Received, CompleteUntil = last.CompleteUntil };
+        long age = Environment.TickCount64 - _written.At;
+        return note == last ? age >= UnchangedEveryMs : !isProgress || age >= ProgressEveryMs;
+    }
 }

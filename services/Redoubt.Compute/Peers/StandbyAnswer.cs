@@ -8,10 +8,9 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Peers;
 
-/// <summary>What a standby tells a primary that wants to hand over. No password leaves it.</summary>
+/// <summary>Builds a standby's answer to a primary that wants to hand over. It contains no password.</summary>
 internal static class StandbyAnswer
 {
-    /// <inheritdoc cref="PeerNote.Rules"/>
     public static string RulesOf(ComputeOptions options) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(
         string.Join('\0', new[] { options.HbaFile, options.DeclaredFile }.Select(ConfigurationFiles.One)))));
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Compute.Architectures;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
@@ -12,10 +13,10 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 
 namespace Redoubt.Compute.Physical;
 
-/// <summary>The volume during one epoch of a physical import: a base backup as import items, then the source's records.</summary>
+/// <summary>Writes the volume during one epoch of a physical import: a base backup as import items, then the source's records.</summary>
 internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer)
 {
-    /// <summary>At most 512 MiB, which storage takes longer to apply than the second between two of its reports.</summary>
+    /// <summary>At most 512 MiB. Storage takes longer to apply that than the second between two of its reports.</summary>
     private const ulong MostUnappliedItems = 2048;
 
     private readonly GroupRouter _groups = new(options.Shape.Groups);
@@ -29,7 +30,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
     /// <summary>The counters after the last record that was added; null while the volume is empty.</summary>
     public ControlState? Control { get; private set; }
 
-    /// <summary>It has a part of a base backup, which only a new epoch removes.</summary>
+    /// <summary>True while the volume has part of a base backup, which only a new epoch removes.</summary>
     public bool IsPartial { get; private set; }
 
     /// <summary>The transaction that closes the source; the WAL ends before its commit. 0: there is none.</summary>
@@ -56,16 +57,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
         writer.FixReadFloor();
         var targets = new ReadTargets(writer, options.Zone);
         var data = await new BootstrapReader(targets, options.Shape.Groups, fetcher: null, logger).ReadAsync(cancellation);
-        var (control, end) = (ControlState.Decode(data.Control.Span), writer.Volume.End);
-        if (options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl && Counters.Cover(control, end.GroupEnds[0]))
-        {
-            control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart)); // the last records are other groups'
-        }
-
-        if (control.Lsn.Value != end.Vdl)
-        {
-            throw new InvalidOperationException($"storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}");
-        }
+        var control = VolumeEnd.ControlOf(data, writer.Volume);
 
         // Before the cutover, which would close the source for a PostgreSQL that cannot start here.
         new ArchitectureGuard(options).Check(ArchitectureRecord.Find(data.Files), logger);
@@ -74,7 +66,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
 
     /// <summary>Takes a base backup into the empty volume. Nothing is written to the local disk.</summary>
     /// <param name="backup">Not begun.</param>
-    /// <param name="goesOn">Gets the bytes copied and their total; false gives up.</param>
+    /// <param name="goesOn">Receives the bytes copied and their total. Returning false abandons the copy.</param>
     public async Task CopyAsync(BaseBackup backup, string slot, Func<long, long, bool> goesOn, CancellationToken cancellation)
     {
         var control = await backup.StartAsync(slot, cancellation);

@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Physical;
 
-/// <summary>Log messages about a physical import.</summary>
 internal static partial class PhysicalLog
 {
     [LoggerMessage(3971, LogLevel.Information, "Physical import from {Server}: {Phase}")]

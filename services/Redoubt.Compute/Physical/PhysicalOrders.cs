@@ -15,8 +15,8 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 namespace Redoubt.Compute.Physical;
 
 /// <summary>
-/// The order of a physical import and the answer to it, for as long as the agent runs. A <see cref="PhysicalRun"/> does the import before
-/// PostgreSQL starts. Once PostgreSQL runs, there is only a check to do, or an end to report.
+/// Tracks the order for a physical import and reports on it, for as long as the agent runs. A <see cref="PhysicalRun"/> does the import
+/// before PostgreSQL starts. Once PostgreSQL runs, there is only a check to do, or an end to report.
 /// </summary>
 internal sealed class PhysicalOrders(
     ComputeOptions options, OsAccount account, ServerStatus status, Action<ImportReport?> publish, ILogger logger)
@@ -30,21 +30,19 @@ internal sealed class PhysicalOrders(
     private PhysicalRecord? _record;
     private ImportReport? _shown;
     private long? _loginFailedAt;
-    private string? _refusal;
 
-    /// <summary>As last read; null when there is none, or one for another method.</summary>
+    /// <summary>The order as last read; null if there is none, or it is for another method.</summary>
     public ImportOrder? Order { get; private set; }
 
     /// <summary>The last check of this order's id.</summary>
     public PhysicalCheck? Check { get; private set; }
 
-    /// <inheritdoc cref="View.IsChecked"/>
     public bool IsChecked { get; set; }
 
     /// <summary>Why the present request is refused.</summary>
     public string? Refusal
     {
-        get => _refusal ?? Order switch
+        get => field ?? Order switch
         {
             { Databases: [_, ..] } => "A physical import copies all databases; name none.",
             { Direction: ImportDirection.Export } => "An export is always logical; leave the method out.",
@@ -54,7 +52,11 @@ internal sealed class PhysicalOrders(
                 "The cutover was refused before the primary restarted; cut over again.",
             _ => null,
         };
-        set => (_refusal, _loginFailedAt) = (value, null);
+        set
+        {
+            field = value;
+            _loginFailedAt = null;
+        }
     }
 
     /// <summary>A start is tried again after a failed login: an earlier agent may have begun it, and left a slot.</summary>
@@ -66,7 +68,6 @@ internal sealed class PhysicalOrders(
     /// <summary>The error that is being retried.</summary>
     public string? Problem { get; set; }
 
-    /// <inheritdoc cref="View.IsSlotDropped"/>
     public bool IsSlotDropped { get; set; }
 
     /// <summary>Whether the source is known to have had the import's slot.</summary>
@@ -84,9 +85,12 @@ internal sealed class PhysicalOrders(
     public bool IsUnfinished(BootstrapData data)
     {
         _record = PhysicalRecord.Find(data.Files);
-        return _record is { Stage: Stage.Following } && !IsOwnUnfinished
-            ? throw new ConfigurationException("This copy is of a point before the cutover of a physical import; choose a later point.")
-            : IsOwnUnfinished;
+        if (_record is { Stage: Stage.Following } && !IsOwnUnfinished)
+        {
+            throw new ConfigurationException("This copy is of a point before the cutover of a physical import; choose a later point.");
+        }
+
+        return IsOwnUnfinished;
     }
 
     /// <summary>A run has ended, and the next bootstrap finds out whether another one is due.</summary>
@@ -107,12 +111,14 @@ internal sealed class PhysicalOrders(
 
         if ((order?.Id, order?.Request, order?.Goal) != (Order?.Id, Order?.Request, Order?.Goal))
         {
-            (IsChecked, Refusal, IsSlotDropped) = (false, null, false);
+            IsChecked = IsSlotDropped = false;
+            Refusal = null;
         }
 
         if (order?.Id != Order?.Id)
         {
-            (Check, Failure, Problem) = (null, null, null);
+            Check = null;
+            Failure = Problem = null;
         }
 
         return Order = order;
@@ -123,7 +129,7 @@ internal sealed class PhysicalOrders(
     /// <exception cref="FormatException">The file holds something else.</exception>
     public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
-    /// <summary>Checks, and ends with <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
+    /// <summary>Checks the source, and sets <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
     /// <param name="isStart">The copy comes next. If an earlier agent has begun it, obstacles only refuse the cutover.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
@@ -150,7 +156,8 @@ internal sealed class PhysicalOrders(
         }
         catch (Exception e) when (e is CliException or FormatException or Postgres.PostgresException)
         {
-            (Check, Refusal) = (null, e.Message);
+            Check = null;
+            Refusal = e.Message;
             _loginFailedAt = isStart ? Stopwatch.GetTimestamp() : null;
         }
 
@@ -250,7 +257,7 @@ internal sealed class PhysicalOrders(
 
     private static CliException NoUri() => new("The source's URI is missing", "provide it.");
 
-    /// <summary>A time stands for the last commit up to it, and the source's last one is before the cutover.</summary>
+    /// <summary>Commits an empty transaction. PITR stops at the last commit up to a time, and the source's is before the cutover.</summary>
     private async Task CommitNothingAsync(AgentLogin login, CancellationToken cancellation)
     {
         try

@@ -7,12 +7,11 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 namespace Redoubt.Compute.Physical;
 
 /// <summary>What a volume records of the physical import that has filled it. It is a <see cref="KeptFile"/> with JSON.</summary>
-/// <param name="Format">1.</param>
 /// <param name="Volume">The one that imports. A branch or a restored copy has another id, and never goes on with the import.</param>
 /// <param name="BackupEnd">The pages are consistent from this LSN on.</param>
 internal sealed partial record PhysicalRecord(int Format, string Volume, Stage Stage, ulong BackupEnd)
 {
-    /// <summary>Among the statistics, because storage keeps only files in the folders that it knows.</summary>
+    /// <summary>Stored among the statistics, because storage keeps files only in folders that it knows.</summary>
     public const string Path = KeptFile.Statistics + ".physical";
 
     public const int CurrentFormat = 1;
@@ -21,17 +20,15 @@ internal sealed partial record PhysicalRecord(int Format, string Volume, Stage S
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong BackupStart { get; init; }
 
-    /// <summary>Of the order that was cut over; null before.</summary>
+    /// <summary>The id of the order that was cut over; null before the cutover.</summary>
     public string? OrderId { get; init; }
 
     /// <summary>What the user must know after the cutover.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    /// <inheritdoc cref="KeptRecord.Find"/>
     public static PhysicalRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         KeptRecord.Find(files, Path, Json.Default.PhysicalRecord, record => record.Format == CurrentFormat);
 
-    /// <summary>The file's contents.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json.Default.PhysicalRecord);
 
     [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]

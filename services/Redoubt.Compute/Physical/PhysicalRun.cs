@@ -13,11 +13,11 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 
 namespace Redoubt.Compute.Physical;
 
-/// <summary>Carries <see cref="PhysicalImport"/> out during one epoch of the volume.</summary>
+/// <summary>Runs the <see cref="PhysicalImport"/> workflow during one epoch of the volume.</summary>
 internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders, VolumeWriter writer, ILogger logger)
     : IPlatform<View, Step>
 {
-    /// <summary>Storage takes so much WAL in a small part of the cutover's pause.</summary>
+    /// <summary>Storage takes this much WAL in a small part of the cutover's pause.</summary>
     private const long CaughtUpBytes = 4 << 20;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), RetryInterval = TimeSpan.FromSeconds(2);
@@ -36,7 +36,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
 
     private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
 
-    private string? RoomProblem => writer.MayGrow ? null
+    private string? FreeSpaceProblem => writer.MayGrow ? null
         : "The cluster's storage is nearly full, and the source keeps its WAL while the import waits; expand the storage, or cancel.";
 
     /// <summary>Returns when the volume must be opened again: for PostgreSQL, or to be rid of an unfinished copy.</summary>
@@ -126,7 +126,9 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         Stopwatch? copying = null;
         var shown = Stopwatch.StartNew();
         await _volume.CopyAsync(new BaseBackup(session, options.PgVersion), source.Name, GoesOn, cancellation);
-        (orders.IsChecked, _copied, _secondsLeft) = (false, _total, null);
+        orders.IsChecked = false;
+        _copied = _total;
+        _secondsLeft = null;
 
         bool GoesOn(long copied, long total)
         {
@@ -139,7 +141,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
                     shown.Restart();
                     _secondsLeft = (long)(copying.Elapsed.TotalSeconds * (total - copied) / copied);
                     bool isCancelled = orders.Read()?.Goal == ImportGoal.Cancel;
-                    orders.Problem = RoomProblem;
+                    orders.Problem = FreeSpaceProblem;
                     Show();
                     if (isCancelled)
                     {
@@ -199,9 +201,14 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         link.Stream.Confirm(durable);
         long lag = Math.Max(0, (long)(await PhysicalSource.FlushedAsync(link.Session, cancellation)).Value - (long)writer.Vdl);
         var (firstLag, since) = link.FirstLag ??= (lag, Stopwatch.GetTimestamp());
-        _secondsLeft = lag <= CaughtUpBytes ? 0
-            : lag < firstLag ? (long)(Stopwatch.GetElapsedTime(since).TotalSeconds * lag / (firstLag - lag)) : null;
-        (_lag, orders.Problem) = (lag, RoomProblem);
+        _secondsLeft = lag switch
+        {
+            <= CaughtUpBytes => 0,
+            _ when lag < firstLag => (long)(Stopwatch.GetElapsedTime(since).TotalSeconds * lag / (firstLag - lag)),
+            _ => null,
+        };
+        _lag = lag;
+        orders.Problem = FreeSpaceProblem;
     }
 
     private async Task CloseSourceAsync(Link link, CancellationToken cancellation)
@@ -251,7 +258,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
                 return "The cutover was withdrawn.";
             }
 
-            _volume.ClosingXid = (prepared = closure).Xid;
+            prepared = closure;
+            _volume.ClosingXid = closure.Xid;
             return null;
         }
     }
@@ -294,14 +302,16 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
             // A start that could never log in has left nothing.
         }
 
-        (orders.IsSlotDropped, orders.Problem) = (true, null);
+        orders.IsSlotDropped = true;
+        orders.Problem = null;
     }
 
     private async Task DisconnectAsync()
     {
         if (_link is { } link)
         {
-            (_link, _lag, _secondsLeft) = (null, null, null);
+            _link = null;
+            _lag = _secondsLeft = null;
             await link.End.CancelAsync();
             await (link.Streaming ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await link.Session.DisposeAsync();
@@ -324,8 +334,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
             _ when Reached >= Stage.CutOver || (_closure is not null && orders.Failure is null) =>
                 (ImportPhases.CuttingOver, "The source is closed."),
             _ when goal == ImportGoal.Cancel => (orders.IsSlotDropped ? ImportPhases.Cancelled : ImportPhases.Cancelling, null),
-            _ when goal == ImportGoal.Check && _link is null =>
-                (isRefused ? ImportPhases.Refused : orders.IsChecked ? ImportPhases.Checked : ImportPhases.Checking, null),
+            _ when goal == ImportGoal.Check && _link is null && isRefused => (ImportPhases.Refused, null),
+            _ when goal == ImportGoal.Check && _link is null => (orders.IsChecked ? ImportPhases.Checked : ImportPhases.Checking, null),
             _ when orders.Failure is not null => (ImportPhases.Failed, null),
             Stage.Empty when !orders.HasBegun => (isRefused ? ImportPhases.Refused : ImportPhases.Checking, null),
             Stage.Empty => (ImportPhases.Copying, "Copying a base backup."),

@@ -5,7 +5,7 @@ using Redoubt.Migration.Physical;
 
 namespace Redoubt.Compute.Physical;
 
-/// <summary>Tends the <see cref="ClosedSource"/> after a physical cutover, for as long as the import is ordered.</summary>
+/// <summary>Checks on the <see cref="ClosedSource"/> after a physical cutover, for as long as the import is ordered.</summary>
 internal sealed class SourceWatch(Func<PhysicalSource> source)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10), Limit = TimeSpan.FromSeconds(20);
@@ -13,7 +13,7 @@ internal sealed class SourceWatch(Func<PhysicalSource> source)
 
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
-    /// <summary>Looks now and then, and once for each request.</summary>
+    /// <summary>Checks periodically, and once for each request.</summary>
     public async Task LookAsync(ImportOrder order, CancellationToken cancellation)
     {
         if (_last is var (request, at) && request == order.Request

@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>The files that a database's pg_class names, read from storage's pages before PostgreSQL runs.</summary>
+/// <summary>Reads the file numbers in a database's pg_class from storage's pages, before PostgreSQL runs.</summary>
 internal static class ClassRows
 {
     public const uint Oid = 1259; // RelationRelationId

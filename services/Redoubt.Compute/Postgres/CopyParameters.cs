@@ -16,7 +16,7 @@ internal static class CopyParameters
     /// <summary>With these a commit or a logical slot waits for standbys, which a branch does not inherit.</summary>
     private static readonly string[] NameStandbys = [SynchronousStandbys.Parameter, "synchronized_standby_slots"];
 
-    /// <summary>What a branch, or a copy that refuses outbound connections, sets besides, each with its warning.</summary>
+    /// <summary>The extra parameters of a branch, or of a copy that refuses outbound connections, each with its warning.</summary>
     public static IEnumerable<(string Name, string? Value, string Warning)> OfIsolated(
         IReadOnlyDictionary<string, string> user, Guid copy, bool isBranch)
     {

@@ -1,18 +1,18 @@
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>Limits a query whose cost grows with the number of tables to a share of the time.</summary>
+/// <summary>Throttles a query whose cost grows with the number of tables, so that it takes only a share of the time.</summary>
 internal sealed class CostlyQuestion(TimeProvider time)
 {
     private const int PauseFactor = 20;
 
-    /// <summary>Not for ever: statistics can arrive after the change that they count.</summary>
+    /// <summary>Applies while nothing is written. The pause is finite, because statistics can arrive after their change.</summary>
     private const int IdlePauseFactor = 1000;
 
     private string? _answeredAt;
     private long _ended;
     private TimeSpan _cost;
 
-    /// <summary>The next call asks.</summary>
+    /// <summary>Makes the next call run the query.</summary>
     public void Reset() => _cost = TimeSpan.Zero;
 
     /// <param name="activity">A text that changes when anything is written.</param>

@@ -15,7 +15,7 @@ internal static class ExactSequences
 {
     /// <summary>Reads the pages at once. Each record is made when the one before has been applied.</summary>
     /// <param name="control">State at the end of the WAL, from a control file that says "shut down".</param>
-    /// <param name="facts">They have followed all of the server's WAL.</param>
+    /// <param name="facts">Must have followed all of the server's WAL.</param>
     /// <param name="map">A page that fails its checksum is left out, so its sequence skips the reserved values.</param>
     public static IEnumerable<MadeRecord> Records(ControlState control, LogFacts facts, string root, PageMap map)
     {

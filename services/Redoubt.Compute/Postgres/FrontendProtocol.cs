@@ -4,7 +4,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>The socket and the errors of the agent's sessions that Npgsql cannot run.</summary>
+/// <summary>Connects and reads messages for the agent's sessions that Npgsql cannot run.</summary>
 internal static class FrontendProtocol
 {
     private const int MaxMessageBytes = 1 << 20;
@@ -25,7 +25,6 @@ internal static class FrontendProtocol
         }
     }
 
-    /// <summary>Reads the next message.</summary>
     /// <exception cref="IOException">The connection has ended, or the message is longer than 1 MiB.</exception>
     public static async Task<(char Type, byte[] Body)> ReadAsync(Stream input, CancellationToken cancellation)
     {

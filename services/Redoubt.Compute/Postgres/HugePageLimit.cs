@@ -30,7 +30,12 @@ internal static class HugePageLimit
     /// <summary>The limit for pages of a size, in MiB; null: there is none.</summary>
     public static long? Mib(long pageKib, string root = "/")
     {
-        string size = pageKib >= 1 << 20 ? $"{pageKib >> 20}GB" : pageKib >= 1 << 10 ? $"{pageKib >> 10}MB" : $"{pageKib}KB";
+        string size = pageKib switch
+        {
+            >= 1 << 20 => $"{pageKib >> 20}GB",
+            >= 1 << 10 => $"{pageKib >> 10}MB",
+            _ => $"{pageKib}KB",
+        };
         string cgroup = Path.Combine(root, "sys/fs/cgroup");
         return (MachineMemory.FirstNumber($"{cgroup}/hugetlb.{size}.max")
             ?? MachineMemory.FirstNumber($"{cgroup}/hugetlb/hugetlb.{size}.limit_in_bytes")) >> 20;

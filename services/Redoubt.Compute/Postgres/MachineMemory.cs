@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>The memory that PostgreSQL can have here, as Linux tells it.</summary>
+/// <summary>Reads from /proc and /sys how much memory PostgreSQL can use.</summary>
 internal static class MachineMemory
 {
     private const string HugePages = "/sys/kernel/mm/hugepages";

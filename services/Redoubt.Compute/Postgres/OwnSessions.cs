@@ -5,7 +5,7 @@ internal sealed class OwnSessions
 {
     private long _count;
 
-    /// <summary>Includes logins under way, so PostgreSQL has never counted more of them.</summary>
+    /// <summary>Includes logins in progress, so it is never lower than PostgreSQL's count.</summary>
     public long Count => Volatile.Read(ref _count);
 
     /// <summary>The newest process of the sampler, which <c>pg_stat_activity</c> does not show.</summary>

@@ -1,6 +1,6 @@
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>The dynamic loader splits <c>LD_PRELOAD</c> at spaces and has no quoting, but does not split its search path there.</summary>
+/// <summary>Works around the dynamic loader, which splits <c>LD_PRELOAD</c> at spaces without quoting, but not its search path.</summary>
 internal static class Preload
 {
     private const string Libraries = "LD_PRELOAD";

@@ -9,7 +9,6 @@ internal static class RelationMap
     private const int PairBytes = 8;
 
     /// <summary>File numbers by OID.</summary>
-    /// <exception cref="PostgresException">It is damaged.</exception>
     public static Dictionary<uint, uint> Parse(ReadOnlySpan<byte> map)
     {
         if (map.Length < PairBytes || Word(map, 0) != Magic || Word(map, 1) >= map.Length / PairBytes)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>Recognizes what PostgreSQL logs at every start and clean stop, for leaving it out of a wake and a sleep.</summary>
+/// <summary>Recognizes what PostgreSQL logs at every start and clean stop, so that a wake and a sleep can omit it.</summary>
 internal sealed class RoutineMessages
 {
     private const string Ready = "database system is ready to accept connections";
@@ -19,13 +19,11 @@ internal sealed class RoutineMessages
         "shutting down", "checkpoint starting: shutdown ", "checkpoint complete: ", "database system is shut down",
     ];
 
-    /// <summary>The messages of the start are left out; it ends with the last of them.</summary>
+    /// <summary>Whether start messages are omitted. The last of them resets it.</summary>
     public bool OmitsStart { get; set; }
 
-    /// <summary>The messages of the stop are left out.</summary>
     public bool OmitsStop { get; set; }
 
-    /// <summary>Whether a message is left out.</summary>
     public bool Omits(string severity, string message)
     {
         bool isOmitted = severity is "LOG" or "HINT" && ((OmitsStart && IsIn(OfStart)) || (OmitsStop && IsIn(OfStop)));
@@ -51,7 +49,6 @@ internal sealed class RoutineMessages
         to.Write(output);
     }
 
-    /// <summary>Whether a line of standard error is left out.</summary>
     public bool Omits(string line) => (OmitsStart || OmitsStop) && line.Split(":  ", 2) is [var head, var message]
         && Omits(head.EndsWith("LOG", StringComparison.Ordinal) ? "LOG" : head[Math.Max(0, head.Length - 4)..], message);
 }

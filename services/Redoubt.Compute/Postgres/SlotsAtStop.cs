@@ -8,12 +8,12 @@ namespace Redoubt.Compute.Postgres;
 /// </summary>
 internal static class SlotsAtStop
 {
-    /// <summary>A damaged file must not replace the one in storage, or PostgreSQL would start on no disk.</summary>
+    /// <summary>Skips damaged files. One must not replace the file in storage, or PostgreSQL would not start on any disk.</summary>
     public static List<(string Name, byte[] State)> Intact(string root) =>
         VolumeMinimums.Slots(root).FindAll(slot => KeptFile.IsIntact(slot.State));
 
     /// <summary>Records that continue the log one after the other.</summary>
-    /// <param name="control">State at the end of the log; the taker of each record applies it.</param>
+    /// <param name="control">State at the end of the log. The caller applies each record to it.</param>
     public static IEnumerable<MadeRecord> Records(ControlState control, string root)
     {
         foreach (var (name, state) in Intact(root))

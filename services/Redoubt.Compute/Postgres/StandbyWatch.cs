@@ -4,7 +4,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>Says in the status when commits wait for synchronous standbys that are not there. It costs no session without any.</summary>
+/// <summary>Reports in the status when commits wait for missing synchronous standbys. Opens no session if none is configured.</summary>
 internal sealed class StandbyWatch(ServerFiles files, ServerSettings settings, AgentLogin login, ServerStatus status, ILogger logger)
 {
     private const string Query = "SELECT (SELECT count(*) FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')), "
@@ -29,7 +29,6 @@ internal sealed class StandbyWatch(ServerFiles files, ServerSettings settings, A
         }
     }
 
-    /// <summary>Looks until the server stops.</summary>
     public async Task WatchAsync(CancellationToken stop)
     {
         while (true)

@@ -8,8 +8,8 @@ namespace Redoubt.Compute.Postgres;
 internal static class UnmappedDirectory
 {
     /// <summary>
-    /// Enters what only the directory has: unlogged relations, and the exact values of sequences. All other pages become absent, since
-    /// nothing proves them and storage has them.
+    /// Enters into the map what only the directory has: unlogged relations, and the exact values of sequences. All other pages become
+    /// absent, because nothing verifies them and storage has them.
     /// </summary>
     /// <param name="directory">No PostgreSQL runs in it.</param>
     /// <param name="map">Empty, and the directory's.</param>

@@ -30,7 +30,8 @@ internal static class VolumeMinimums
         IReadOnlyDictionary<string, string> user, string data, PgVersion version, PreparedLoad prepared)
     {
         var states = Slots(data).ConvertAll(slot => slot.State);
-        var (slots, hasLogical) = (states.Count, states.Exists(state => Field(state, DatabaseAt) != 0));
+        int slots = states.Count;
+        bool hasLogical = states.Exists(state => Field(state, DatabaseAt) != 0);
         var origins = (Read(Path.Combine(data, "pg_logical", "replorigin_checkpoint")).Length - OriginsFrame) / OriginLength;
         var sharesLimit = version < PgVersion.Pg18;
         (string Name, int Default, int Count, string What)[] limits =

@@ -15,16 +15,17 @@ internal sealed partial class WorkerErrors
     /// <summary>Null when no worker has failed lately. One that keeps failing does so every few seconds.</summary>
     public string? Last => Stopwatch.GetElapsedTime(_lastAt) < Recent ? _last : null;
 
-    /// <summary>Takes one message. Calls take turns.</summary>
-    /// <param name="severity">Such as <c>ERROR</c>.</param>
+    /// <summary>Records one log message. Not thread-safe.</summary>
     /// <param name="origin">Text with the process id, as the default <c>log_line_prefix</c> is.</param>
-    /// <param name="message">Its first line.</param>
     public void Note(string severity, string origin, string message)
     {
         if (severity == "ERROR")
         {
             _errors.Enqueue((origin, message));
-            _ = _errors.Count > Kept && _errors.TryDequeue(out _);
+            if (_errors.Count > Kept)
+            {
+                _errors.Dequeue();
+            }
         }
         else if (severity == "LOG" && Exit().Match(message) is { Success: true } exit)
         {

@@ -11,7 +11,6 @@ using Redoubt.Compute.Unlogged;
 using Redoubt.Control.Peers;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
-using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
@@ -155,7 +154,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         };
     }
 
-    /// <summary>Every start of a primary passes here before it writes, whatever has caused it.</summary>
+    /// <summary>Every start of a primary makes this check before it writes, whatever caused the start.</summary>
     private bool IsDemoted(BootstrapData data)
     {
         if (_options is { Branch: null, Inspects: false })
@@ -195,7 +194,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         return log with { Earlier = earlier, NeededBySlots = SlotsAtStart.Put(data.Files, _directory, first) };
     }
 
-    /// <summary>Comes before any record is shipped, so that a start that is given up loses nothing.</summary>
+    /// <summary>Must run before any record is shipped, so that an abandoned start loses nothing.</summary>
     private async Task RestoreUnloggedAsync(UnloggedList? list, ControlState control, PageFetcher fetcher, CancellationToken stop)
     {
         // A branch always begins with empty tables. A script that relies on that would otherwise leave them unmasked.
@@ -264,7 +263,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         }
     }
 
-    /// <summary>Each must be applied before the next is asked for.</summary>
+    /// <summary>The caller must apply each record before it asks for the next.</summary>
     private IEnumerable<MadeRecord> RecordsAtStart(BootstrapData data, ControlState control)
     {
         if (_architecture.Advance(data, control) is { } architecture)

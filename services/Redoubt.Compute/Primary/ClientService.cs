@@ -18,7 +18,9 @@ internal sealed class ClientService
 
     public ClientService(RunContext run, PreparedServer server)
     {
-        (_run, _server, _login) = (run, server, server.Postmaster.NewLogin());
+        _run = run;
+        _server = server;
+        _login = server.Postmaster.NewLogin();
         var (options, files, logger) = (run.Options, run.Files, run.Logger);
         var feedback = new StandbyFeedback(files.ServerSocket, () => _login.Role);
         Replicas = new ReplicasNeeds(server.Writer, server.Volume.Opened.ReplicasXmin, feedback, _login, logger);
@@ -41,7 +43,6 @@ internal sealed class ClientService
 
     /// <summary>Null until PostgreSQL is ready.</summary>
     public WorkloadWatch? Workload { get; private set; }
-
 
     /// <summary>Also returns if PostgreSQL or the commit path fails. <see cref="ServerWatch"/> then finds the cause.</summary>
     public async Task StartAsync(CancellationToken stop)
@@ -83,7 +84,6 @@ internal sealed class ClientService
         }
     }
 
-    /// <inheritdoc cref="IAgent.ReloadAsync"/>
     public async Task<bool> ReloadAsync(CancellationToken cancellationToken)
     {
         if (_run.ReadyAt == 0 || _run.Status.State == ProcessStates.Sleeping)
@@ -133,7 +133,7 @@ internal sealed class ClientService
         _run.Sleeper.Links.Policy = LoginPolicy.Of(_run.Settings.InForce);
     }
 
-    /// <summary>What comes before the server is reported ready: passwords, then the declared roles, databases and extensions.</summary>
+    /// <summary>Applies what must precede the ready state: passwords, then the declared roles, databases and extensions.</summary>
     private async Task AdministerAsync(bool isClosed, CancellationToken stop)
     {
         if (isClosed)

@@ -14,7 +14,9 @@ internal sealed class CommitPath : IDisposable
     public CommitPath(RunContext run, RunVolume volume, BootstrapResult start)
     {
         var log = start.Log;
-        (_failures, _writer, _checkpointEnd) = (run.Failures, volume.Writer, log.End);
+        _failures = run.Failures;
+        _writer = volume.Writer;
+        _checkpointEnd = log.End;
 
         // The volume gets the page before the first values are written, so that no later change is missed.
         Page = volume.Page = run.Status.LogPage = run.Teardown.Own(TeardownStep.LogPage, new LogPage(run.Files.LogPage));

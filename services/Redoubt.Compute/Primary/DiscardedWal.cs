@@ -1,39 +1,27 @@
 using Redoubt.Compute.Replica;
-using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
 
 /// <summary>
-/// Has the primary's finished WAL files discarded before the kernel writes them, and answers reads of them from storage
+/// Lets the primary discard finished WAL files before the kernel writes them, and serves reads of those files from storage
 /// (docs/decisions/0292).
 /// </summary>
-internal sealed class DiscardedWal
+internal sealed class DiscardedWal(RunContext run, PreparedServer server)
 {
     /// <summary>A reader that has fallen behind catches up faster from local files.</summary>
     private const long PauseAfterReadMs = 300_000;
 
-    private readonly RunContext _run;
-    private readonly BootstrapResult _start;
-    private readonly WalKeeper _keeper;
-    private readonly EarlierLog _stored;
-    private readonly VolumeWriter _writer;
+    private readonly BootstrapResult _start = server.Start;
+    private readonly WalKeeper _keeper = new(run, server);
+    private readonly EarlierLog _stored = server.Volume.StoredLog();
 
     /// <summary>A fetch takes several times a file's size in memory.</summary>
     private readonly Lock _fetching = new();
     private long _pausedUntil;
 
-    private DiscardedWal(RunContext run, PreparedServer server)
-    {
-        _run = run;
-        _start = server.Start;
-        _keeper = new WalKeeper(run, server);
-        _writer = server.Writer;
-        _stored = server.Volume.StoredLog();
-    }
-
-    /// <summary>Before PostgreSQL starts. It lasts as long as the run.</summary>
+    /// <summary>Call it before PostgreSQL starts. The result lasts as long as the run.</summary>
     public static async Task StartAsync(RunContext run, PreparedServer server, CancellationToken stop)
     {
         var wal = new DiscardedWal(run, server);
@@ -56,7 +44,7 @@ internal sealed class DiscardedWal
         Lsn fileStart = WalAddress.SegmentStart(page), first = WalAddress.PageStart(_start.Log.First);
         Lsn from = page >= first && first > fileStart ? first : fileStart;
         Lsn fileEnd = fileStart + WalAddress.SegmentSize;
-        ulong stored = Math.Max(_start.Pages.Cache.Log.Gone.Value, WalAddress.PageStart(new Lsn(_writer.Vdl)).Value);
+        ulong stored = Math.Max(_start.Pages.Cache.Log.Gone.Value, WalAddress.PageStart(new Lsn(server.Writer.Vdl)).Value);
         Lsn end = fileEnd <= first ? fileEnd : new Lsn(Math.Min(fileEnd.Value, stored));
         lock (_fetching)
         {
@@ -75,7 +63,7 @@ internal sealed class DiscardedWal
             }
         }
 
-        _run.Logger.Warn($"the WAL at {page} is neither on the local disk nor on a reachable copy");
+        run.Logger.Warn($"the WAL at {page} is neither on the local disk nor on a reachable copy");
         return (page, default);
     }
 

@@ -13,6 +13,5 @@ internal sealed record PreparedServer(
 {
     public VolumeWriter Writer => Volume.Writer;
 
-    /// <inheritdoc cref="Postmaster.Server"/>
     public PostgresServer Process => Postmaster.Server;
 }

@@ -6,7 +6,7 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Primary;
 
 /// <summary>
-/// The order of one run of PostgreSQL on an opened volume: bootstrap, the kind of start that is due, and the teardown. However it ends,
+/// Drives one run of PostgreSQL on an opened volume: the bootstrap, the kind of start that is due, and the teardown. However the run ends,
 /// PostgreSQL is never told that WAL is flushed before it is on a write quorum.
 /// </summary>
 internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisposable
@@ -63,7 +63,6 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
         }
     }
 
-    /// <inheritdoc cref="IAgent.ReloadAsync"/>
     public Task<bool> ReloadAsync(CancellationToken cancellationToken) => _clients?.ReloadAsync(cancellationToken) ?? Task.FromResult(true);
 
     public async ValueTask DisposeAsync()

@@ -5,7 +5,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Primary;
 
-/// <summary>The opened volume with its writer, whose events it passes on to the run.</summary>
+/// <summary>The opened volume and its writer. It passes the writer's events on to the run.</summary>
 internal sealed class RunVolume(RunContext run, OpenedVolume opened, IReadOnlyList<GrpcSegment> segments, PromotedVolume? promoted)
 {
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(1);

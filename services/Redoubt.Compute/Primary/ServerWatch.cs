@@ -16,9 +16,9 @@ internal sealed class ServerWatch(RunContext run, PreparedServer server, ClientS
         var idle = clients?.Workload?.Idle ?? new TaskCompletionSource().Task;
         var (terms, epoch) = (run.Options.Terms, server.Volume.Opened.Epoch);
         var demoted = terms.WhenAsync(() => terms.IsStandby || terms.Approved?.Epoch == epoch, server.Background.Token);
+        var failures = run.Failures;
         await Task.WhenAny(
-            server.Process.Exited, logEnded, run.Failures.Fenced, stopping.Task, run.Failures.Broken, run.Failures.LeaseLost, idle,
-                demoted)
+            server.Process.Exited, logEnded, failures.Fenced, stopping.Task, failures.Broken, failures.LeaseLost, idle, demoted)
             .ConfigureAwait(false);
         if (run.Failures.Fenced.IsCompleted || (logEnded.IsCompleted && (await logEnded.ConfigureAwait(false)).End == LogEnd.Fenced))
         {

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
 
-/// <summary>Stops PostgreSQL so that the next start can reuse its data directory. A start that admits nobody has no clients.</summary>
+/// <summary>Stops PostgreSQL so that the next start can reuse its data directory. Without clients, there is no client service.</summary>
 internal sealed class Shutdown(RunContext run, PreparedServer server, ClientService? clients)
 {
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(3);
@@ -22,7 +22,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
 
     private readonly WorkloadWatch? _workload = clients?.Workload;
 
-    /// <summary>Otherwise their records may be in flight, and nothing may be appended.</summary>
+    /// <summary>While false, the statistics' records may be in flight, and nothing may be appended.</summary>
     private bool _hasKeptStatistics;
 
     private bool _isHandover;
@@ -49,7 +49,8 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     public async Task<LifeEnd> ForHandoverAsync(string successor)
     {
         _isHandover = true;
-        var (options, end) = (run.Options, await DrainAndShutDownAsync(LifeEnd.Held).ConfigureAwait(false));
+        var options = run.Options;
+        var end = await DrainAndShutDownAsync(LifeEnd.Held).ConfigureAwait(false);
         if (end == LifeEnd.Held && _hasKeptStatistics && !options.Terms.IsStandby)
         {
             var control = ControlState.FromControlFile(options.PgVersion, run.Directory.ReadControl());

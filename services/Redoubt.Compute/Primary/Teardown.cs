@@ -24,7 +24,6 @@ internal sealed class Teardown
         return resource;
     }
 
-    /// <inheritdoc cref="Own"/>
     public T OwnAwaited<T>(TeardownStep step, T resource)
         where T : IAsyncDisposable
     {

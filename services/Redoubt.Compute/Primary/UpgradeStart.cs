@@ -1,4 +1,3 @@
-using Redoubt.Compute.Cache;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
@@ -22,9 +21,12 @@ internal sealed class UpgradeStart(RunContext run, PreparedServer server)
         if (await Task.WhenAny(running, lost, server.Commits.Ended).ConfigureAwait(false) != running)
         {
             // The teardown kills PostgreSQL.
-            return server.Commits.Ended is { IsCompleted: true, Result: (LogEnd.Broken, { } error) }
-                ? throw new UpgradeFailedException($"The WAL of the new version cannot be stored: {error.Message}", error)
-                : run.Failures.Interruption;
+            if (server.Commits.Ended is { IsCompleted: true, Result: (LogEnd.Broken, { } error) })
+            {
+                throw new UpgradeFailedException($"The WAL of the new version cannot be stored: {error.Message}", error);
+            }
+
+            return run.Failures.Interruption;
         }
 
         await running.ConfigureAwait(false);
@@ -38,8 +40,7 @@ internal sealed class UpgradeStart(RunContext run, PreparedServer server)
         }
 
         var done = _upgrade.Completed(_upgrade.Record!, control);
-        var router = new RecordRouter(run.Options.PgVersion, server.Volume.Router, control, new LogFacts(control, []));
-        var appending = new AgentRecords(run.Options, server.Writer, router, control, run.Logger)
+        var appending = AgentRecords.At(control, run.Options, server.Writer, run.Logger)
             .AppendAsync(run.Directory, [KeptFile.Here(control, UpgradeRecord.Path, done.Encode())], Timeout.InfiniteTimeSpan, stop);
         if (await Task.WhenAny(appending, lost).ConfigureAwait(false) != appending)
         {

@@ -6,14 +6,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
 
-/// <summary>What the copies have answered when they were asked to hold WAL.</summary>
+/// <summary>The copies' combined answer to a request to keep WAL.</summary>
 /// <param name="QuorumFrom">A write quorum of every group keeps its WAL from here on.</param>
-/// <param name="AnyFrom">Some copy of every group does. Of earlier WAL, no copy that has answered has all.</param>
+/// <param name="AnyFrom">At least one copy of every group keeps its WAL from here on. No copy that answered has all earlier WAL.</param>
 internal sealed record WalHold(Lsn QuorumFrom, Lsn AnyFrom, bool IsOfAll)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Has every connected copy keep the WAL from an LSN on. An invalid LSN releases it.</summary>
+    /// <summary>Asks every connected copy to keep the WAL from an LSN on. An invalid LSN releases it.</summary>
     /// <returns>Null unless a write quorum of every group has stored that.</returns>
     public static async Task<WalHold?> AskAsync(VolumeWriter writer, int writeQuorum, Lsn from, CancellationToken stop)
     {

@@ -8,12 +8,12 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Primary;
 
 /// <summary>
-/// Has storage hold the WAL of every file in the primary's <c>pg_wal</c>, so PostgreSQL alone decides what is needed: by its checkpoints,
-/// its slots, saved or not, and <c>wal_keep_size</c>. Tells PostgreSQL when storage has given such WAL up (docs/decisions/0292).
+/// Makes storage keep the WAL of every file in the primary's <c>pg_wal</c>. PostgreSQL alone then decides what is needed: by its
+/// checkpoints, its slots (saved or not) and <c>wal_keep_size</c>. Reports to PostgreSQL when storage drops such WAL (docs/decisions/0292).
 /// </summary>
 internal sealed class WalKeeper(RunContext run, PreparedServer server)
 {
-    /// <summary>A slot that is no further behind goes on from the local files when storage gives its WAL up.</summary>
+    /// <summary>A slot that lags by at most this much continues from the local files when storage drops its WAL.</summary>
     private const ulong LocalOnlyBytes = 4 * WalAddress.SegmentSize;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -32,7 +32,6 @@ internal sealed class WalKeeper(RunContext run, PreparedServer server)
     /// <summary>True while storage holds all WAL of the local files, and has the space for it.</summary>
     public bool MayDiscard => _holdsAll && IsCheap;
 
-    /// <summary><c>wal_keep_size</c> in bytes.</summary>
     public long KeepBytes => (long)((ParameterValue.Mib(run.Settings.InForce.GetValueOrDefault("wal_keep_size", "0")) ?? 0) * (1 << 20));
 
     private int WriteQuorum => run.Options.Shape.WriteQuorum;
@@ -44,10 +43,11 @@ internal sealed class WalKeeper(RunContext run, PreparedServer server)
 
     private int Connected => _writer.Streams.Sum(group => group.Count(copy => copy.IsConnected));
 
-    /// <summary>Before PostgreSQL starts: gives it the files of earlier runs that it would still have. They are empty.</summary>
+    /// <summary>Before PostgreSQL starts, creates empty stand-ins for the WAL files of earlier runs that it would still have.</summary>
     public async Task AddEarlierFilesAsync(CancellationToken stop)
     {
-        Lsn ofSlots = WalAddress.SegmentStart(server.Start.Log.NeededBySlots is [.., var oldest] ? oldest : _firstFile), from = ofSlots;
+        Lsn ofSlots = WalAddress.SegmentStart(server.Start.Log.NeededBySlots is [.., var oldest] ? oldest : _firstFile);
+        Lsn from = ofSlots;
         var kept = WalAddress.SegmentStart(new Lsn(_firstFile.Value - Math.Min(_firstFile.Value, (ulong)KeepBytes)));
         kept = Max(kept, new Lsn(VdlRecovery.FirstRecord + WalAddress.SegmentSize));
         if (kept < from && await WalHold.AskAsync(_writer, WriteQuorum, kept, stop).ConfigureAwait(false) is { } hold)
@@ -146,7 +146,7 @@ internal sealed class WalKeeper(RunContext run, PreparedServer server)
         _holdsAll = hold is not null && hold.QuorumFrom <= Max(Max(oldest, server.Start.Log.First), _log.Gone);
     }
 
-    /// <summary>Has the slots invalidated whose WAL storage has given up, or that is neither there nor in the local files.</summary>
+    /// <summary>Makes PostgreSQL invalidate the slots whose WAL storage has dropped, or that is neither in storage nor local.</summary>
     private void ReportLoss(WalHold hold, Lsn oldest, Lsn currentFile)
     {
         Lsn local = Max(_log.Gone, _firstFile);
@@ -164,7 +164,8 @@ internal sealed class WalKeeper(RunContext run, PreparedServer server)
         if (lost > Max(oldest, _lostBefore))
         {
             run.Logger.Warn($"storage no longer has the WAL before {lost}; replication slots that need it are lost");
-            server.Commits.Page.SetLostBefore(_lostBefore = lost);
+            _lostBefore = lost;
+            server.Commits.Page.SetLostBefore(lost);
 
             // The first invalidates the slots, and the second removes their files.
             _checkpointsDue = 2;

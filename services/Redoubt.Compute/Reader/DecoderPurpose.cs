@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>A hot standby with a copy of one slot of the primary. Its backends read the volume's WAL, not only its own.</summary>
+/// <summary>Sets up a hot standby that decodes a copy of one of the primary's slots. It can read all of the volume's WAL.</summary>
 internal sealed class DecoderPurpose(
     string slot, ComputeOptions options, OsAccount account, AgentStatus status, string socketFolder, ServerSettings settings,
     ILogger logger)

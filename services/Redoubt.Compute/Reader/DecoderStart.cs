@@ -9,16 +9,15 @@ namespace Redoubt.Compute.Reader;
 /// Finds where a decoder's replay begins (docs/decisions/0147). It can always begin at the slot's restart LSN, without a primary: the
 /// transactions that ran there have ended, and all later ones are replayed whole. If that is far back, it begins as any replica does.
 /// </summary>
-/// <param name="status">Told what it waits for.</param>
 internal sealed class DecoderStart(VolumeWatch volume, AgentStatus status, ILogger logger)
 {
-    /// <summary>So much WAL is replayed sooner than the primary is troubled.</summary>
+    /// <summary>Up to this much WAL is replayed instead of asking the primary for a snapshot.</summary>
     private const ulong Near = 4 << 20;
     private const int PrimaryTimeoutMs = 2_000;
     private const int LookAgainMs = 250;
     private const int PauseMs = 10;
 
-    /// <summary>Waits until there is one.</summary>
+    /// <summary>Waits until a starting point exists.</summary>
     /// <exception cref="OutdatedReplicaException">Storage does not have the WAL from <paramref name="restart"/> on.</exception>
     public async Task<ReplicaStart> FindAsync(Lsn restart, CancellationToken cancellationToken)
     {
@@ -33,8 +32,8 @@ internal sealed class DecoderStart(VolumeWatch volume, AgentStatus status, ILogg
     }
 
     /// <summary>
-    /// True for what rules out a start at the end. With subtransactions missing, PostgreSQL would refuse connections until their
-    /// transaction ends. A rewrite of a catalog that is under way has logged mappings that storage does not have as a file yet.
+    /// Whether an entry rules out a start at the end. With subtransactions missing, PostgreSQL would refuse connections until their
+    /// transaction ends. A catalog rewrite in progress has logged mappings that storage does not have as a file yet.
     /// </summary>
     private static bool IsObstacle(in TailEntry entry)
     {

@@ -3,11 +3,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>Answers a backend's requests for the volume's WAL (pgshim's decoder.c) from storage. Ascending ones are fast.</summary>
+/// <summary>Serves a backend's WAL requests (pgshim's decoder.c) from storage. Requests in ascending order are fast.</summary>
 /// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>
-/// <param name="follow">Storage's durable WAL from a position on.</param>
+/// <param name="follow">Opens a stream of storage's durable WAL from a position on.</param>
 /// <param name="timeoutMs">How long a request waits for storage.</param>
-/// <param name="logger">Told when one fails.</param>
 internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<Lsn, LogTail> follow, int timeoutMs, ILogger logger)
     : IShimWalSession
 {
@@ -21,7 +20,7 @@ internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<
     private LogTail? _tail;
     private LogImage? _image;
 
-    /// <summary>After so long without a request the decoder reads its own files, or waits for its client: storage is let go.</summary>
+    /// <summary>After this long without a request the stream is closed: the decoder reads its own files, or waits for its client.</summary>
     public TimeSpan KeepFor => TimeSpan.FromSeconds(1);
 
     private Lsn End => _start + (ulong)_length;
@@ -44,7 +43,9 @@ internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<
     public void Forget()
     {
         _tail?.Dispose();
-        (_tail, _image, _length) = (null, null, 0);
+        _tail = null;
+        _image = null;
+        _length = 0;
     }
 
     /// <summary>Makes the answer begin with the page of a position, and reach beyond the position.</summary>
@@ -55,18 +56,23 @@ internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<
         {
             int passed = (int)(page - _start);
             _answer.AsSpan(passed, _length - passed).CopyTo(_answer);
-            (_start, _length) = (page, _length - passed);
+            _start = page;
+            _length -= passed;
         }
         else
         {
             Forget();
-            (_start, _image) = (page, new LogImage(control.Version, control.Timeline, control.SystemIdentifier, page));
+            _start = page;
+            _image = new LogImage(control.Version, control.Timeline, control.SystemIdentifier, page);
             if (page < WalAddress.PageStart(restart))
             {
+                if (page != WalAddress.SegmentStart(restart))
+                {
+                    throw new OutdatedReplicaException($"its slot needs the WAL only from {restart} on");
+                }
+
                 // PostgreSQL checks the header of a file's first page before it reads another page of that file.
-                _image.FillTo(page == WalAddress.SegmentStart(restart)
-                    ? page + WalAddress.PageSize
-                    : throw new OutdatedReplicaException($"its slot needs the WAL only from {restart} on"));
+                _image.FillTo(page + WalAddress.PageSize);
                 Take();
                 return;
             }

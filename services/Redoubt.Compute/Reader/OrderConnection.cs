@@ -10,11 +10,10 @@ internal sealed class OrderConnection(Socket socket) : IDisposable
     private const int LongestOrder = 4096;
     private readonly NetworkStream _stream = new(socket, ownsSocket: true);
 
-    /// <summary>Whether the answer was sent.</summary>
     public bool IsAnswered { get; private set; }
 
-    /// <summary>Reads the order; null: the stream has left without one.</summary>
-    /// <exception cref="OrderFailedException">It is no order.</exception>
+    /// <summary>Returns null if the stream disconnects without an order.</summary>
+    /// <exception cref="OrderFailedException">The line is not a valid order.</exception>
     public async Task<ReaderOrder?> ReadAsync(CancellationToken cancellationToken)
     {
         byte[] line = new byte[LongestOrder];

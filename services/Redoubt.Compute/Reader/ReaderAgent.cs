@@ -26,7 +26,6 @@ internal sealed class ReaderAgent(
     private readonly WalFingerprints _fingerprints = new(options, storage, status, logger);
     private string _lastProblem = "";
 
-    /// <inheritdoc/>
     public async Task<int> RunAsync(CancellationToken stop)
     {
         ProcessTree.BeginKillIn(options.PgData);
@@ -139,7 +138,12 @@ internal sealed class ReaderAgent(
             case ReaderVerbs.Decode or ReaderVerbs.Snapshot:
                 Lsn? at = order.Verb == ReaderVerbs.Snapshot ? LsnOf(order) : null;
                 string reason = await server.RunAsync(order.Slot, at, connection.AnswerAsync, end).ConfigureAwait(false);
-                logger.ReaderServerEnded(order.Verb, connection.IsAnswered ? reason : throw new OrderFailedException(reason));
+                if (!connection.IsAnswered)
+                {
+                    throw new OrderFailedException(reason);
+                }
+
+                logger.ReaderServerEnded(order.Verb, reason);
                 break;
             case ReaderVerbs.Pin:
                 var pin = await pins.PinAsync(order.Slot, order.Lsn is null ? Lsn.Invalid : LsnOf(order), end).ConfigureAwait(false);

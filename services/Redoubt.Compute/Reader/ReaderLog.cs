@@ -2,7 +2,6 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>Log messages of a change stream's reader.</summary>
 internal static partial class ReaderLog
 {
     [LoggerMessage(3901, LogLevel.Information, "Waiting for a change stream's orders on {Socket}")]

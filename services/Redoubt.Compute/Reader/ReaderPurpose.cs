@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>What both servers of a reader have in common: where they listen, and parameters that the user cannot change.</summary>
+/// <summary>The base of a reader's two kinds of server. It sets where they listen, and parameters that the user cannot change.</summary>
 internal abstract class ReaderPurpose(string socketFolder, ServerSettings settings) : IReplicaPurpose, IAsyncDisposable
 {
     private static readonly (string Name, string Value)[] Fixed =
@@ -51,7 +51,7 @@ internal abstract class ReaderPurpose(string socketFolder, ServerSettings settin
     /// <summary>Completes when PostgreSQL takes connections.</summary>
     public Task<AgentLogin> Served => _served.Task;
 
-    /// <summary>Where the data directory is made; from the end of <see cref="FindStartAsync"/> on.</summary>
+    /// <summary>The point at which the data directory is built. It is set once <see cref="FindStartAsync"/> has ended.</summary>
     protected ReplicaStart? Start { get; private set; }
 
     /// <summary>The LSN as of which the data directory is made.</summary>
@@ -82,7 +82,6 @@ internal abstract class ReaderPurpose(string socketFolder, ServerSettings settin
 
     public virtual ValueTask DisposeAsync() => default;
 
-    /// <inheritdoc cref="IReplicaPurpose.FindStartAsync"/>
-    /// <exception cref="GoneException">What it would begin with does not exist.</exception>
+    /// <exception cref="GoneException">The slot, its WAL or the pin does not exist.</exception>
     protected abstract Task<ReplicaStart> FindAsync(VolumeWatch volume, CancellationToken cancellationToken);
 }

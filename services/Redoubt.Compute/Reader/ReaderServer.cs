@@ -13,7 +13,7 @@ namespace Redoubt.Compute.Reader;
 /// <summary>Runs a reader's PostgreSQL, for one order at a time.</summary>
 internal sealed class ReaderServer : IDisposable
 {
-    /// <summary>A start that finds the primary's parameters raised tells the next one so.</summary>
+    /// <summary>A start can fail because the primary's parameters were raised. The next start then uses the new values.</summary>
     private const int MostStarts = 3;
     private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
 
@@ -23,9 +23,9 @@ internal sealed class ReaderServer : IDisposable
     private readonly AgentStatus _status;
     private readonly ILogger _logger;
     private readonly ServerSettings _settings;
-    private readonly Func<Moment?, ReaderPurpose, ReplicaLife> _makeLife;
+    private readonly Func<Moment?, ReaderPurpose, ReplicaLife> _createReplica;
     private readonly SocketFolder _sockets;
-    private readonly SemaphoreSlim _one = new(1);
+    private readonly SemaphoreSlim _exclusive = new(1);
     private TaskCompletionSource? _replaced;
 
     public ReaderServer(
@@ -37,14 +37,14 @@ internal sealed class ReaderServer : IDisposable
         (_account, _sockets, _pins, _status, _logger) = (account, sockets, pins, status, logger);
         _settings = new ServerSettings(_options, account, status, logger);
         var minimums = new StandbyMinimums(options.PgVersion);
-        _makeLife = (asOf, purpose) =>
+        _createReplica = (asOf, purpose) =>
             new(_options with { AsOf = asOf }, account, storage, metrics, status, _settings, minimums, isAgain: false, logger, serverLog)
             {
                 Purpose = purpose,
             };
     }
 
-    /// <summary>Ends the server that runs, starts another, and returns when that has ended.</summary>
+    /// <summary>Stops the running server, starts another, and returns when that one has ended.</summary>
     /// <param name="pin">Where a snapshot is read; null: it decodes.</param>
     /// <param name="answer">Called once, when it takes connections.</param>
     /// <returns>Why it has ended.</returns>
@@ -53,7 +53,7 @@ internal sealed class ReaderServer : IDisposable
     {
         var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _replaced, replaced)?.TrySetResult();
-        await _one.WaitAsync(cancellationToken).ConfigureAwait(false);
+        using var turn = await _exclusive.EnterAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             for (int starts = 1; ; starts++)
@@ -61,7 +61,7 @@ internal sealed class ReaderServer : IDisposable
                 await using ReaderPurpose purpose = pin is { } at
                     ? new SnapshotPurpose(slot, at, _pins, _sockets.OfPostgres, _settings, _logger)
                     : new DecoderPurpose(slot, _options, _account, _status, _sockets.OfPostgres, _settings, _logger);
-                string reason = await LiveAsync(purpose, pin, answer, replaced.Task, cancellationToken).ConfigureAwait(false);
+                string reason = await RunOnceAsync(purpose, pin, answer, replaced.Task, cancellationToken).ConfigureAwait(false);
                 if (purpose.Served.IsCompleted || replaced.Task.IsCompleted || starts == MostStarts)
                 {
                     return reason;
@@ -72,11 +72,10 @@ internal sealed class ReaderServer : IDisposable
         {
             FreeDisk();
             _status.Set(ProcessStates.Ready);
-            _one.Release();
         }
     }
 
-    /// <summary>Gives up what an earlier server has left; none may run.</summary>
+    /// <summary>Deletes what an earlier server has left. No server may be running.</summary>
     public void FreeDisk()
     {
         try
@@ -91,14 +90,14 @@ internal sealed class ReaderServer : IDisposable
         }
     }
 
-    public void Dispose() => _one.Dispose();
+    public void Dispose() => _exclusive.Dispose();
 
-    private async Task<string> LiveAsync(
+    private async Task<string> RunOnceAsync(
         ReaderPurpose purpose, Lsn? pin, Func<ReaderAnswer, Task> answer, Task replaced, CancellationToken cancellationToken)
     {
         _sockets.RenewForPostgres();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await using var life = _makeLife(pin is null ? null : new Moment(pin, default), purpose);
+        await using var life = _createReplica(pin is null ? null : new Moment(pin, default), purpose);
         var running = Task.Run(() => life.RunAsync(end.Token), CancellationToken.None);
         var answering = AnswerAsync(purpose, answer, end.Token);
         try

@@ -17,7 +17,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
     /// <summary>Where PostgreSQL listens.</summary>
     public string OfPostgres => Path.Combine(_folder, "pg");
 
-    /// <summary>Has a socket listen for orders, in place of one that a killed reader has left.</summary>
+    /// <summary>Binds the socket for orders, replacing one that a killed reader has left.</summary>
     /// <exception cref="IOException">The folder is another user's, who could put sockets there.</exception>
     public void Listen(Socket listener)
     {
@@ -41,7 +41,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
         _listens = true;
     }
 
-    /// <summary>Makes <see cref="OfPostgres"/> anew: the lock file of a killed server may name a process that exists again.</summary>
+    /// <summary>Recreates <see cref="OfPostgres"/>, because a killed server's lock file may name a process that exists again.</summary>
     public void RenewForPostgres()
     {
         DeleteOfPostgres();
@@ -49,7 +49,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
         NativeFile.ChangeOwner(OfPostgres, account);
     }
 
-    /// <summary>Removes what is left in it; and itself where it is in shared memory, which goes with no cluster.</summary>
+    /// <summary>Removes PostgreSQL's folder. In shared memory, which no cluster's deletion clears, it also removes itself.</summary>
     public void Dispose()
     {
         try

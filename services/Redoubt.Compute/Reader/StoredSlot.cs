@@ -1,14 +1,13 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Redoubt.Compute.Replica;
-using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>A replication slot of the primary as storage has it.</summary>
+/// <summary>One of the primary's replication slots, as read from storage.</summary>
 /// <param name="End">End of the durable WAL, at which it was read.</param>
 /// <param name="State">Its file; empty: there is no such slot.</param>
 /// <param name="LimitBytes">The most WAL that storage keeps for slots.</param>
@@ -18,7 +17,7 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>From where on it needs the WAL; invalid when it is missing or invalidated.</summary>
+    /// <summary>The LSN from which the slot needs WAL; invalid if the slot is missing or invalidated.</summary>
     public Lsn Restart => KeptFile.RestartOf(State.Span);
 
     /// <summary>
@@ -48,12 +47,14 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
         }
     }
 
-    /// <summary>Why nobody can decode from it any more; null: that is possible, as far as is known.</summary>
-    public string? WhyGone(VolumeWatch volume) =>
-        State.IsEmpty ? $"replication slot {Name} does not exist"
-        : !Restart.IsValid ? $"PostgreSQL has invalidated replication slot {Name}"
-        : volume.HasLost(Restart) ? $"storage no longer has the WAL from {Restart} on, which replication slot {Name} needs"
-        : null;
+    /// <summary>Why the slot can no longer be decoded; null if it can, as far as is known.</summary>
+    public string? WhyGone(VolumeWatch volume) => this switch
+    {
+        { State.IsEmpty: true } => $"replication slot {Name} does not exist",
+        { Restart.IsValid: false } => $"PostgreSQL has invalidated replication slot {Name}",
+        _ when volume.HasLost(Restart) => $"storage no longer has the WAL from {Restart} on, which replication slot {Name} needs",
+        _ => null,
+    };
 
     private static async Task<StoredSlot?> AskAsync(VolumeWatch volume, string name, CancellationToken cancellationToken)
     {

@@ -7,14 +7,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>The pins at which change streams read their snapshots. Any storage process makes, finds or deletes one for all.</summary>
+/// <summary>Manages the pins at which change streams read their snapshots. Any one storage process acts for all copies.</summary>
 internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string volume) : IDisposable
 {
     /// <summary>Storage gives up after 10 s.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private readonly SemaphoreSlim _one = new(1);
+    private readonly SemaphoreSlim _exclusive = new(1);
     private int _asked;
 
     /// <summary>Replaces the slot's pin with one at the end of the durable WAL.</summary>
@@ -56,11 +56,10 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
         cancellationToken);
 
     /// <summary>Deletes the slot's pin, if it has one.</summary>
-    /// <exception cref="OrderFailedException">Storage cannot.</exception>
     public Task UnpinAsync(string slot, CancellationToken cancellationToken) =>
         AskAsync((client, call) => DeleteAsync(client, slot, call()), cancellationToken);
 
-    public void Dispose() => _one.Dispose();
+    public void Dispose() => _exclusive.Dispose();
 
     private async Task<bool> DeleteAsync(SnapshotService.SnapshotServiceClient client, string slot, CallOptions call)
     {
@@ -79,29 +78,23 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
     private async Task<T> AskAsync<T>(
         Func<SnapshotService.SnapshotServiceClient, Func<CallOptions>, Task<T>> ask, CancellationToken cancellationToken)
     {
-        await _one.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        using var turn = await _exclusive.EnterAsync(cancellationToken).ConfigureAwait(false);
+        string problem = "";
+        for (int tries = 0; tries < storage.Count; tries++)
         {
-            string problem = "";
-            for (int tries = 0; tries < storage.Count; tries++, _asked = (_asked + 1) % storage.Count)
+            try
             {
-                try
-                {
-                    return await ask(storage[_asked].Snapshots, Call).ConfigureAwait(false);
-                }
-                catch (RpcException e)
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    problem = $"{storage[_asked].Name}: {e.Reason()}";
-                }
+                return await ask(storage[_asked].Snapshots, Call).ConfigureAwait(false);
             }
+            catch (RpcException e)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                problem = $"{storage[_asked].Name}: {e.Reason()}";
+                _asked = (_asked + 1) % storage.Count;
+            }
+        }
 
-            throw new OrderFailedException($"storage cannot reach the stream's pin ({problem})");
-        }
-        finally
-        {
-            _one.Release();
-        }
+        throw new OrderFailedException($"storage cannot reach the stream's pin ({problem})");
 
         CallOptions Call() => new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
     }

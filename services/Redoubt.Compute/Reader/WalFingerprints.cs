@@ -23,10 +23,12 @@ internal sealed class WalFingerprints(ComputeOptions options, IReadOnlyList<Stor
 
     /// <summary>The last record that the decoder was given. Storage is asked only if that ends before <paramref name="lsn"/>.</summary>
     /// <exception cref="OrderFailedException">No decoder runs, so what it has read may not be storage's WAL any more.</exception>
-    public async Task<ReaderAnswer> FollowedAsync(Lsn lsn, CancellationToken cancellationToken) =>
-        status.Replica is not { Follows: true } decoder ? throw new OrderFailedException("no decoder runs")
-        : decoder.LastRecord is { } last && last.End >= lsn ? AnswerOf(last)
-        : await ReadAsync(decoder.Volume, lsn, cancellationToken).ConfigureAwait(false);
+    public async Task<ReaderAnswer> FollowedAsync(Lsn lsn, CancellationToken cancellationToken) => status.Replica switch
+    {
+        { Follows: true, LastRecord: { } last } when last.End >= lsn => AnswerOf(last),
+        { Follows: true } decoder => await ReadAsync(decoder.Volume, lsn, cancellationToken).ConfigureAwait(false),
+        _ => throw new OrderFailedException("no decoder runs"),
+    };
 
     /// <summary>The first record in storage that ends at or after <paramref name="lsn"/>; none if the WAL surely ends before.</summary>
     /// <exception cref="GoneException">Storage has trimmed it.</exception>
@@ -53,9 +55,12 @@ internal sealed class WalFingerprints(ComputeOptions options, IReadOnlyList<Stor
                     return new ReaderAnswer { Volume = options.Volume };
                 }
 
-                lookAt = volume.HasLost(from)
-                    ? throw new GoneException($"storage no longer has the WAL at {lsn}")
-                    : Environment.TickCount64 + LookAgainMs;
+                if (volume.HasLost(from))
+                {
+                    throw new GoneException($"storage no longer has the WAL at {lsn}");
+                }
+
+                lookAt = Environment.TickCount64 + LookAgainMs;
             }
 
             try

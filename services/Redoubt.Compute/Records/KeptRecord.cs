@@ -22,17 +22,12 @@ internal static class KeptRecord
         try
         {
             var record = JsonSerializer.Deserialize(contents.Span, type);
-            if (record is not null && isKnown(record))
-            {
-                return record;
-            }
+            return record is not null && isKnown(record) ? record : throw Unknown(path);
         }
         catch (JsonException e)
         {
             throw Unknown(path, e);
         }
-
-        throw Unknown(path);
     }
 
     public static InvalidOperationException Unknown(string path, Exception? cause = null) =>

@@ -11,7 +11,7 @@ namespace Redoubt.Compute.Repairs;
 /// Repairs, once and before the first client, what a volume has stored from WAL that pgshim did not complete: that of release 0.4.0 and
 /// earlier, and of a physical import's source. One start repairs in single-user mode, and the next records that the volume is complete.
 /// </summary>
-/// <remarks>Belongs to the agent, not to one start. After a crash in between, the search is repeated.</remarks>
+/// <remarks>One instance lasts for all starts. After a crash between the two, the search is repeated.</remarks>
 internal sealed partial class PageRepair(ComputeOptions options, OsAccount account, ILogger logger)
 {
     /// <summary>A <see cref="KeptFile"/> that holds its format's number. Among the statistics, whose folder storage keeps.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class PageRepair(ComputeOptions options, OsAccount accou
     /// <summary>Whether <see cref="SearchAsync"/> needs all relations.</summary>
     public bool MustSearch(BootstrapData data) => IsOpen(data) && !_hasRepaired;
 
-    /// <summary>Begins a start.</summary>
+    /// <summary>Searches, at each start, for files that need a repair.</summary>
     public async Task SearchAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop) =>
         _found = MustSearch(data) ? await SuspectFile.FindAsync(data, fetcher, stop).ConfigureAwait(false) : [];
 
@@ -42,7 +42,7 @@ internal sealed partial class PageRepair(ComputeOptions options, OsAccount accou
     public MadeRecord? Advance(BootstrapData data, ControlState control) =>
         IsOpen(data) && !IsDue ? KeptFile.Here(control, Path, Contents) : null;
 
-    /// <summary>No server may run.</summary>
+    /// <summary>Runs the repairs in single-user mode. No server may be running.</summary>
     /// <returns>False when PostgreSQL has refused a repair. The next start tries again.</returns>
     public async Task<bool> RunAsync(ServerFiles files, CatalogNames names, CancellationToken stop)
     {

@@ -6,11 +6,10 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// Keeps one life of a replica on one history of its volume (docs/decisions/0157). A disk is put back only between two runs of its
-/// process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
+/// Keeps one run of a replica on one history of its volume (docs/decisions/0157). A disk can be restored only between two runs of its
+/// storage process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
 /// </summary>
 /// <param name="copies">By group and copy.</param>
-/// <param name="time">The clock of its timeouts.</param>
 internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
@@ -23,7 +22,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
 
     private volatile Landmark? _newest;
 
-    /// <summary>It has a time of day. Other records can be the same in two histories that did the same work.</summary>
+    /// <summary>The newest commit. It has a time of day; other records can be equal in two histories that did the same work.</summary>
     private Landmark? _commit;
     private ulong _begin = ulong.MaxValue;
     private Task _renewing = Task.CompletedTask;
@@ -37,7 +36,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
     /// <summary>Null while no landmark covers all that the replica has read.</summary>
     private Landmarks? Current => _newest is { } newest && newest.End >= _begin ? new Landmarks(newest, _commit) : null;
 
-    /// <summary>The replica has its pages as of an LSN.</summary>
+    /// <summary>Records the LSN as of which the replica has its pages.</summary>
     public void Begin(ulong lsn)
     {
         lock (_gate)
@@ -46,7 +45,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
-    /// <summary>An entry has come from a trusted run. Call it before the entry is used.</summary>
+    /// <summary>Records an entry from a trusted run. Call it before the entry is used.</summary>
     public void Note(Landmark landmark)
     {
         lock (_gate)
@@ -57,7 +56,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
     }
 
     /// <summary>Whether a run of a storage process may be read from. A new one is checked first.</summary>
-    /// <param name="run">As it has just answered.</param>
+    /// <param name="run">The run that the process has just reported.</param>
     /// <param name="isBlank">The replica knows nothing of the volume yet.</param>
     public Task<bool> AdmitsAsync(int copy, ulong run, bool isBlank)
     {
@@ -75,7 +74,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
-    /// <summary>Looks for proof of a fork in the answers to one look, trusted or not.</summary>
+    /// <summary>Looks for proof of a fork in one round of answers, trusted or not.</summary>
     /// <param name="newest"><see cref="Newest"/> before the copies were asked, and so on a write quorum by then.</param>
     /// <param name="answers">Of all groups; null for a copy that is silent.</param>
     public async Task JudgeAsync(Landmark? newest, Task<SegmentState?[]> answers)
@@ -139,7 +138,8 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
 
         lock (_gate)
         {
-            (_trusted[copy], _doubts[copy]) = (doubt.Run, null);
+            _trusted[copy] = doubt.Run;
+            _doubts[copy] = null;
             return !Forked.IsCompleted;
         }
     }
@@ -194,12 +194,13 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         return false;
     }
 
-    /// <summary>Nothing tells this run's history. If that holds for a read quorum, only a restart of the replica is safe.</summary>
+    /// <summary>Marks a run whose history cannot be determined. If that holds for a read quorum, the replica must restart.</summary>
     private bool GiveUp(Doubt doubt)
     {
         lock (_gate)
         {
-            (doubt.IsUnknown, doubt.Landmarks) = (doubt.Landmarks == Current, Current);
+            doubt.IsUnknown = doubt.Landmarks == Current;
+            doubt.Landmarks = Current;
             if (_doubts.Count(d => d is { IsUnknown: true }) >= shape.ReadQuorum)
             {
                 _forked.TrySetResult("storage has restarted, and keeps no WAL that shows whether its disks were put back");

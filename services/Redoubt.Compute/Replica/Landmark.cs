@@ -5,16 +5,15 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>A durable WAL entry that a replica has read. A copy that has the same one has the same history up to there.</summary>
-/// <param name="Group">In whose WAL it was read.</param>
+/// <param name="Group">The protection group in whose WAL it was read.</param>
 internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
 {
-    /// <summary>So much WAL before an entry is searched for a commit.</summary>
+    /// <summary>How many bytes of WAL before an entry are searched for a commit.</summary>
     private const ulong CommitWithin = 64 << 10;
 
     public ulong End => Entry.End.Value;
 
     /// <summary>Reads the last entries of a copy's WAL up to the end of one.</summary>
-    /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
     public static async Task<List<Landmark>> ReadAsync(ILogSource segment, ulong logStart, ulong end, CancellationToken cancellationToken)
     {
         ulong from = end - Math.Min(end, CommitWithin);
@@ -36,9 +35,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
     /// <summary>True when a copy knows a truncation that voids it, which none does in its own history.</summary>
     public bool IsVoidedBy(SegmentState state) => state.Truncations.Any(t => t.Epoch > Epoch && t.Above < End);
 
-    /// <summary>Compares it with a copy of its group.</summary>
-    /// <param name="state">As it has just answered.</param>
-    /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
+    /// <param name="state">The state that the copy has just reported.</param>
     public async Task<LandmarkMatch> CompareAsync(ILogSource segment, SegmentState state, CancellationToken cancellationToken)
     {
         if (state.LogStart > Entry.PrevEnd.Value || state.RecordEnd < End)
@@ -58,8 +55,13 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
             await segment.FetchAsync(epoch: 0, Entry.PrevEnd.Value, End, Take, cancellationToken).ConfigureAwait(false);
         }
 
+        if (isSame)
+        {
+            return LandmarkMatch.Same;
+        }
+
         // Above its VDL, a copy that was away may have entries that a truncation has voided.
-        return isSame ? LandmarkMatch.Same : isOther && state.Vdl >= End ? LandmarkMatch.Other : LandmarkMatch.Behind;
+        return isOther && state.Vdl >= End ? LandmarkMatch.Other : LandmarkMatch.Behind;
 
         void Take(in LogEntry entry)
         {

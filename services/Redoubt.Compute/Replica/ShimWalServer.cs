@@ -17,10 +17,8 @@ internal sealed class ShimWalServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Task _accepting;
 
-    /// <summary>Listens at once.</summary>
-    /// <param name="path">Of the socket, in a folder that only PostgreSQL's user can enter.</param>
+    /// <param name="path">The socket's path, in a folder that only PostgreSQL's user can enter.</param>
     /// <param name="open">Makes the session of one connection.</param>
-    /// <param name="logger">Told of what nobody expects.</param>
     public ShimWalServer(string path, OsAccount owner, Func<IShimWalSession> open, ILogger logger)
     {
         (_open, _logger) = (open, logger);

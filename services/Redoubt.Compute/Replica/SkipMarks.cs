@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// For each page of a replica, the end of the last record that its replay has skipped: it must not be read before it. pgshim writes
-/// the marks (<c>struct marks</c> in skip.h). Thread-safe.
+/// For each page of a replica, the end of the last record that replay has skipped. The page must not be read at an earlier LSN. pgshim
+/// writes the marks (<c>struct marks</c> in skip.h). Thread-safe.
 /// </summary>
 /// <remarks>Pages of a group share marks by a hash, so a mark always ends a record of that group, which the replay has reached.</remarks>
 internal sealed unsafe class SkipMarks : IPageMarks, IDisposable
@@ -65,7 +65,6 @@ internal sealed unsafe class SkipMarks : IPageMarks, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     /// <exception cref="PageUnavailableException">The replica has stopped.</exception>
     public ulong MarkOf(in PageKey key)
     {
@@ -83,7 +82,7 @@ internal sealed unsafe class SkipMarks : IPageMarks, IDisposable
         }
     }
 
-    /// <summary>The highest mark of some pages, whose keys are <see cref="PageKey.Write"/> after <see cref="PageKey.Write"/>.</summary>
+    /// <summary>The highest mark of the pages whose keys are encoded one after another by <see cref="PageKey.Write"/>.</summary>
     /// <exception cref="PageUnavailableException">The replica has stopped.</exception>
     public ulong Highest(ReadOnlySpan<byte> keys)
     {

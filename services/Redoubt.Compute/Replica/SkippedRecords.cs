@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Replica;
 
-/// <summary>The records that pgshim skips where their pages are not cached (skip.c), as the agent sees them pass. Thread-safe.</summary>
+/// <summary>Tracks the records that pgshim skips because their pages are not cached (skip.c). Thread-safe.</summary>
 /// <param name="marks">Says whether pgshim skips at all.</param>
 /// <param name="exists">False for a relation that has been dropped.</param>
 internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool> exists)
@@ -52,8 +52,8 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
     }
 
     /// <summary>
-    /// PostgreSQL has stopped and goes on as a primary. Skipped records have not updated or extended their tables' free space maps, and no
-    /// replay does so for an index. So these cover the whole relation with absent pages, which come from storage.
+    /// Call it when PostgreSQL has stopped for a promotion. Skipped records have not updated or extended their tables' free space maps, and
+    /// replay never does so for an index. The maps therefore become absent pages for the whole relation, which come from storage.
     /// </summary>
     public void ResetFreeSpace(DataDirectory directory, PgVersion version, DeferredFiles deferred)
     {

@@ -30,11 +30,13 @@ internal sealed class StandbyMinimums(PgVersion version)
 
     private string OriginsName => version < PgVersion.Pg18 ? "max_replication_slots" : "max_active_replication_origins";
 
-    /// <summary>Begins a start.</summary>
+    /// <summary>Computes the minimums for a new start of PostgreSQL.</summary>
     /// <param name="control">State at the position as of which the data directory is made.</param>
     public void Begin(ControlState control, int prepared, int origins, IReadOnlyDictionary<string, string> user)
     {
-        (_control, _preparedAtStart, _preparedInReplay) = (control, prepared, 0);
+        _control = control;
+        _preparedAtStart = prepared;
+        _preparedInReplay = 0;
         Raise(
         [
             control.MaxConnections, control.MaxWorkerProcesses, control.MaxWalSenders, control.MaxPreparedTransactions,
@@ -49,10 +51,9 @@ internal sealed class StandbyMinimums(PgVersion version)
         }
     }
 
-    /// <summary>PostgreSQL has ended by itself.</summary>
+    /// <summary>Records that PostgreSQL has exited by itself.</summary>
     public void Died() => _hasDied = true;
 
-    /// <summary>What to set, given the user's parameters.</summary>
     public IEnumerable<(string Name, string Value)> Parameters(IReadOnlyDictionary<string, string> user) =>
         Names.Zip(_minimums).Concat(_origins > 0 ? [(OriginsName, _origins)] : [])
             .Select(p => (p.Item1, Math.Max(p.Item2, Given(user, p.Item1, 0)).ToString(CultureInfo.InvariantCulture)));

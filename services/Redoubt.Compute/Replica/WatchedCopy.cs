@@ -4,7 +4,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Replica;
 
-/// <summary>One copy of one group, and what it has last told a <see cref="VolumeWatch"/>.</summary>
+/// <summary>One copy of one group, with its last reply to a <see cref="VolumeWatch"/>.</summary>
 internal sealed class WatchedCopy(GrpcSegment segment)
 {
     /// <summary>Added to the pause between two looks while the volume is idle.</summary>
@@ -33,7 +33,9 @@ internal sealed class WatchedCopy(GrpcSegment segment)
     /// <summary>From now on, raw streams go only to the run that has answered.</summary>
     public void Heard(AttendReply reply)
     {
-        (segment.Run, segment.Zone, _last) = (reply.State.Run, reply.State.Zone, reply);
+        segment.Run = reply.State.Run;
+        segment.Zone = reply.State.Zone;
+        _last = reply;
         Volatile.Write(ref _heardUntil, Environment.TickCount64 + HeardLatelyMs + (reply.State.Idle ? IdlePauseMs : 0));
     }
 

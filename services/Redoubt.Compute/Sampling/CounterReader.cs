@@ -7,7 +7,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Sampling;
 
-/// <summary>Takes the <see cref="Reading"/>s of one run of PostgreSQL. No growth spans two sessions, so none spans a crash.</summary>
+/// <summary>Reads the counters of one run of PostgreSQL. A <see cref="Reading"/> never spans two sessions, so none spans a crash.</summary>
 internal sealed class CounterReader(int postmaster)
 {
     private const int MostStatements = 64, RetryStatementsMs = 60_000;
@@ -40,7 +40,7 @@ internal sealed class CounterReader(int postmaster)
     /// <summary>When a client last began or ended a statement.</summary>
     private string? _lastChange;
 
-    /// <summary>Is called after each sample, and reads after a session's first and at the end of each period.</summary>
+    /// <summary>Call it after each sample. It reads after a session's first sample, and at the end of each period.</summary>
     /// <param name="session">The sampler's. It is useless after an exception.</param>
     /// <param name="isActive">The sample has an active session.</param>
     public async Task<Reading?> ReadIfDueAsync(SamplingSession session, int second, bool isActive, CancellationToken stop)
@@ -48,7 +48,10 @@ internal sealed class CounterReader(int postmaster)
         _wasActive |= isActive;
         if (session != _session)
         {
-            (_session, _databases, _statements, _cpuMs) = (session, null, null, null);
+            _session = session;
+            _databases = null;
+            _statements = null;
+            _cpuMs = null;
             await session.QueryAsync(Setup, stop).ConfigureAwait(false);
         }
         else if ((second + 1) % Reading.PeriodSeconds != 0)
@@ -59,7 +62,9 @@ internal sealed class CounterReader(int postmaster)
         await session.QueryAsync(Flush, stop).ConfigureAwait(false);
         long ownCommits = session.Commits;
         var results = await session.QueryAsync("EXECUTE databases; EXECUTE clients", stop).ConfigureAwait(false);
-        var (now, cpuMs, clients) = (Stopwatch.GetTimestamp(), FamilyCpuTime.Read(postmaster), results[1][0]);
+        long now = Stopwatch.GetTimestamp();
+        var cpuMs = FamilyCpuTime.Read(postmaster);
+        string?[] clients = results[1][0];
         var databases = new DatabaseTotals(
             results[0].ToDictionary(r => Number(r[0]), r => (r[2], new DatabaseCounts(Number(r[3]), Number(r[4]), Number(r[5])))),
             ownCommits);
@@ -72,7 +77,11 @@ internal sealed class CounterReader(int postmaster)
 
         // With thousands of entries, pg_stat_statements costs more than all else. So it is not read while nothing runs.
         bool isIdle = !_wasActive && reading.Databases is { Commits: 0 } && clients[3] == _lastChange && _statements is not null;
-        (_databases, _cpuMs, _readAt, _wasActive, _lastChange) = (databases, cpuMs, now, false, clients[3]);
+        _databases = databases;
+        _cpuMs = cpuMs;
+        _readAt = now;
+        _wasActive = false;
+        _lastChange = clients[3];
         if (clients[2] != "t" || isIdle)
         {
             return reading with { Coverage = isIdle ? StatementCoverage.All : StatementCoverage.NotLoaded };
@@ -88,11 +97,12 @@ internal sealed class CounterReader(int postmaster)
         var names = results[0].ToDictionary(r => Number(r[0]), r => Literals.Decode(r[1]!));
         var statements = await ReadStatementsAsync(session, names, stop).ConfigureAwait(false);
         var (coverage, called) = statements?.Since(_statements) ?? (StatementCoverage.NotInstalled, []);
-        (_statements, _retryStatementsAt) = (statements, 0);
+        _statements = statements;
+        _retryStatementsAt = 0;
         return (reading with { Coverage = coverage, Statements = called.FindAll(s => s.Database.Length > 0) }).Trim(MostStatements);
     }
 
-    /// <summary>Without their texts, which may hold literals. Null without the extension.</summary>
+    /// <summary>Reads the totals without the statements' texts, which may hold literals. Returns null without the extension.</summary>
     private static async Task<StatementTotals?> ReadStatementsAsync(
         SamplingSession session, Dictionary<long, string> databases, CancellationToken stop)
     {
@@ -101,7 +111,8 @@ internal sealed class CounterReader(int postmaster)
             return null;
         }
 
-        string schema = Literals.Decode(quoted), sql = $"""
+        string schema = Literals.Decode(quoted);
+        string sql = $"""
             SELECT userid, dbid, queryid, (date_part('epoch', stats_since) * 1e6)::int8, calls, (total_exec_time * 1000)::int8, rows
               FROM {schema}.pg_stat_statements(false) WHERE toplevel AND queryid IS NOT NULL;
             SELECT stats_reset, dealloc FROM {schema}.pg_stat_statements_info()

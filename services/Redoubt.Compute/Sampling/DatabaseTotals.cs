@@ -2,9 +2,9 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Compute.Sampling;
 
-/// <summary><c>pg_stat_database</c> at one time.</summary>
+/// <summary>A snapshot of <c>pg_stat_database</c>.</summary>
 /// <param name="ByOid">With each database's <c>stats_reset</c>.</param>
-/// <param name="OwnCommits">Those of the sampler's session, which are among them.</param>
+/// <param name="OwnCommits">The commits of the sampler's own session, which the counts include.</param>
 internal sealed record DatabaseTotals(Dictionary<long, (string? Reset, DatabaseCounts Counts)> ByOid, long OwnCommits)
 {
     /// <summary>The growth, without the sampler's commits. Null when counts were lost with a reset or a dropped database.</summary>

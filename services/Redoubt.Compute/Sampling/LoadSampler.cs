@@ -20,7 +20,7 @@ internal sealed class LoadSampler : IAsyncDisposable
     private readonly Task _running;
     private readonly bool _hasWoken;
 
-    /// <summary>The kinds of session that may be opened, in the order of their turns: true for a WAL sender.</summary>
+    /// <summary>The kinds of session to try, in turn: true for a WAL sender, false for an ordinary one.</summary>
     private readonly Queue<bool> _kinds = [];
 
     private Run _run;
@@ -37,14 +37,20 @@ internal sealed class LoadSampler : IAsyncDisposable
         ComputeOptions options, ServerFiles files, AgentLogin login, IReadOnlyDictionary<string, string> parameters,
         IReadOnlyList<StorageProcess> storage, int postmaster, bool isPrimary, ILogger logger, MinuteBuilder? slept = null)
     {
-        (_files, _login, _logger, _sender) = (files, login, logger, new LoadSender(storage, options.Volume, logger));
+        _files = files;
+        _login = login;
+        _logger = logger;
+        _sender = new LoadSender(storage, options.Volume, logger);
         _counters = new CounterReader(postmaster);
         _second = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 1;
         _run = new Run(options.Name, NewId(), _second + 1, isPrimary, (int)options.LoadHistory.TotalMinutes);
-        (_minute, _hasWoken) = (new MinuteBuilder(_run, _run.Began / 60), slept is not null);
+        _minute = new MinuteBuilder(_run, _run.Began / 60);
+        _hasWoken = slept is not null;
         if (slept is { HasSamples: true } && slept.Number == _minute.Number)
         {
-            (_run, _minute, _second) = (slept.Run, slept, Math.Max(_second, (slept.Number * 60) + slept.EndSecond - 1));
+            _run = slept.Run;
+            _minute = slept;
+            _second = Math.Max(_second, (slept.Number * 60) + slept.EndSecond - 1);
             slept.Limits |= SampleLimits.Woke;
         }
 
@@ -121,7 +127,8 @@ internal sealed class LoadSampler : IAsyncDisposable
                     await TrySampleAsync(stop).ConfigureAwait(false);
                     if (_second - _sentAt >= (_hasNews ? SendBusySeconds : SendIdleSeconds))
                     {
-                        (_sentAt, _hasNews) = (_second, false);
+                        _sentAt = _second;
+                        _hasNews = false;
                         _sender.SendPart(_minute.Build());
                     }
                 }
@@ -150,7 +157,9 @@ internal sealed class LoadSampler : IAsyncDisposable
         {
             _ = _sender.SendAsync(_minute.Build());
             _run = wentBack ? _run with { Id = NewId(), Began = second } : _run;
-            (_minute, _sentAt, _hasNews) = (new MinuteBuilder(_run, second / 60), second - 1, false);
+            _minute = new MinuteBuilder(_run, second / 60);
+            _sentAt = second - 1;
+            _hasNews = false;
             _connectAt = wentBack ? 0 : _connectAt;
         }
 
@@ -199,7 +208,8 @@ internal sealed class LoadSampler : IAsyncDisposable
         bool isActive = await _minute.AddAsync((int)(_second % 60), rows, session, stop).ConfigureAwait(false);
 
         // That a wait has ended is news too.
-        (_hasNews, _wasActive) = (_hasNews || isActive || _wasActive, isActive);
+        _hasNews |= isActive || _wasActive;
+        _wasActive = isActive;
         _minute.Limits |= lacksQueryIds ? SampleLimits.NoQueryIds : SampleLimits.None;
         if (!hasRoom)
         {
@@ -215,12 +225,13 @@ internal sealed class LoadSampler : IAsyncDisposable
         else if (await _counters.ReadIfDueAsync(session, (int)(_second % 60), isActive, stop).ConfigureAwait(false) is { } reading)
         {
             bool isFull = reading.Connections >= reading.ConnectionLimit;
-            (_hasNews, _wasFull) = (_hasNews || isFull != _wasFull, isFull);
+            _hasNews |= isFull != _wasFull;
+            _wasFull = isFull;
             _minute.Readings.Add(reading);
         }
     }
 
-    /// <summary>That wait has no event (CountOtherDBBackends, procarray.c), and a function may rename a database too.</summary>
+    /// <summary>Such a wait has no event (CountOtherDBBackends, procarray.c), and a function may rename a database too.</summary>
     private bool MayWaitForSessions(SessionRow row) => row is { Type: "client backend", WaitType: null }
         && (row.IsUntracked || (row.IsLong && _second % 3 == 0) || row.Query.Contains("database", StringComparison.OrdinalIgnoreCase));
 

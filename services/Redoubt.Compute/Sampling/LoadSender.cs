@@ -8,7 +8,6 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>Sends minutes to storage: a finished one to every copy, and the one under way to two. For one caller at a time.</summary>
-/// <param name="logger">Told when storage refuses the samples.</param>
 internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string volume, ILogger logger)
 {
     private const int Attempts = 40;

@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Sampling;
 
-/// <summary>Collects the samples of one minute. No text of a statement gets past it with its literals.</summary>
+/// <summary>Collects the samples of one minute. It removes the literals from every statement's text.</summary>
 /// <param name="number">Minutes since 1970.</param>
 internal sealed class MinuteBuilder(Run run, long number)
 {
@@ -26,15 +26,13 @@ internal sealed class MinuteBuilder(Run run, long number)
 
     public bool HasSamples => _sampled != 0;
 
-    /// <inheritdoc cref="Minute.EndSecond"/>
     public int EndSecond { get; set; }
 
     public SampleLimits Limits { get; set; }
 
     public List<Reading> Readings { get; } = [];
 
-    /// <summary>Adds the sample of a second.</summary>
-    /// <returns>Whether any session was active.</returns>
+    /// <summary>Adds the sample of one second, and returns whether any session was active.</summary>
     public async Task<bool> AddAsync(int second, List<SessionRow> sample, SamplingSession session, CancellationToken stop)
     {
         var rows = sample.DistinctBy(row => row.Pid).ToDictionary(row => row.Pid);
@@ -97,8 +95,12 @@ internal sealed class MinuteBuilder(Run run, long number)
 
     private Term UserOf(SessionRow row) => Name(row.User ?? "(none)");
 
-    private Term ApplicationOf(SessionRow row) =>
-        Name(row.Application is { Length: > 0 } name ? name : row.Type == "client backend" ? "(none)" : row.Type);
+    private Term ApplicationOf(SessionRow row) => Name(row switch
+    {
+        { Application: { Length: > 0 } name } => name,
+        { Type: "client backend" } => "(none)",
+        _ => row.Type,
+    });
 
     private Term Name(string bytes) => _names.TryGetValue(bytes, out var term) ? term : _names[bytes] = new Term(Literals.Decode(bytes));
 

@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Sampling;
 
-/// <summary>The log messages of the load history.</summary>
 internal static partial class SamplingLog
 {
     [LoggerMessage(5600, LogLevel.Warning, "The load history has a gap, because sessions cannot be sampled: {Reason}")]

@@ -8,9 +8,9 @@ namespace Redoubt.Compute.Sampling;
 
 /// <summary>The sampler's connection and its SQL. pgshim leaves it out of <c>pg_stat_activity</c>.</summary>
 /// <remarks>It is a WAL sender that streams nothing, like <see cref="KeptSession"/>, or else an ordinary session.</remarks>
-internal sealed class SamplingSession : IDisposable
+internal sealed class SamplingSession(SimpleSession connection) : IDisposable
 {
-    /// <summary>So many slots of each kind stay free for others; an ordinary session's count includes background processes.</summary>
+    /// <summary>The slots of each kind that stay free for others. The count of connections includes background processes.</summary>
     public const int SpareWalSenders = 3, SpareConnections = 10;
 
     private const string Setup = $"""
@@ -31,11 +31,7 @@ internal sealed class SamplingSession : IDisposable
            AND objid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND mode IN ('ShareLock', 'AccessExclusiveLock')
         """;
 
-    private readonly SimpleSession _session;
-
-    private SamplingSession(SimpleSession session) => _session = session;
-
-    /// <summary>Its transactions since it was opened.</summary>
+    /// <summary>The number of its transactions since it was opened.</summary>
     public long Commits { get; private set; }
 
     /// <summary>Logs in; see <see cref="KeptSession.IsFailure"/>.</summary>
@@ -44,13 +40,13 @@ internal sealed class SamplingSession : IDisposable
         SimpleSession session;
         try
         {
-            session = await Open().ConfigureAwait(false);
+            session = await SimpleSession.OpenAsync(files, login, isWalSender, stop).ConfigureAwait(false);
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
             // Finds out what the superuser and a database are called now.
             await (await login.OpenAsync(stop).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
-            session = await Open().ConfigureAwait(false);
+            session = await SimpleSession.OpenAsync(files, login, isWalSender, stop).ConfigureAwait(false);
         }
 
         try
@@ -71,12 +67,6 @@ internal sealed class SamplingSession : IDisposable
             session.Dispose();
             throw;
         }
-
-        Task<SimpleSession> Open()
-        {
-            var opening = () => SimpleSession.OpenAsync(files.ServerSocket, login.Role, login.Database, isWalSender, stop);
-            return isWalSender ? opening() : files.OwnSessions.CountAsync(opening);
-        }
     }
 
     /// <summary>The processes that are not idle, and whether the session may keep its slot.</summary>
@@ -86,7 +76,7 @@ internal sealed class SamplingSession : IDisposable
         return (results[0].ConvertAll(row => new SessionRow(row)), results[1][0][0] == "t", results[1][0][1] == "t");
     }
 
-    /// <summary>Certain processes, also idle ones.</summary>
+    /// <summary>Reads the given processes, including idle ones.</summary>
     public async Task<List<SessionRow>> FindAsync(IEnumerable<int> pids, CancellationToken stop) =>
         (await ExecuteAsync("sessions", pids, stop).ConfigureAwait(false)).ConvertAll(row => new SessionRow(row));
 
@@ -95,7 +85,6 @@ internal sealed class SamplingSession : IDisposable
         (await ExecuteAsync("blockers", pids, stop).ConfigureAwait(false))
             .ConvertAll(row => (Pid(row[0]!), Array.ConvertAll(row[1]!.Split(' ', StringSplitOptions.RemoveEmptyEntries), Pid)));
 
-    /// <summary>The databases by OID.</summary>
     public async Task<Dictionary<string, (string Name, uint Encoding)>> DatabasesAsync(CancellationToken stop) =>
         (await QueryAsync(Databases, stop).ConfigureAwait(false))[0]
             .ToDictionary(row => row[0]!, row => (row[1]!, uint.Parse(row[2]!, CultureInfo.InvariantCulture)));
@@ -108,10 +97,10 @@ internal sealed class SamplingSession : IDisposable
     public Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken stop)
     {
         Commits++;
-        return _session.QueryAsync(sql, stop);
+        return connection.QueryAsync(sql, stop);
     }
 
-    public void Dispose() => _session.Dispose();
+    public void Dispose() => connection.Dispose();
 
     private static int Pid(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 

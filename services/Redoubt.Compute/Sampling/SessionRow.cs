@@ -17,7 +17,7 @@ internal sealed class SessionRow(string?[] columns)
 
     public int Pid { get; } = (int)Number(columns[0]);
 
-    /// <summary>Of a parallel worker's leader; otherwise 0.</summary>
+    /// <summary>The PID of a parallel worker's leader; otherwise 0.</summary>
     public int LeaderPid => (int)Number(columns[1]);
 
     public string Type => columns[2] ?? "";

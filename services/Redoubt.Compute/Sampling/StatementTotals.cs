@@ -2,14 +2,14 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Compute.Sampling;
 
-/// <summary><c>pg_stat_statements</c> at one time.</summary>
+/// <summary>A snapshot of <c>pg_stat_statements</c>.</summary>
 /// <param name="Entries">By the OIDs and the query ID, with each one's <c>stats_since</c>.</param>
 /// <param name="Reset"><c>stats_reset</c> of <c>pg_stat_statements_info</c>, read after the entries.</param>
 /// <param name="Evictions">Its <c>dealloc</c>.</param>
 internal sealed record StatementTotals(
     Dictionary<(long Role, long Database, long QueryId), (long Since, StatementCounts Counts)> Entries, string? Reset, long Evictions)
 {
-    /// <summary>The statements that were called in between.</summary>
+    /// <summary>The statements that were called since an earlier snapshot.</summary>
     public (StatementCoverage Coverage, List<StatementCounts> Statements) Since(StatementTotals? before)
     {
         if (before is null || before.Reset != Reset)

@@ -16,7 +16,7 @@ internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
     private readonly ulong _end = log.DroppedEnd;
 
-    /// <summary>What has happened if it is lost, for people.</summary>
+    /// <summary>The message for the user if this WAL is lost.</summary>
     public string Problem => $"storage lacks acknowledged WAL up to {new Lsn(_end)}, as after its disks were put back from an older copy";
 
     private IEnumerable<ISegment> Copies => writer.CopiesOf(group);
@@ -25,7 +25,7 @@ internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
     /// Lets a greeting go on only if the copy has this WAL or can get it. A copy that was told a VDL or a truncation above WAL that nobody
     /// has would refuse every later recovery.
     /// </summary>
-    /// <exception cref="SegmentUnavailableException">It must not go on. If the WAL is lost, the writer has been told.</exception>
+    /// <exception cref="SegmentUnavailableException">The greeting must stop. If the WAL is lost, the writer has been notified.</exception>
     public async Task AdmitAsync(ISegment segment, SegmentState state, CancellationToken cancellationToken)
     {
         if (!state.Joined || state.Epoch > writer.Volume.Epoch || IsOn(state))
@@ -66,7 +66,7 @@ internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
     }
 
     /// <summary>After the loss: returns when a recovery would cut off nothing that any copy has.</summary>
-    /// <param name="waiting">Told what it waits for.</param>
+    /// <param name="waiting">Receives a description of what it waits for.</param>
     public async Task WaitForCopiesAsync(Action<string> waiting, CancellationToken cancellationToken)
     {
         while (true)

@@ -10,21 +10,19 @@ namespace Redoubt.Compute.Shipping;
 /// </summary>
 internal static class EpochEnd
 {
-    /// <summary>A switchover waits for this. One copy of each group that hears it is enough.</summary>
+    /// <summary>A switchover waits this long at most. It is enough if one copy of each group gets the message.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns when half of each group's copies have answered, or soon. It never fails.</summary>
     /// <param name="epoch">The writer's. Its streams must be closed.</param>
     /// <param name="end">The highest end of any entry that it made or recovered.</param>
-    /// <param name="vdl">Its last VDL.</param>
-    /// <param name="horizonAgeMs">See <see cref="VolumeWriter.HorizonAgeMs"/>.</param>
     public static async Task AnnounceAsync(IEnumerable<GrpcSegment> segments, ulong epoch, ulong end, ulong vdl, int horizonAgeMs)
     {
-        var groups = segments.GroupBy(s => s.Group).Select(group => HalfOfAsync([.. group.Select(TellAsync)]));
+        var groups = segments.GroupBy(s => s.Group).Select(group => HalfOfAsync([.. group.Select(NotifyAsync)]));
         await Task.WhenAll(groups).WaitAsync(LongestWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        async Task TellAsync(GrpcSegment segment)
+        async Task NotifyAsync(GrpcSegment segment)
         {
             var request = new EndEpochRequest { Segment = segment.Id, Epoch = epoch, End = end, Vdl = vdl };
             request.HorizonAgeMs = (uint)horizonAgeMs;

@@ -4,16 +4,16 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Shipping;
 
-/// <summary>Compresses each large shipment of a group once, for all copies, when the first of them is sent it. Thread-safe.</summary>
+/// <summary>Compresses each large shipment of a group once for all copies, when it is first sent. Thread-safe.</summary>
 internal sealed class FrameCompressor(TimeProvider time)
 {
     /// <summary>Smaller shipments may be sent together with others.</summary>
     private const int LeastBytes = GroupLog.Together;
 
-    /// <summary>After a frame that does not shrink by a fifth, so many are not tried.</summary>
+    /// <summary>After a frame that does not shrink by a fifth, this many are sent uncompressed.</summary>
     private const int SkippedAfterFailure = 15;
 
-    /// <summary>Commits wait for the thread that compresses, so that takes at most one part in so many of the time.</summary>
+    /// <summary>Commits wait for the compressing thread, so compression takes at most the time divided by this.</summary>
     private const int TimeParts = 8;
 
     private readonly Lock _gate = new();
@@ -34,7 +34,8 @@ internal sealed class FrameCompressor(TimeProvider time)
             if (shipment.Sequence >= _nextTried)
             {
                 _nextTried = shipment.Sequence + 1;
-                if (time.GetTimestamp() is var began && began >= _paidUntil)
+                long began = time.GetTimestamp();
+                if (began >= _paidUntil)
                 {
                     shipment.Compressed = Compress(shipment.Message.Span);
                     _nextTried += shipment.Compressed is null ? SkippedAfterFailure : 0;

@@ -4,13 +4,12 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Shipping;
 
-/// <summary>What a writer does before it opens a log stream: it brings the copy to its configuration, epoch and truncations.</summary>
+/// <summary>A writer's handshake before it opens a log stream. It brings a copy to its configuration, epoch and truncations.</summary>
 public static class Greeting
 {
     /// <summary>How often <see cref="LocateAsync"/> is called for a copy that cannot be greeted, at most.</summary>
     public static readonly TimeSpan LocateEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>Greets one copy.</summary>
     /// <returns>
     /// Its state, and the run of its process that was checked. It may obey a newer writer, have a newer configuration, or not vote: then no
     /// stream is opened.
@@ -48,8 +47,8 @@ public static class Greeting
     }
 
     /// <summary>
-    /// Asks another copy where one is that cannot be greeted. Copies do not store addresses, so one that has restarted may hear of a
-    /// member's only after the writer has greeted it.
+    /// Asks another copy for the address of a copy that cannot be greeted. Copies do not store addresses, so one that has restarted may
+    /// learn a member's address only after the writer has greeted it.
     /// </summary>
     /// <param name="lost">Is called at its member's address from now on, if the other copy knows that.</param>
     /// <param name="other">A copy that has a log stream.</param>

@@ -11,14 +11,14 @@ internal interface IVolumeOwner
 
     OpenedVolume Volume { get; }
 
-    /// <summary>The newest that a copy has told.</summary>
+    /// <summary>The newest configuration that any copy has reported.</summary>
     VolumeConfiguration? Configuration { get; }
 
     TimeProvider Time { get; }
 
     IEnumerable<ISegment> CopiesOf(int group);
 
-    /// <summary>A copy has told a configuration, which may be newer.</summary>
+    /// <summary>Records a configuration that a copy has reported, if it is newer.</summary>
     void Learn(VolumeConfiguration? configuration);
 
     /// <summary>Storage no longer has WAL that it has acknowledged.</summary>

@@ -1,7 +1,7 @@
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
-/// How long a writer may be believed after storage confirmed its epoch. Once lost, it is never renewed. One thread updates it.
+/// The time for which a writer may act after storage has confirmed its epoch. Once lost, it stays lost. One thread updates it.
 /// </summary>
 public sealed class Lease
 {
@@ -10,12 +10,10 @@ public sealed class Lease
     /// <summary>Its end on the writer's clock, ms; 0: it was never held.</summary>
     public ulong UntilMs => Volatile.Read(ref _untilMs);
 
-    /// <summary>It ran out after it was held.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>Renews it, or finds it expired.</summary>
+    /// <summary>Renews the lease, or finds that it has expired.</summary>
     /// <param name="confirmedMs">From <see cref="QuorumTracker.Confirmed"/>.</param>
-    /// <param name="lengthMs">How long a confirmation holds.</param>
     /// <returns>True when <see cref="UntilMs"/> or <see cref="IsLost"/> has changed.</returns>
     public bool Update(ulong confirmedMs, ulong lengthMs, ulong nowMs)
     {

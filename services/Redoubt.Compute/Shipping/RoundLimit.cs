@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
-/// How many shipments may await the quorum, and whether PostgreSQL's flushes overlap (docs/decisions/0214). A round costs CPU time in every
-/// copy, so more than one is worth it only where a round mostly waits: for the network, or for a disk.
+/// Decides how many shipments may await the quorum, and whether PostgreSQL's flushes overlap (docs/decisions/0214). A round costs CPU time
+/// in every copy, so several are worth it only if a round mostly waits for the network or a disk.
 /// </summary>
 /// <remarks>One caller at a time may report. The properties can be read by any thread.</remarks>
 /// <param name="setting">A fixed limit, where 1 also keeps flushes from overlapping; <see cref="Automatic"/>: by the rounds' time.</param>
@@ -29,8 +29,12 @@ internal sealed class RoundLimit(int setting)
     private long _periodBegan;
     private volatile bool _overlaps = setting > 1;
 
-    /// <summary>Further WAL gathers while so many await the quorum.</summary>
-    public int Shipments => setting != Automatic ? setting : _overlaps ? WithOverlap : WithoutOverlap;
+    /// <summary>Further WAL is batched while this many shipments await the quorum.</summary>
+    public int Shipments => setting switch
+    {
+        Automatic => _overlaps ? WithOverlap : WithoutOverlap,
+        _ => setting,
+    };
 
     /// <summary>Whether a flush gives way to the next while it waits.</summary>
     public bool Overlaps => _overlaps;
@@ -45,7 +49,9 @@ internal sealed class RoundLimit(int setting)
 
         if (Stopwatch.GetElapsedTime(_periodBegan, now) > Period)
         {
-            (_quickestBefore, _quickest, _periodBegan) = (_quickest, TimeSpan.MaxValue, now);
+            _quickestBefore = _quickest;
+            _quickest = TimeSpan.MaxValue;
+            _periodBegan = now;
         }
 
         _quickest = Shorter(_quickest, Stopwatch.GetElapsedTime(framedAt, now));

@@ -2,8 +2,8 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Shipping;
 
-/// <summary>What a writer concludes from the connected holders of each shard, in a volume with three copies of each page.</summary>
-/// <param name="streams">To all copies of its one group.</param>
+/// <summary>The writer's view of each shard's connected holders, in a volume with three copies of each page.</summary>
+/// <param name="streams">The streams to all copies of the volume's only group.</param>
 internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
 {
     /// <summary>The writer looks at the holders after so much WAL (bytes), and waits no longer than this: 5 MiB/s always pass.</summary>
@@ -17,7 +17,7 @@ internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
     /// <summary>False while every copy should hold all pages.</summary>
     public bool IsDivided { get; set; }
 
-    /// <summary>False when a shard has a holder without room, and fewer than two with room.</summary>
+    /// <summary>False if a shard has a holder that is critically low on space, and fewer than two that are not.</summary>
     public bool HaveRoom => !IsDivided
         || Partitions.Shards.All(shard => !Of(shard).Any(s => s.IsTight) || Of(shard).Count(s => !s.IsTight) >= 2);
 
@@ -31,10 +31,14 @@ internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
             for (int copy = 0; copy < streams.Count; copy++)
             {
                 ulong applied = Holds(streams[copy], Partitions.Shards[shard]) ? streams[copy].Applied : 0;
-                (first, second) = (Math.Max(first, applied), Math.Max(second, Math.Min(first, applied)));
+                second = Math.Max(second, Math.Min(first, applied));
+                first = Math.Max(first, applied);
             }
 
-            lowest = first == 0 ? lowest : Math.Min(lowest ?? ulong.MaxValue, second > 0 && first - second < FarBehind ? second : first);
+            if (first != 0)
+            {
+                lowest = Math.Min(lowest ?? ulong.MaxValue, second > 0 && first - second < FarBehind ? second : first);
+            }
         }
 
         return lowest;

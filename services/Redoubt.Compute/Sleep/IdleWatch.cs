@@ -6,10 +6,8 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Decides when one run of PostgreSQL ends in a sleep.</summary>
-/// <param name="sleeper">What outlives the run.</param>
-/// <param name="gateways">The run's service to the gateways.</param>
-/// <param name="obstacle">What in the agent itself prevents a sleep; null: nothing.</param>
+/// <summary>Decides when an idle PostgreSQL goes to sleep.</summary>
+/// <param name="obstacle">Returns what in the agent prevents a sleep; null if nothing does.</param>
 internal sealed class IdleWatch(
     Sleeper sleeper,
     GatewayService gateways,
@@ -24,10 +22,10 @@ internal sealed class IdleWatch(
     private const int DrainDeadlineMs = 1_000;
     private const int DrainTimeoutMs = 5_000;
 
-    /// <summary>For the backends that the gateways have closed to exit.</summary>
+    /// <summary>How long the backends that the gateways have closed may take to exit.</summary>
     private const int ExitTimeoutMs = 1_000;
 
-    /// <summary>So many rules of all roles together fit into one message of the link.</summary>
+    /// <summary>This many rules, of all roles together, fit into one message of the link.</summary>
     private const int MaxRules = 200_000;
 
     private const string ClientsOfGateway = "clients of the gateway were active recently";
@@ -69,10 +67,13 @@ internal sealed class IdleWatch(
             try
             {
                 await gateways.TellConnectionsAsync(cancellation).ConfigureAwait(false);
-                if ((isRequested || after is not null)
-                    && (reason = await TryAsync(isRequested, after ?? 0, cancellation).ConfigureAwait(false)) is null)
+                if (isRequested || after is not null)
                 {
-                    return;
+                    reason = await TryAsync(isRequested, after ?? 0, cancellation).ConfigureAwait(false);
+                    if (reason is null)
+                    {
+                        return;
+                    }
                 }
             }
             catch (Exception e) when (KeptSession.IsFailure(e))
@@ -80,12 +81,16 @@ internal sealed class IdleWatch(
                 reason = $"PostgreSQL cannot be asked: {e.Message}";
             }
 
-            // The look that a new request has overtaken does not say why that fails.
+            // If a request to sleep has arrived during this check, the reason found does not apply to it.
             bool isWanted = isRequested || (after is not null && !_control.IsRequested);
             _control.KeptAwakeBy = isWanted && reason is { Length: > 0 } ? reason : null;
             long left = (after ?? 0) - (Environment.TickCount64 - _activeAt);
-            long pause = isRequested ? ShortestPauseMs : after is null ? LongestPauseMs
-                : left > 0 ? Math.Min(left, Period(after.Value)) : Period(after.Value);
+            long pause = after switch
+            {
+                _ when isRequested => ShortestPauseMs,
+                null => LongestPauseMs,
+                { } ms => left > 0 ? Math.Min(left, Period(ms)) : Period(ms),
+            };
             await _control.Changed.WaitAsync(TimeSpan.FromMilliseconds(pause), cancellation).ConfigureAwait(false);
         }
     }
@@ -94,9 +99,11 @@ internal sealed class IdleWatch(
 
     private void NoteActivity(long agoMs, string by)
     {
-        if (Environment.TickCount64 - Math.Max(0, agoMs) is var at && at >= _activeAt)
+        long at = Environment.TickCount64 - Math.Max(0, agoMs);
+        if (at >= _activeAt)
         {
-            (_activeAt, _activeBy) = (at, by);
+            _activeAt = at;
+            _activeBy = by;
         }
     }
 
@@ -148,8 +155,8 @@ internal sealed class IdleWatch(
         var known = answers.OfType<ActivityAnswer>().ToList();
         if (known.Count == 0 || known.Count < answers.Length)
         {
-            return _links.Settings.Gateways.Count == 0 ? "there is no gateway to wake it"
-                : answers.Length == 0 ? "no gateway is linked" : SilentGateway;
+            string problem = answers.Length == 0 ? "no gateway is linked" : SilentGateway;
+            return _links.Settings.Gateways.Count == 0 ? "there is no gateway to wake it" : problem;
         }
 
         int busy = known.Sum(answer => answer.Busy);
@@ -164,7 +171,8 @@ internal sealed class IdleWatch(
         if (_activity.HadSessions || reason is not (null or ServerActivity.Autovacuum))
         {
             // The count of sessions includes the gateways'.
-            NoteActivity(0, idleMs <= 3 * Period(afterMs) ? ClientsOfGateway : _activity.IsFirstLook ? "" : "a client connected recently");
+            string direct = _activity.IsFirstLook ? "" : "a client connected recently";
+            NoteActivity(0, idleMs <= 3 * Period(afterMs) ? ClientsOfGateway : direct);
         }
 
         return reason ?? obstacle() ?? (isRequested || Environment.TickCount64 - _activeAt >= afterMs ? null : _activeBy ?? "");

@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Sleep;
 /// <summary>Finds out who uses one run of PostgreSQL, apart from the agent and the gateways.</summary>
 internal sealed class ServerActivity(KeptSession session, OwnSessions own)
 {
-    /// <summary>Of the autovacuum worker, which is no client: the idle time runs on beside it.</summary>
+    /// <summary>The reason for an autovacuum worker. It is no client, so the idle time keeps running.</summary>
     public const string Autovacuum = "autovacuum is running";
 
     // Only the agent and its machine's administrator reach the socket; a client over TCP cannot pass for the agent.
@@ -42,7 +42,8 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
         HadSessions = sessions > _sessions || results[2][0][1] != _statistics;
         if (HadSessions)
         {
-            (_sessions, _statistics) = (sessions, results[2][0][1]);
+            _sessions = sessions;
+            _statistics = results[2][0][1];
         }
 
         _processes = [.. results[0].Select(Pid), own.UnlistedPid];
@@ -52,12 +53,9 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
     }
 
     /// <summary>Whether the postmaster has a child that the last look did not show: a connection that is not authenticated yet.</summary>
-    public bool HasUnseenChild(int postmaster)
-    {
-        return ProcessSample.ChildrenOf(postmaster).Any(pid => !_processes.Contains(pid)
-            && ProcessSample.TitleOf(pid)?.TrimEnd('\0', ' ') is { Length: > 0 } title
-            && !title.EndsWith(": logger", StringComparison.Ordinal));
-    }
+    public bool HasUnseenChild(int postmaster) => ProcessSample.ChildrenOf(postmaster).Any(pid => !_processes.Contains(pid)
+        && ProcessSample.TitleOf(pid)?.TrimEnd('\0', ' ') is { Length: > 0 } title
+        && !title.EndsWith(": logger", StringComparison.Ordinal));
 
     private static int Pid(string?[] row) => int.Parse(row[0]!, CultureInfo.InvariantCulture);
 

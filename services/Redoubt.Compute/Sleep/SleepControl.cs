@@ -4,7 +4,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Requests to sleep and to wake, and what the status says about them. Any thread may use it.</summary>
+/// <summary>Holds the requests to sleep and to wake, and the sleep's state for the status. Thread-safe.</summary>
 public sealed class SleepControl
 {
     private const int RequestLapsesMs = 10_000;
@@ -18,14 +18,17 @@ public sealed class SleepControl
     private long _phaseBegan;
     private long _requestedUntil;
 
-    /// <summary>See <see cref="ComputeReport.KeptAwakeBy"/>.</summary>
     public string? KeptAwakeBy { get; internal set; }
 
     /// <summary>Where the log ended when PostgreSQL stopped; 0 while it is awake.</summary>
     public ulong Vdl { get; internal set; }
 
     /// <summary>See <see cref="ComputeReport.SleepingMs"/>. It is 0 during a wake.</summary>
-    public long? SleepingMs => _phase == SleepPhase.Asleep ? (long)InPhase.TotalMilliseconds : IsWakingAsUsual ? 0 : null;
+    public long? SleepingMs => _phase switch
+    {
+        SleepPhase.Asleep => (long)InPhase.TotalMilliseconds,
+        _ => IsWakingAsUsual ? 0 : null,
+    };
 
     internal SleepPhase Phase => _phase;
 
@@ -48,7 +51,8 @@ public sealed class SleepControl
         {
             if (_phase is SleepPhase.Awake or SleepPhase.Waking)
             {
-                (_requestedUntil, KeptAwakeBy) = (Environment.TickCount64 + RequestLapsesMs, null);
+                _requestedUntil = Environment.TickCount64 + RequestLapsesMs;
+                KeptAwakeBy = null;
             }
         }
 
@@ -103,7 +107,8 @@ public sealed class SleepControl
             _phase = phase;
             if (phase == SleepPhase.FallingAsleep)
             {
-                (_requestedUntil, KeptAwakeBy) = (0, null);
+                _requestedUntil = 0;
+                KeptAwakeBy = null;
             }
         }
     }

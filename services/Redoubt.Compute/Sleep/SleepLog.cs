@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Log messages about sleep.</summary>
 internal static partial class SleepLog
 {
     [LoggerMessage(3811, LogLevel.Information, "Sleeping: PostgreSQL is stopped until a client of the gateway needs it")]

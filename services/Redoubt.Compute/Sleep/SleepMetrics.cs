@@ -2,7 +2,6 @@ using Prometheus;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Metrics of sleeping and waking.</summary>
 public sealed class SleepMetrics(IMetricFactory factory)
 {
     public Gauge Sleeping { get; } = factory.CreateGauge("redoubt_compute_sleeping", "1 while the primary sleeps.");

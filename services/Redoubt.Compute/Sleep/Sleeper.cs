@@ -10,7 +10,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>A primary's sleep between two runs of PostgreSQL, and what the second may take over from the first.</summary>
+/// <summary>Runs a primary's sleep between two runs of PostgreSQL, and keeps what the second run may reuse from the first.</summary>
 internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentStatus status, SleepMetrics metrics, ILogger logger)
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
@@ -36,7 +36,6 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     /// <summary>The load history's minute in which the database fell asleep, until the next run takes it.</summary>
     public MinuteBuilder? SleptMinute { get; set; }
 
-    /// <summary>A start begins.</summary>
     public void Starting()
     {
         _starting = ConfigurationFiles.Read(options);
@@ -44,7 +43,6 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
             && status.AdministrationProblem.Length + status.DeclarationProblem.Length == 0;
     }
 
-    /// <summary>PostgreSQL is ready.</summary>
     public void Started(StageClock clock)
     {
         AppliedConfiguration = _starting;
@@ -59,11 +57,12 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
         StayAwake();
     }
 
-    /// <summary>Whatever follows is an ordinary start.</summary>
+    /// <summary>Ends the sleep cycle, so that any following start is an ordinary one.</summary>
     public void StayAwake()
     {
         Control.Enter(SleepPhase.Awake);
-        (Control.Vdl, Control.KeptAwakeBy) = (0, null);
+        Control.Vdl = 0;
+        Control.KeptAwakeBy = null;
         links.KeepLogins(null);
     }
 

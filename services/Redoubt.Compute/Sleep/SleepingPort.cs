@@ -12,9 +12,7 @@ using Redoubt.Protocol.Sockets;
 namespace Redoubt.Compute.Sleep;
 
 /// <summary>Holds PostgreSQL's port during a sleep, and answers every startup packet with SQLSTATE 57P03. It wakes nothing.</summary>
-/// <param name="options">Where PostgreSQL listens, and where its certificate is.</param>
 /// <param name="gateway">The address that clients are sent to; null: unknown.</param>
-/// <param name="logger">Told when the port cannot be had.</param>
 internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway, ILogger logger) : IDisposable
 {
     private const int MaxStartupBytes = 10_000; // MAX_STARTUP_PACKET_LENGTH
@@ -26,15 +24,19 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
     private readonly ConnectionPlaces _places = new(MaxConnections);
     private SslStreamCertificateContext? _certificate;
 
-    /// <summary>Listens wherever <c>listen_addresses</c> says.</summary>
+    /// <summary>Listens on the addresses in <c>listen_addresses</c>.</summary>
     public async Task OpenAsync(CancellationToken cancellation)
     {
         foreach (string host in options.ListenAddresses.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             try
             {
-                var addresses = host == "*" ? [IPAddress.Any, IPAddress.IPv6Any] : IPAddress.TryParse(host, out var one) ? [one]
-                    : await Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
+                IPAddress[] addresses = host switch
+                {
+                    "*" => [IPAddress.Any, IPAddress.IPv6Any],
+                    _ when IPAddress.TryParse(host, out var one) => [one],
+                    _ => await Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false),
+                };
                 foreach (var address in addresses.Distinct().Where(IsSupported))
                 {
                     var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

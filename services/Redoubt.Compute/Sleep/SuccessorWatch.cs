@@ -5,8 +5,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Takes the place of the lease while a primary sleeps: asks the first group's copies whether there is a newer epoch.</summary>
-/// <param name="options">The volume's shape and the lease's length.</param>
+/// <summary>Replaces the lease while a primary sleeps. It asks the first group's copies whether there is a newer epoch.</summary>
 /// <param name="epoch">The highest that this writer has asked for.</param>
 internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegment> segments, ulong epoch)
 {
@@ -21,7 +20,7 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
     /// Returns, with the reason, when too few copies have answered for the length of a lease to rule out a successor, or when all of them
     /// lack <see cref="WalEnd"/>.
     /// </summary>
-    /// <exception cref="FencedException">There is one.</exception>
+    /// <exception cref="FencedException">There is a successor.</exception>
     public async Task<string> RunAsync(CancellationToken cancellation)
     {
         int needed = options.Shape.Copies - options.Shape.WriteQuorum + 1;
@@ -77,6 +76,11 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
             each.Follow(state.Configuration);
         }
 
-        return state.Epoch > epoch ? throw new FencedException(epoch, state.Epoch, segment.Name) : state.Vote is null ? null : state;
+        if (state.Epoch > epoch)
+        {
+            throw new FencedException(epoch, state.Epoch, segment.Name);
+        }
+
+        return state.Vote is null ? null : state;
     }
 }

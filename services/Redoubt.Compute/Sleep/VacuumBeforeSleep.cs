@@ -12,7 +12,7 @@ namespace Redoubt.Compute.Sleep;
 /// Does autovacuum's work before a sleep: its launcher waits up to <c>autovacuum_naptime</c> after each start, which a database that
 /// is woken briefly never reaches. Nothing changes during a sleep, so nothing falls due then.
 /// </summary>
-/// <remarks>Belongs to the agent. A database is searched, and a table processed, again only when it has changed.</remarks>
+/// <remarks>One instance lasts for all runs. A database is searched again, and a table processed again, only after a change.</remarks>
 internal sealed class VacuumBeforeSleep(PgVersion version, ILogger logger)
 {
     // A connection limit of -2 marks a database whose DROP was interrupted.

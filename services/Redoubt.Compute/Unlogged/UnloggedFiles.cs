@@ -5,10 +5,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Unlogged;
 
-/// <summary>The local side of the unlogged relations: their files, and the list that stays beside a cleanly stopped directory.</summary>
+/// <summary>Manages the unlogged relations' local files, and the list that is kept beside a cleanly stopped directory.</summary>
 internal sealed class UnloggedFiles(string root, PgVersion version)
 {
-    /// <summary>From pgshim's state/unlogged.c, relative to the data directory.</summary>
+    /// <summary>Written by pgshim's state/unlogged.c. The path is relative to the data directory.</summary>
     public const string GenerationPath = "pg_stat_tmp/redoubt.generation";
 
     private readonly string _list = root + ".unlogged";
@@ -37,8 +37,11 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
     }
 
     /// <summary>Empty if pgshim has written none.</summary>
-    public byte[] ReadGeneration() =>
-        Path.Combine(root, GenerationPath) is var path && File.Exists(path) ? File.ReadAllBytes(path) : [];
+    public byte[] ReadGeneration()
+    {
+        string path = Path.Combine(root, GenerationPath);
+        return File.Exists(path) ? File.ReadAllBytes(path) : [];
+    }
 
     /// <summary>Keeps the list for a start that finds <paramref name="checkpoint"/> as the last record.</summary>
     public void Leave(UnloggedList list, Lsn checkpoint)

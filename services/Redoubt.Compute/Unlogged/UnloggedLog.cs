@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Unlogged;
 
-/// <summary>Log messages about unlogged tables.</summary>
 internal static partial class UnloggedLog
 {
     [LoggerMessage(5052, LogLevel.Information, "Unlogged tables are saved to storage: {Bytes} bytes had changed")]

@@ -21,7 +21,7 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
     /// <exception cref="IOException">They do not fit on the disk.</exception>
     public async Task<bool> RunAsync(UnloggedList list, CancellationToken stop)
     {
-        MakeRoom(list.Forks.Values.Sum(fork => (long)fork.Blocks) * PageRedo.PageSize);
+        EnsureFreeSpace(list.Forks.Values.Sum(fork => (long)fork.Blocks) * PageRedo.PageSize);
         var segments = list.Forks
             .SelectMany(fork => Enumerable.Range(0, (int)StoredFork.SegmentOf(Math.Max(0, fork.Value.Hashes.Length - 1)) + 1)
                 .Select(segment => (Fork: fork.Key, Number: (uint)segment)))
@@ -64,7 +64,7 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
         return true;
     }
 
-    private void MakeRoom(long bytes)
+    private void EnsureFreeSpace(long bytes)
     {
         if (FreeBytes() < 2 * bytes)
         {
@@ -77,11 +77,7 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
         }
     }
 
-    private long FreeBytes()
-    {
-        var (free, _, _) = NativeFile.Room(directory.Root);
-        return free;
-    }
+    private long FreeBytes() => NativeFile.Room(directory.Root).Free;
 
     private bool TryFetch(PageKey key, StoredFork fork, int chunk)
     {

@@ -124,7 +124,7 @@ internal sealed class UnloggedSave
         }
     }
 
-    /// <summary>Storage must not get a damaged page, which would pass for a right one on the next disk.</summary>
+    /// <summary>Verifies each page: a damaged one must not reach storage, where it would pass as correct on the next disk.</summary>
     private bool TryRead(SafeFileHandle handle, string name, int chunk, Span<byte> pages)
     {
         var file = FileId.Of(name);

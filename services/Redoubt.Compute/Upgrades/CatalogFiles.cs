@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>
-/// Which relations pg_upgrade reads: catalogs and sequences, but not pg_largeobject. A rewritten catalog has a file number like a user's
-/// table, so the relation maps and pg_class are consulted. Dead rows count too, which at worst fetches a file too many.
+/// Finds the relations that pg_upgrade reads: catalogs and sequences, but not pg_largeobject. A rewritten catalog has a file number like a
+/// user's table, so the relation maps and pg_class are consulted. Dead rows count too, which at worst fetches an extra file.
 /// </summary>
 internal sealed class CatalogFiles
 {
@@ -19,7 +19,6 @@ internal sealed class CatalogFiles
     private readonly HashSet<(uint Database, uint Number)> _classes = [];
     private readonly int _kindAt;
 
-    /// <summary>Reads the relation maps.</summary>
     public CatalogFiles(string root, PgVersion version)
     {
         _kindAt = version >= PgVersion.Pg18 ? 119 : 115; // 18 has added relallfrozen
@@ -41,7 +40,7 @@ internal sealed class CatalogFiles
     /// <summary>The most rows that <see cref="ReadClasses"/> has seen in one database.</summary>
     public int MostRelations { get; private set; }
 
-    /// <summary>Whether it is known so far to be read. All of template0 is, when a dropped template1 is made from it.</summary>
+    /// <summary>Whether pg_upgrade is known so far to read it. It reads all of template0 when it recreates a dropped template1.</summary>
     public bool Has(in RelFileLocator rel) => rel.DbOid == Template0
         || rel.RelNumber is < FirstUserOid and not (LargeObjects or LargeObjectIndex)
         || _named.Contains((rel.DbOid, rel.RelNumber));

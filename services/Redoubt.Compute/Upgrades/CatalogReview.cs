@@ -1,7 +1,6 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Compute.Collations;
-using Redoubt.Compute.Postgres;
 using Redoubt.Control.Upgrades;
 using Redoubt.Control.Values;
 using Redoubt.Migration.Catalogs;
@@ -47,10 +46,8 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
     /// <summary>The new cluster's databases but template0, by OID.</summary>
     public Dictionary<uint, string> Databases { get; private set; } = [];
 
-    /// <inheritdoc cref="UpgradeRecord.Rebuild"/>
     public Dictionary<string, uint[]> Rebuild { get; } = [];
 
-    /// <inheritdoc cref="UpgradeRecord.Unanalyzed"/>
     public List<uint> Unanalyzed { get; } = [];
 
     public Task RunAsync(CancellationToken cancellation) => _server.RunAsync(
@@ -75,7 +72,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         },
         cancellation);
 
-    /// <summary>What the user should know of it.</summary>
+    /// <summary>The findings that the user should know of.</summary>
     /// <param name="slots">The replication slots that the volume had.</param>
     /// <param name="extensions">Those that have a newer version.</param>
     public IEnumerable<UpgradeFinding> Findings(IEnumerable<string> slots, IEnumerable<string> extensions)
@@ -163,7 +160,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
         }
     }
 
-    /// <summary>One at a time, because it runs in single-user mode.</summary>
+    /// <summary>Queries the old cluster. Queries run one at a time, because it is in single-user mode.</summary>
     private Task<List<string[]>> AskOldAsync(string database, string query, CancellationToken cancellation)
     {
         lock (_gate)

@@ -1,13 +1,12 @@
 using System.Text;
 using Npgsql;
-using Redoubt.Compute.Postgres;
 using Redoubt.Migration.Catalogs;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>Gives objects their <see cref="Comparisons"/> back, which pg_upgrade's restore has resolved without a search path.</summary>
+/// <summary>Restores the <see cref="Comparisons"/> of objects, which pg_upgrade's restore has resolved without a search path.</summary>
 internal static class ComparisonRepair
 {
     /// <summary>

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>The import items that turn the volume's old data into the directory that pg_upgrade has made.</summary>
+/// <summary>Computes the import items that turn the volume's old data into the directory that pg_upgrade has made.</summary>
 internal sealed class DirectoryDifference
 {
     private static readonly string[] SmallFiles = ["PG_VERSION", "pg_filenode.map"];
@@ -71,8 +71,10 @@ internal sealed class DirectoryDifference
             bool isPatched = _patched.Contains(files.Key);
             foreach (var (key, page) in files.SelectMany(file => file.Read()))
             {
-                if (isPatched ? !_old.SlruPages.TryGetValue(key, out var hash) || hash != OldDirectory.Hash(page)
-                    : key.IsSlru || page.AsSpan().ContainsAnyExcept((byte)0))
+                bool isNeeded = isPatched
+                    ? !_old.SlruPages.TryGetValue(key, out var hash) || hash != OldDirectory.Hash(page)
+                    : key.IsSlru || page.AsSpan().ContainsAnyExcept((byte)0);
+                if (isNeeded)
                 {
                     importer.AddPage(key, page, cancellation);
                 }
@@ -80,7 +82,7 @@ internal sealed class DirectoryDifference
         }
     }
 
-    /// <summary>The agent's own records, as opposed to the statistics files and their list.</summary>
+    /// <summary>Whether a file is one of the agent's own records, rather than a statistics file or their list.</summary>
     private static bool IsRecord(string path) =>
         path.StartsWith(KeptFile.Statistics + ".", StringComparison.Ordinal) && path != KeptStatistics.List;
 

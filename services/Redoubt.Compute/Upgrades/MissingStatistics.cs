@@ -50,7 +50,10 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
                     names = await connection.TextsAsync(query, stop);
                 }
 
-                await (names is [var name] ? AnalyzeAsync(name, record.NextOid, stop) : Task.CompletedTask);
+                if (names is [var name])
+                {
+                    await AnalyzeAsync(name, record.NextOid, stop);
+                }
             }
             catch (Exception e) when (AgentLogin.IsFailure(e))
             {

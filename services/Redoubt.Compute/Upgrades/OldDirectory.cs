@@ -29,12 +29,11 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
 
     public long FetchedPages { get; private set; }
 
-    /// <inheritdoc cref="CatalogFiles.MostRelations"/>
     public int MostRelations { get; private set; }
 
     public static UInt128 Hash(ReadOnlySpan<byte> page) => XxHash128.HashToUInt128(page);
 
-    /// <summary>Writes it. Blocks.</summary>
+    /// <summary>Writes the directory. Blocks on storage.</summary>
     public void Build(BootstrapReader reader, PageFetcher fetcher, CancellationToken cancellation)
     {
         Files.Recreate();

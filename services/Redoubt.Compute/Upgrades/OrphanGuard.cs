@@ -29,7 +29,7 @@ internal sealed class OrphanGuard : IAsyncDisposable
     private readonly Stream _pipe;
     private readonly CancellationTokenRegistration _cancelled;
 
-    /// <param name="scratch">Which exists.</param>
+    /// <param name="scratch">Must exist already.</param>
     public OrphanGuard(ScratchFolder scratch, CancellationToken cancellation)
     {
         string[] arguments = ["--fork", .. scratch.Account.Prefix(), "sh", "-c", Script, "redoubt-upgrade-guard", scratch.Root];

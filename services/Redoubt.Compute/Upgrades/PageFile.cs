@@ -4,9 +4,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>A relation's or an SLRU's file in a scratch directory.</summary>
-/// <param name="Path">Its full path.</param>
-/// <param name="First">The key of its first page.</param>
-/// <param name="Blocks">Its length in pages.</param>
 internal sealed record PageFile(string Path, PageKey First, uint Blocks)
 {
     private static readonly Fork[] Slrus = [Fork.SlruXact, Fork.SlruMultiXactOffsets, Fork.SlruMultiXactMembers, Fork.SlruCommitTs];
@@ -14,7 +11,7 @@ internal sealed record PageFile(string Path, PageKey First, uint Blocks)
     /// <summary>The fork or SLRU that it is a part of.</summary>
     public (RelFileLocator Rel, Fork Fork) Owner => (First.Rel, First.Fork);
 
-    /// <summary>All of a data directory.</summary>
+    /// <summary>Lists all page files of a data directory.</summary>
     public static List<PageFile> In(string root, PgVersion version)
     {
         var files = new List<PageFile>();

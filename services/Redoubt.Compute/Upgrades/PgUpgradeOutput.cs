@@ -4,15 +4,15 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>What the user must see of a run of pg_upgrade: warnings, errors, reports, scripts, and the end of a failed log.</summary>
+/// <summary>Extracts what the user must see from a run of pg_upgrade: warnings, errors, reports, scripts, and a failed log's end.</summary>
 internal sealed partial class PgUpgradeOutput
 {
     private const int MostBytes = 16 << 10, MostOfFile = 4 << 10, LogLines = 20, LongestFailure = 400;
 
-    /// <param name="said">Its standard output and error.</param>
+    /// <param name="output">pg_upgrade's standard output and error.</param>
     /// <param name="root">The scratch folder, in which it has run with <c>--retain</c>.</param>
     /// <param name="databases">Their names by OID, after which it names its logs.</param>
-    public PgUpgradeOutput(string said, string root, IReadOnlyDictionary<uint, string> databases)
+    public PgUpgradeOutput(string output, string root, IReadOnlyDictionary<uint, string> databases)
     {
         string logs = Path.Combine(root, "new", "pg_upgrade_output.d");
         string[] reports = Directory.Exists(logs) ? Directory.GetFiles(logs, "*.txt", SearchOption.AllDirectories) : [];
@@ -20,15 +20,15 @@ internal sealed partial class PgUpgradeOutput
             .Select(file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToList();
         Extensions = [.. files.SelectMany(file => ExtensionUpdate().Matches(file.Text)).Select(match => match.Groups[1].Value).Distinct()];
 
-        string[] ends = [.. ConsultedLog().Matches(said).Select(match => match.Groups[1].Value).Distinct().Where(File.Exists)
+        string[] ends = [.. ConsultedLog().Matches(output).Select(match => match.Groups[1].Value).Distinct().Where(File.Exists)
             .Select(log => EndOf(File.ReadAllLines(log)))];
-        string notable = Routine().Replace(Folders().Replace(said, ""), "").Trim();
+        string notable = Routine().Replace(Folders().Replace(output, ""), "").Trim();
         string[] parts = [notable, .. ends, .. files.Select(file => $"{file.Name}:\n{Cut(file.Text.Trim(), MostOfFile)}")];
         string text = string.Join("\n\n", parts.Where(part => part.Length > 0));
         Text = text.Length == 0 ? null : Cut(text, MostBytes);
 
         // A failed check says what is wrong in its first sentence, and names the objects in a report.
-        string last = Routine().Replace(said[(LastStep().Matches(said) is [.., var step] ? step.Index + step.Length : 0)..], "");
+        string last = Routine().Replace(output[(LastStep().Matches(output) is [.., var step] ? step.Index + step.Length : 0)..], "");
         string? logged = ends.Select(end => LoggedError().Matches(end).LastOrDefault()?.Groups[1].Value)
             .FirstOrDefault(error => error is not null);
         string? first = files.Where(file => last.Contains(file.Name, StringComparison.Ordinal)).Select(file => file.Text).FirstOrDefault();
@@ -36,7 +36,7 @@ internal sealed partial class PgUpgradeOutput
             .Replace(" Failure, exiting", "", StringComparison.Ordinal);
         var named = first?.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3);
         string objects = named is null ? "" : $" ({string.Join(", ", named)})";
-        string? place = databases.Where(database => said.Contains($"pg_upgrade_dump_{database.Key}.log", StringComparison.Ordinal))
+        string? place = databases.Where(database => output.Contains($"pg_upgrade_dump_{database.Key}.log", StringComparison.Ordinal))
             .Select(database => $" in database {UserText.Quote(database.Value)}").FirstOrDefault();
         Failure = $"pg_upgrade has failed{place}: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
     }
@@ -50,7 +50,7 @@ internal sealed partial class PgUpgradeOutput
     /// <summary>The quoted names of the extensions that its script would update.</summary>
     public IReadOnlyList<string> Extensions { get; }
 
-    /// <summary>A long statement can follow the error. The line before that names its object.</summary>
+    /// <summary>The last lines of a log. A long statement can follow the error, and the line before the error names its object.</summary>
     private static string EndOf(string[] log)
     {
         int error = Array.FindLastIndex(log, LoggedError().IsMatch), last = log.Length - LogLines;
@@ -78,7 +78,7 @@ internal sealed partial class PgUpgradeOutput
     [GeneratedRegex(@"^.*(?: ok| fatal|checks failed: ?)\n", RegexOptions.Multiline)]
     private static partial Regex LastStep();
 
-    /// <summary>They are gone when the user reads of them.</summary>
+    /// <summary>The log folders, which are deleted before the user sees their paths.</summary>
     [GeneratedRegex(@"/[^\s""]*/pg_upgrade_output\.d/[^/\s]+/(?:log/)?")]
     private static partial Regex Folders();
 

@@ -36,13 +36,11 @@ internal sealed class ScratchFolder
 
     public OsAccount Account { get; }
 
-    /// <summary>Runs the programs of the new version.</summary>
     public ServerProgram NewProgram => new(_options, Account) { Folder = Root };
 
-    /// <summary>Runs the programs of the old version.</summary>
     public ServerProgram OldProgram => new(_options with { PgBin = _options.Upgrade!.OldBin }, Account) { Folder = Root };
 
-    /// <summary>Makes it, empty.</summary>
+    /// <summary>Creates the folder, empty.</summary>
     public void Create()
     {
         Delete();
@@ -53,7 +51,7 @@ internal sealed class ScratchFolder
         }
     }
 
-    /// <summary>Ends what still works in it, and deletes it.</summary>
+    /// <summary>Kills the processes that still work in the folder, and deletes it.</summary>
     public void Delete()
     {
         if (Root != _folder && new FileInfo(Root).LinkTarget is not null)
@@ -69,7 +67,6 @@ internal sealed class ScratchFolder
     }
 
     /// <summary>Makes <see cref="New"/>, in place of an earlier one.</summary>
-    /// <exception cref="UpgradeFailedException">initdb fails.</exception>
     public async Task InitializeAsync(string superuser, CancellationToken cancellation)
     {
         if (Directory.Exists(New))
@@ -92,7 +89,6 @@ internal sealed class ScratchFolder
     public void MakeFolder(string path) => PrivateFiles.CreateFolderOf(path, Account);
 
     /// <summary>Runs commands in single-user mode on <see cref="Old"/> or <see cref="New"/>.</summary>
-    /// <exception cref="PostgresException">One fails.</exception>
     public Task ExecuteAsync(string data, string database, IEnumerable<string> commands, CancellationToken cancellation) =>
         new SingleUser(data == Old ? OldProgram : NewProgram)
             .RunAsync(data, [database], string.Concat(commands.Select(Sql.Command)), NoVariables, cancellation);

@@ -5,10 +5,10 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>A stock server on <see cref="ScratchFolder.New"/>.</summary>
+/// <summary>Runs a stock PostgreSQL server on <see cref="ScratchFolder.New"/>.</summary>
 internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
 {
-    /// <summary>Only in the socket's name. It is pg_upgrade's default.</summary>
+    /// <summary>pg_upgrade's default. It only appears in the socket's name.</summary>
     private const int Port = 50432;
 
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(2);

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>The configuration of the scratch servers: the user's libraries with their parameters, and no worker.</summary>
-/// <param name="relations">The most that one database has. pg_dump locks them all at once.</param>
+/// <param name="relations">The most relations in any one database. pg_dump locks them all at once.</param>
 internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, int relations)
 {
     private const int Connections = 50, FewestLocks = 256, FewestOrigins = 10;

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Upgrades;
 /// The old cluster's shared catalogs. pg_upgrade needs a bootstrap superuser that can log in and whose name initdb takes, databases that
 /// allow connections, and initdb's names for initdb's databases. The scratch copy is changed to fit, and the new one is changed back.
 /// </summary>
-internal sealed class SharedCatalogs
+internal sealed class SharedCatalogs(ScratchFolder scratch, ILookup<string, string[]> rows)
 {
     /// <summary>The origins that no subscription owns.</summary>
     public const string ForeignOrigins = "SELECT roname FROM pg_replication_origin "
@@ -48,33 +48,23 @@ internal sealed class SharedCatalogs
         "UPDATE pg_database SET datistemplate = true WHERE datname = 'template1' AND NOT datistemplate",
     ];
 
-    private readonly ScratchFolder _scratch;
-    private readonly ILookup<string, string[]> _rows;
-
-    private SharedCatalogs(ScratchFolder scratch, ILookup<string, string[]> rows)
-    {
-        (_scratch, _rows) = (scratch, rows);
-        Databases = rows["database"].ToDictionary(row => Oid(row[3]), row => row[1]);
-    }
-
     /// <summary>The bootstrap superuser's name in the scratch directories.</summary>
-    public string Superuser => _rows["superuser"].Single()[3];
+    public string Superuser => rows["superuser"].Single()[3];
 
     /// <summary>The names that the user knows, by OID.</summary>
-    public IReadOnlyDictionary<uint, string> Databases { get; }
+    public IReadOnlyDictionary<uint, string> Databases { get; } = rows["database"].ToDictionary(row => Oid(row[3]), row => row[1]);
 
-    public int Subscriptions => _rows["subscription"].Count();
+    public int Subscriptions => rows["subscription"].Count();
 
-    /// <inheritdoc cref="ForeignOrigins"/>
-    public IEnumerable<string> Origins => _rows["origin"].Select(row => row[1]);
+    public IEnumerable<string> Origins => rows["origin"].Select(row => row[1]);
 
     /// <summary>The user's relations in template0, which pg_upgrade replaces with the new version's.</summary>
-    public IReadOnlyList<string> InTemplate => [.. _rows["template"].Select(row => row[1])];
+    public IReadOnlyList<string> InTemplate => [.. rows["template"].Select(row => row[1])];
 
-    /// <summary>Of PostgreSQL's own tables.</summary>
-    public string UnicodeVersion => _rows["unicode"].Single()[1];
+    /// <summary>The Unicode version of PostgreSQL's built-in tables.</summary>
+    public string UnicodeVersion => rows["unicode"].Single()[1];
 
-    /// <summary>Reads the old cluster's, and makes them fit.</summary>
+    /// <summary>Reads the old cluster's shared catalogs, and adjusts them for pg_upgrade.</summary>
     public static async Task<SharedCatalogs> AdjustAsync(ScratchFolder scratch, CancellationToken cancellation)
     {
         var rows = await scratch.AskOldAsync(Template, Survey, Adjustments, cancellation);
@@ -88,7 +78,7 @@ internal sealed class SharedCatalogs
         return catalogs;
     }
 
-    /// <summary>Changes the new cluster back. Most need no change.</summary>
+    /// <summary>Undoes the adjustments in the new cluster. Most clusters need no change.</summary>
     /// <param name="present">Its databases but template0, by OID.</param>
     /// <param name="holds">They know the subscriptions that they disabled by <c>xmin</c>, so those rows are written again.</param>
     /// <returns>Whether there were such subscriptions.</returns>
@@ -104,21 +94,21 @@ internal sealed class SharedCatalogs
         var renamed = Databases.Where(database => present.GetValueOrDefault(database.Key, database.Value) != database.Value).ToList();
         commands.AddRange(renamed.Select(database => Update(database.Key, "datname = 'redoubt_upgrade_' || oid")));
         commands.AddRange(renamed.Select(database => Update(database.Key, $"datname = {Literal(database.Value)}")));
-        commands.AddRange(_rows["database"].Where(row => row is [_, not Template, "false", _])
+        commands.AddRange(rows["database"].Where(row => row is [_, not Template, "false", _])
             .Select(row => Update(Oid(row[3]), "datallowconn = false")));
-        commands.AddRange(_rows["superuser"].Where(row => row[2] == "false")
+        commands.AddRange(rows["superuser"].Where(row => row[2] == "false")
             .Select(_ => "UPDATE pg_authid SET rolcanlogin = false WHERE oid = 10"));
-        commands.AddRange(_rows["superuser"].Where(row => row[1] != row[3])
+        commands.AddRange(rows["superuser"].Where(row => row[1] != row[3])
             .Select(row => $"UPDATE pg_authid SET rolname = {Literal(row[1])} WHERE oid = 10"));
-        commands.AddRange(_rows["ordinary"].Select(row => Update(Oid(row[3]), "datistemplate = false")));
-        commands.AddRange(_rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
-        commands.AddRange(_rows["comment"].Select(row => $"COMMENT ON TABLESPACE {row[1]} IS {Literal(row[2])}"));
-        var held = _rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
+        commands.AddRange(rows["ordinary"].Select(row => Update(Oid(row[3]), "datistemplate = false")));
+        commands.AddRange(rows["script"].Select(row => $"INSERT INTO pg_shseclabel VALUES (0, 0, {Literal(row[1])}, {Literal(row[2])})"));
+        commands.AddRange(rows["comment"].Select(row => $"COMMENT ON TABLESPACE {row[1]} IS {Literal(row[2])}"));
+        var held = rows["subscription"].Where(row => row[2].Length > 0 && holds.Wrote(Oid(row[2]))).ToList();
         commands.AddRange(held.Select(
             row => $"UPDATE pg_subscription SET subenabled = false WHERE subdbid = {row[3]} AND subname = {Literal(row[1])}"));
         if (commands.Count > 0)
         {
-            await _scratch.ExecuteAsync(_scratch.New, Template, commands, cancellation);
+            await scratch.ExecuteAsync(scratch.New, Template, commands, cancellation);
         }
 
         return held.Count > 0;

@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>The log messages of a major upgrade.</summary>
 internal static partial class UpgradeLog
 {
     [LoggerMessage(LogLevel.Information, "Upgrade to PostgreSQL {Version}: {Stage}")]

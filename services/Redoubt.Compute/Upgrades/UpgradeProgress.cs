@@ -8,22 +8,15 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Upgrades;
 
-/// <summary>How far the volume's major upgrade is, what a start has to do about it, and the report for the status.</summary>
-/// <remarks>Belongs to the agent, not to one start.</remarks>
+/// <summary>Tracks the volume's major upgrade: its stage, what a start has to do about it, and the report for the status.</summary>
+/// <remarks>One instance lasts for all starts of the agent.</remarks>
 internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus status, Action<UpgradeReport> show, ILogger logger)
 {
-    private UpgradeReport _report = new() { To = (int)options.PgVersion };
-
-    public UpgradeReport Report
-    {
-        get => _report;
-        set => show(_report = value);
-    }
+    public UpgradeReport Report { get; set => show(field = value); } = new() { To = (int)options.PgVersion };
 
     /// <summary>The volume's record, as of the current start.</summary>
     public UpgradeRecord? Record { get; private set; }
 
-    /// <summary>Whether the agent only upgrades.</summary>
     public bool IsJob => options.Upgrade is { Only: true };
 
     /// <summary>Whether an opened volume needs an <see cref="UpgradeRun"/> before PostgreSQL can start on it.</summary>
@@ -32,13 +25,12 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
     /// <summary>Whether the current start must admit nobody, and finish the upgrade.</summary>
     public bool NeedsClosedStart => IsJob || Record?.Report.Stage == UpgradeStages.Reindexing;
 
-    /// <summary>Whether a job has nothing left to do.</summary>
     public bool IsJobDone => IsJob && Report.Stage == UpgradeStages.Done;
 
     /// <summary>Whether this agent has analyzed what lacked statistics.</summary>
     public bool HasAnalyzed { get; set; }
 
-    /// <summary>Begins a start or a run.</summary>
+    /// <summary>Reads the upgrade's state from the volume, at the beginning of a start or a run.</summary>
     /// <returns>True when the volume still has its parent's version.</returns>
     /// <exception cref="UpgradeFailedException">This agent can neither serve nor upgrade it.</exception>
     public bool FindsOldVersion(BootstrapData data)
@@ -53,19 +45,28 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
                 // A job is done only when its own start has ended the WAL with a checkpoint.
                 Report = IsJob ? Record.Report with { Stage = UpgradeStages.Reindexing, NextXid = 0 } : Record.Report;
             }
+            else if (IsJob)
+            {
+                throw new UpgradeFailedException($"The data is already of PostgreSQL {(int)found}, so there is nothing to upgrade.");
+            }
 
-            return Record is null && IsJob
-                ? throw new UpgradeFailedException($"The data is already of PostgreSQL {(int)found}, so there is nothing to upgrade.")
-                : false;
+            return false;
         }
 
         Report = Report with { From = (int)found };
-        string? problem = Record?.Report.To == Report.To
-            ? $"The upgrade to PostgreSQL {Report.To} was interrupted while it wrote the new catalogs; reset or delete the branch."
-            : options.Upgrade is null
-                ? $"The data is of PostgreSQL {Report.From}, not {Report.To}; set {Variables.UpgradeOldBin} on its branch to upgrade it."
-                : null;
-        return problem is null ? true : throw new UpgradeFailedException(problem);
+        if (Record?.Report.To == Report.To)
+        {
+            throw new UpgradeFailedException(
+                $"The upgrade to PostgreSQL {Report.To} was interrupted while it wrote the new catalogs; reset or delete the branch.");
+        }
+
+        if (options.Upgrade is null)
+        {
+            throw new UpgradeFailedException(
+                $"The data is of PostgreSQL {Report.From}, not {Report.To}; set {Variables.UpgradeOldBin} on its branch to upgrade it.");
+        }
+
+        return true;
     }
 
     public void Enter(string stage)
@@ -90,7 +91,8 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
     /// <summary>A record from <see cref="Completed"/> is durable, with a shutdown checkpoint behind it.</summary>
     public void Finish(UpgradeRecord completed)
     {
-        (Record, Report) = (completed, completed.Report);
+        Record = completed;
+        Report = completed.Report;
         Enter(UpgradeStages.Done);
     }
 

@@ -7,11 +7,10 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>What a volume records of its last major upgrade. It is a <see cref="KeptFile"/> with JSON.</summary>
-/// <param name="Format">1.</param>
 /// <param name="Report">At the stage <c>shipping</c>, <c>reindexing</c> or <c>done</c>.</param>
 internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
 {
-    /// <summary>Among the statistics, because storage keeps only files in the folders that it knows.</summary>
+    /// <summary>Stored among the statistics, because storage keeps files only in folders that it knows.</summary>
     public const string Path = KeptFile.Statistics + ".upgrade";
 
     public const int CurrentFormat = 1;
@@ -25,11 +24,9 @@ internal sealed partial record UpgradeRecord(int Format, UpgradeReport Report)
     /// <summary>Tables from this OID on were created after the upgrade.</summary>
     public uint NextOid { get; init; }
 
-    /// <inheritdoc cref="KeptRecord.Find"/>
     public static UpgradeRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         KeptRecord.Find(files, Path, UpgradeJson.Default.UpgradeRecord, record => record.Format == CurrentFormat);
 
-    /// <summary>The file's contents.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, UpgradeJson.Default.UpgradeRecord);
 
     [JsonSourceGenerationOptions(

@@ -29,7 +29,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
     private readonly ScratchFolder _scratch = new(options, account);
     private IReadOnlyDictionary<string, string> _parameters = NoVariables;
 
-    /// <summary>For whom initdb has made the new directory; null: there is none.</summary>
+    /// <summary>The superuser for whom initdb has made the new directory; null if there is no directory.</summary>
     private string? _superuser;
 
     /// <summary>The architecture that wrote the old data; null: its pg_control has the sign of <c>char</c>, or nothing shows it.</summary>
@@ -39,7 +39,7 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
 
     private DataDirectory NewFiles => new(_scratch.New, options.PgVersion, account);
 
-    /// <summary>Does what needs no storage, so that a job has it behind it when the pause begins.</summary>
+    /// <summary>Does the steps that need no storage, so that they are finished before the clients' pause begins.</summary>
     /// <exception cref="UpgradeFailedException">A program is missing, or the new version refuses a parameter.</exception>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
@@ -70,12 +70,15 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
     }
 
     /// <summary>Upgrades the volume if it still needs it. Afterwards the volume must be opened again.</summary>
-    /// <exception cref="UpgradeFailedException">It has failed.</exception>
     public async Task RunAsync(VolumeWriter writer, CancellationToken cancellation)
     {
         try
         {
-            await (_superuser is null ? PrepareAsync(cancellation) : Task.CompletedTask);
+            if (_superuser is null)
+            {
+                await PrepareAsync(cancellation);
+            }
+
             progress.Report = new UpgradeReport { To = progress.Report.To, Stage = UpgradeStages.Waiting };
             await UpgradeAsync(writer, cancellation);
         }
@@ -159,14 +162,15 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
             control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart)); // the last records are other groups'
         }
 
-        string? problem =
-            control.Lsn.Value != end.Vdl
-                ? $"Storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}; please report it."
-            : control.ForeignTimeline is not null ? "A physical import has not been cut over; finish it first."
-            : data.Prepared.Count > 0
-                ? $"pg_upgrade cannot carry over {Plural.Of(data.Prepared.Count, "prepared transaction")}; "
-                    + "commit or roll back what pg_prepared_xacts lists."
-                : null;
+        string? problem = control switch
+        {
+            _ when control.Lsn.Value != end.Vdl =>
+                $"Storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}; please report it.",
+            { ForeignTimeline: not null } => "A physical import has not been cut over; finish it first.",
+            _ when data.Prepared.Count > 0 => $"pg_upgrade cannot carry over {Plural.Of(data.Prepared.Count, "prepared transaction")}; "
+                + "commit or roll back what pg_prepared_xacts lists.",
+            _ => null,
+        };
         return problem is null ? control : throw new UpgradeFailedException(problem);
     }
 
@@ -227,8 +231,8 @@ internal sealed class UpgradeRun(ComputeOptions options, OsAccount account, Upgr
         }
 
         var environment = new Dictionary<string, string> { ["PGOPTIONS"] = SessionSettings.ForConnection(_superuser!) };
-        var (status, error, said) = await _scratch.NewProgram.RunAsync("pg_upgrade", arguments, "", environment, cancellation);
-        var output = new PgUpgradeOutput(said + error, _scratch.Root, shared.Databases);
+        var (status, error, printed) = await _scratch.NewProgram.RunAsync("pg_upgrade", arguments, "", environment, cancellation);
+        var output = new PgUpgradeOutput(printed + error, _scratch.Root, shared.Databases);
         progress.Report = progress.Report with { Output = output.Text };
         return status == 0 ? output : throw new UpgradeFailedException(output.Failure);
     }

@@ -12,7 +12,6 @@ public sealed class CreationRecord(bool isKnown, string? file)
 {
     private volatile bool _exists = isKnown;
 
-    /// <summary>True once the volume has had a database.</summary>
     public bool Exists => _exists || File.Exists(file);
 
     /// <summary>Records, durably, that the volume has a database. Called once its first record is on a write quorum.</summary>

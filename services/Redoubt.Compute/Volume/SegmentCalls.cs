@@ -3,10 +3,10 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Volume;
 
-/// <summary>Calls that are made of those of an <see cref="ISegment"/>.</summary>
+/// <summary>Calls that combine several calls of an <see cref="ISegment"/>.</summary>
 public static class SegmentCalls
 {
-    /// <summary>The copy's state, after it has stored the caller's configuration if it lacked that.</summary>
+    /// <summary>Returns the copy's state, after sending it the caller's configuration if that is newer.</summary>
     public static async Task<SegmentState> GetStateAsync(
         this ISegment segment, VolumeConfiguration? known, CancellationToken cancellationToken)
     {

@@ -21,7 +21,6 @@ internal static class TimedCalls
         }
     }
 
-    /// <summary>The results in the order in which they arrive.</summary>
     public static async IAsyncEnumerable<T> AsTheyArrive<T>(IEnumerable<Task<T>> calls)
     {
         for (var open = calls.ToList(); open.Count > 0;)

@@ -3,11 +3,11 @@ using Redoubt.Processes;
 
 namespace Redoubt.Compute.Warming;
 
-/// <summary>Cache warming for one run of PostgreSQL: it warms the cache from the stored list, and keeps that list up to date.</summary>
+/// <summary>Warms the cache from the stored list of pages during one run of PostgreSQL, and keeps that list up to date.</summary>
 /// <remarks>
-/// pgshim → <see cref="UsageRing"/> → <see cref="UsageTracker"/> → <see cref="WorkingSet"/> → <see cref="WorkingSetStore"/>, and in the
-/// next compute → <see cref="Warmer"/>. A replica must replay every change to a page that it holds, so one that serves no reads takes none
-/// of the primary's pages and saves no list.
+/// pgshim reports page use in the <see cref="UsageRing"/>. The <see cref="UsageTracker"/> makes a <see cref="WorkingSet"/> of it, which the
+/// <see cref="WorkingSetStore"/> saves for the next compute's <see cref="Warmer"/>. A replica must replay every change to a page that it
+/// holds, so one that serves no reads takes none of the primary's pages and saves no list.
 /// </remarks>
 internal sealed class CacheWarming : IAsyncDisposable
 {
@@ -28,18 +28,21 @@ internal sealed class CacheWarming : IAsyncDisposable
     private Task _warming = Task.CompletedTask;
     private Task _lastSave = Task.CompletedTask;
 
-    /// <summary>What storage has; null until it has said so.</summary>
+    /// <summary>The list that storage has; null until it has been loaded.</summary>
     private WorkingSet? _stored;
     private bool _hasSavedActivity;
 
-    /// <summary>Begins; PostgreSQL serves already. A cache that `isWarm` from before a sleep has nothing to fetch.</summary>
-    /// <remarks>The client that woke it, or those that reconnect when it `isPromoted`, log in first.</remarks>
+    /// <summary>Starts warming while PostgreSQL already serves. A cache that is still warm from before a sleep fetches nothing.</summary>
+    /// <remarks>After a wake or a promotion it waits briefly, so that the waiting clients log in first.</remarks>
     public CacheWarming(
         string ringPath, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false,
         bool isPromoted = false)
     {
         _wasWarm = isWarm;
-        (_ring, _store, _warmer, _metrics) = (new UsageRing(ringPath), store, warmer, metrics);
+        _ring = new UsageRing(ringPath);
+        _store = store;
+        _warmer = warmer;
+        _metrics = metrics;
         _tracking = Task.Run(() => TrackAsync(isWarm || isPromoted ? DrainInterval : TimeSpan.Zero, _stop.Token), _stop.Token);
         _ = _tracking.ContinueWith(
             failed => logger.WarmingFailed(failed.Exception!.GetBaseException().Message),
@@ -48,7 +51,6 @@ internal sealed class CacheWarming : IAsyncDisposable
             TaskScheduler.Default);
     }
 
-    /// <summary>True when there is nothing left to fetch.</summary>
     public bool IsWarm => _wasWarm || (_stored is not null && _warming.IsCompleted);
 
     private bool MaySave => _stored is not null && (_tracker.IsActive || !_store.IsReplica);
@@ -118,7 +120,8 @@ internal sealed class CacheWarming : IAsyncDisposable
         bool isDue = _tracker.IsActive != _hasSavedActivity || hasChanged(list);
         if (isDue && await _store.SaveAsync(list, cancellation).ConfigureAwait(false))
         {
-            (_stored, _hasSavedActivity) = (list, _tracker.IsActive);
+            _stored = list;
+            _hasSavedActivity = _tracker.IsActive;
             _metrics.Listed.Set(list.Pages);
             _metrics.Saves.Inc();
         }

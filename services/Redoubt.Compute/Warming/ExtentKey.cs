@@ -12,9 +12,7 @@ internal readonly record struct ExtentKey(RelFileLocator Rel, uint Number) : ICo
     /// <summary>The highest <see cref="Number"/>.</summary>
     public const uint Last = uint.MaxValue / Pages;
 
-    /// <summary>The key of one of its pages.</summary>
     public PageKey Page(int index) => new(Rel, Fork.Main, (Number * Pages) + (uint)index);
 
-    /// <inheritdoc/>
     public int CompareTo(ExtentKey other) => Page(0).CompareTo(other.Page(0));
 }

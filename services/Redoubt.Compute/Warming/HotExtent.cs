@@ -7,7 +7,6 @@ namespace Redoubt.Compute.Warming;
 /// <param name="Heat">The mean usage count of those pages (<see cref="UsageTracker"/>).</param>
 internal readonly record struct HotExtent(ExtentKey Key, ulong Pages, byte Heat)
 {
-    /// <summary>Pages in use.</summary>
     public int Count => BitOperations.PopCount(Pages);
 
     /// <summary>Extents of one tier are about equally hot; the next tier is twice as hot.</summary>

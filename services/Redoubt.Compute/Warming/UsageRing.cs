@@ -23,7 +23,7 @@ internal sealed unsafe class UsageRing(string path) : IDisposable
     /// <summary>Whether so many entries are new that a few times as many could be lost.</summary>
     public bool IsFilling => Volatile.Read(ref *(ulong*)_file.Start) - _lastHead > Entries / 64;
 
-    /// <summary>Passes the new entries on.</summary>
+    /// <summary>Passes the new entries to the tracker.</summary>
     public void DrainInto(UsageTracker tracker)
     {
         ulong head = Volatile.Read(ref *(ulong*)_file.Start);

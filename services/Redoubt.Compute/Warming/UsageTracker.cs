@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Warming;
 
-/// <summary>Decides which pages are in use, from a count for each page that says what a miss of it would cost. Not thread-safe.</summary>
+/// <summary>Decides which pages are in use. It keeps a count for each page that estimates the cost of a miss. Not thread-safe.</summary>
 /// <remarks>
 /// Only reads by clients count, so neither loading nor prefetching puts a page into the list. Counts are halved by use and not by time, as
 /// in TinyLFU: an idle database forgets nothing. Memory is bounded, whatever the size of the database.
@@ -39,10 +39,8 @@ internal sealed class UsageTracker
     private long _userReads;
     private bool _hasInherited;
 
-    /// <summary>True once clients have begun to work.</summary>
     public bool IsActive => _userReads >= ActiveReads;
 
-    /// <summary>Extents that are tracked.</summary>
     public int Count => _extents.Count;
 
     /// <summary>
@@ -83,7 +81,8 @@ internal sealed class UsageTracker
         Extent? extent = null;
         for (; count > 0; count--, block++)
         {
-            int page = (int)(block % ExtentKey.Pages), weight = kind == UsageKind.Scan ? ScanWeight : RandomReadWeight;
+            int page = (int)(block % ExtentKey.Pages);
+            int weight = kind == UsageKind.Scan ? ScanWeight : RandomReadWeight;
             extent = extent is null || page == 0 ? Find(new ExtentKey(rel, block / ExtentKey.Pages)) : extent;
             if (kind == UsageKind.Buffered)
             {
@@ -155,7 +154,8 @@ internal sealed class UsageTracker
     {
         foreach (var extent in _extents.Values)
         {
-            (extent.InLastSweep, extent.InThisSweep) = (extent.InThisSweep, 0);
+            extent.InLastSweep = extent.InThisSweep;
+            extent.InThisSweep = 0;
         }
     }
 

@@ -7,8 +7,6 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>Fetches a working set into the holes of its files, hottest first, while the cache has spare room. It runs once.</summary>
-/// <param name="cache">Takes the pages.</param>
-/// <param name="fetcher">Gets them.</param>
 internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetrics metrics, ILogger logger)
 {
     private const int Threads = 4;
@@ -20,11 +18,11 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
     /// <summary>Colder extents were scanned a few times or read long ago. There can be many, and they must not slow clients.</summary>
     private const int LukewarmHeat = 8;
 
-    /// <summary>After a batch of those, a thread rests this many times as long as the batch took.</summary>
+    /// <summary>After a batch of such extents, a thread rests this many times as long as the batch took.</summary>
     private const int LukewarmRest = 9;
     private const int LongestRestMs = 1_000;
 
-    /// <summary>A batch that storage does not serve in so many attempts, three seconds, is left to the clients' own reads.</summary>
+    /// <summary>A batch that storage does not serve in this many attempts (three seconds) is left to the clients' own reads.</summary>
     private const int MostAttempts = 6;
     private const int FirstRetryMs = 100;
 

@@ -1,6 +1,5 @@
 namespace Redoubt.Compute.Warming;
 
-/// <summary>The log messages of cache warming.</summary>
 internal static partial class WarmingLog
 {
     [LoggerMessage(

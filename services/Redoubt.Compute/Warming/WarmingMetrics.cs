@@ -2,7 +2,6 @@ using Prometheus;
 
 namespace Redoubt.Compute.Warming;
 
-/// <summary>The progress of cache warming.</summary>
 public sealed class WarmingMetrics(IMetricFactory metrics)
 {
     public Counter Warmed { get; } = metrics.CreateCounter("redoubt_cache_warmed_pages_total", "Pages that cache warming has cached.");

@@ -11,7 +11,6 @@ namespace Redoubt.Compute.Warming;
 /// </remarks>
 internal sealed class WorkingSet
 {
-    /// <summary>The number of the format that is written.</summary>
     public const uint Format = 1;
 
     /// <summary>The most extents of a list: 32 GiB of pages in 640 KiB, and never more than 1.7 MiB.</summary>
@@ -32,16 +31,13 @@ internal sealed class WorkingSet
         Pages = _extents.Sum(e => e.Count);
     }
 
-    /// <summary>The list without pages.</summary>
     public static WorkingSet Empty { get; } = new([]);
 
     /// <summary>In key order.</summary>
     public IReadOnlyList<HotExtent> Extents => _extents;
 
-    /// <summary>Pages in use.</summary>
     public int Pages { get; }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">It is damaged, of another format, or of another database system.</exception>
     public static WorkingSet Decode(ReadOnlySpan<byte> bytes, ulong systemIdentifier)
     {
@@ -53,9 +49,17 @@ internal sealed class WorkingSet
         using var reader = new BinaryReader(new MemoryStream(bytes[..^sizeof(uint)].ToArray()));
         try
         {
-            return reader.ReadUInt32() != Magic || reader.ReadUInt32() != Format ? throw new InvalidDataException("its format is unknown")
-                : reader.ReadUInt64() != systemIdentifier ? throw new InvalidDataException("it belongs to another database system")
-                : new WorkingSet(ReadExtents(reader));
+            if (reader.ReadUInt32() != Magic || reader.ReadUInt32() != Format)
+            {
+                throw new InvalidDataException("its format is unknown");
+            }
+
+            if (reader.ReadUInt64() != systemIdentifier)
+            {
+                throw new InvalidDataException("it belongs to another database system");
+            }
+
+            return new WorkingSet(ReadExtents(reader));
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException)
         {
@@ -63,7 +67,6 @@ internal sealed class WorkingSet
         }
     }
 
-    /// <summary>The stored form.</summary>
     /// <param name="systemIdentifier">PostgreSQL's, which restored copies share.</param>
     public byte[] Encode(ulong systemIdentifier)
     {

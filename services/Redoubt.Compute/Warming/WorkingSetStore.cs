@@ -7,7 +7,6 @@ namespace Redoubt.Compute.Warming;
 
 /// <summary>Saves a <see cref="WorkingSet"/> to every storage process, and finds the newest one there. For one caller at a time.</summary>
 /// <param name="epoch">The primary's; 0 on a replica, which saves the list that all replicas share.</param>
-/// <param name="logger">Told of lists that are ignored.</param>
 internal sealed class WorkingSetStore(
     IReadOnlyList<StorageProcess> processes, string volume, ulong systemIdentifier, ulong epoch, ILogger logger)
 {
@@ -20,7 +19,6 @@ internal sealed class WorkingSetStore(
     private PutWorkingSetRequest? _last;
     private Task<StatusCode>[] _sends = [];
 
-    /// <summary>True on a replica.</summary>
     public bool IsReplica => epoch == 0;
 
     private int Majority => (processes.Count / 2) + 1;

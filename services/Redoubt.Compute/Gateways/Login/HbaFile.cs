@@ -11,17 +11,12 @@ internal sealed class HbaFile
 {
     private const int MaxDepth = 10; // CONF_FILE_MAX_DEPTH, utils/conffiles.h
 
-    private HbaFile()
-    {
-    }
-
     public IReadOnlyList<HbaLine> Lines { get; private set; } = [];
 
     /// <summary>When the newest of its files was written (UTC).</summary>
     public DateTime WrittenAt { get; private set; }
 
     /// <exception cref="IOException">A file cannot be read, or has a line that PostgreSQL would reject.</exception>
-    /// <exception cref="UnauthorizedAccessException">A file cannot be read.</exception>
     public static HbaFile Read(string path)
     {
         var file = new HbaFile();
@@ -81,7 +76,7 @@ internal sealed class HbaFile
         return (Network(address, bits.ToString(CultureInfo.InvariantCulture)), bits == bytes.Sum(b => BitOperations.PopCount(b)));
     }
 
-    /// <summary><c>next_token</c>: null at the end of the line.</summary>
+    /// <summary>Reads a token as <c>next_token</c> does. Returns null at the end of the line.</summary>
     private static HbaToken? NextToken(string line, ref int at)
     {
         while (at < line.Length && line[at] is ' ' or '\t' or '\r' or ',')
@@ -108,7 +103,8 @@ internal sealed class HbaFile
             wasQuote = isInQuotes && c == '"' && !wasQuote;
             if (c == '"')
             {
-                (isInQuotes, sawQuote) = (!isInQuotes, true);
+                isInQuotes = !isInQuotes;
+                sawQuote = true;
                 isQuoted |= text.Length == 0;
             }
         }
@@ -179,13 +175,19 @@ internal sealed class HbaFile
 
     private string[]? Included(string directive, string path)
     {
-        if (directive != "include_dir")
+        switch (directive)
         {
-            return directive == "include" ? [path] : directive != "include_if_exists" ? null : File.Exists(path) ? [path] : [];
+            case "include":
+                return [path];
+            case "include_if_exists":
+                return File.Exists(path) ? [path] : [];
+            case "include_dir":
+                Note(Directory.GetLastWriteTimeUtc(path));
+                var files = Directory.GetFiles(path, "*.conf").Where(file => !Path.GetFileName(file).StartsWith('.'));
+                return [.. files.Order(StringComparer.Ordinal)];
+            default:
+                return null;
         }
-
-        Note(Directory.GetLastWriteTimeUtc(path));
-        return [.. Directory.GetFiles(path, "*.conf").Where(file => !Path.GetFileName(file).StartsWith('.')).Order(StringComparer.Ordinal)];
     }
 
     private void Note(DateTime writtenAt) => WrittenAt = writtenAt > WrittenAt ? writtenAt : WrittenAt;

@@ -12,24 +12,31 @@ internal sealed record HbaLine(
     /// <param name="matches">For each regular expression, the names that match it.</param>
     public HbaRule? For(string? role, IEnumerable<string> groups, PatternMatches matches)
     {
-        bool isForRole = Users.Any(user => user.Is("all") || (role is not null && (
-            user.Group is { } group ? groups.Contains(group)
-            : user.Pattern is { } pattern ? matches.Roles.Contains((pattern, role))
-            : user.Text == role)));
-        if (!isForRole)
+        if (!Users.Any(user => user.Is("all") || (role is not null && MatchesRole(user, role))))
         {
             return null;
         }
 
-        var databases = Databases.Where(database => !database.Is("replication")).SelectMany(database =>
-            database.Is("sameuser") ? (role is null ? [] : [role])
-            : database.IsSameRole ? groups
-            : database.Pattern is { } pattern ? matches.Databases[pattern]
-            : [database.Text]);
+        var databases = Databases.Where(database => !database.Is("replication")).SelectMany(DatabasesOf);
         return new HbaRule(Type, Databases.Any(database => database.Is("all")) ? null : [.. databases.Distinct()], Address, Method)
         {
             Replication = Databases.Any(database => database.Is("replication")),
             ClientCertificate = ClientCertificate,
+        };
+
+        bool MatchesRole(HbaToken user, string name) => user switch
+        {
+            { Group: { } group } => groups.Contains(group),
+            { Pattern: { } pattern } => matches.Roles.Contains((pattern, name)),
+            _ => user.Text == name,
+        };
+
+        IEnumerable<string> DatabasesOf(HbaToken database) => database switch
+        {
+            _ when database.Is("sameuser") => role is null ? [] : [role],
+            { IsSameRole: true } => groups,
+            { Pattern: { } pattern } => matches.Databases[pattern],
+            _ => [database.Text],
         };
     }
 }

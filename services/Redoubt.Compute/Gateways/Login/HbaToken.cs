@@ -5,7 +5,7 @@ namespace Redoubt.Compute.Gateways.Login;
 /// <param name="IsQuoted">It begins with a quote, so it is no keyword, group or file.</param>
 internal readonly record struct HbaToken(string Text, bool IsQuoted)
 {
-    /// <summary>The regular expression that it is, quoted or not; null if it is none.</summary>
+    /// <summary>The token's regular expression, quoted or not; null if it is none.</summary>
     public string? Pattern => Text.StartsWith('/') ? Text[1..] : null;
 
     /// <summary>In the user column, the role whose members it matches; null if it is none.</summary>

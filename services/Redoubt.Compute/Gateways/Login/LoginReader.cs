@@ -5,7 +5,7 @@ using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Compute.Gateways.Login;
 
-/// <summary>Tells how roles log in to one run of PostgreSQL: their verifiers, and the lines of the pg_hba.conf in force.</summary>
+/// <summary>Reads how roles log in to one run of PostgreSQL: their verifiers, and the lines of the pg_hba.conf in force.</summary>
 /// <remarks>Names reach PostgreSQL as hexadecimal bytes, which is also how it compares a startup packet with pg_authid.</remarks>
 internal sealed class LoginReader(KeptSession session, string hbaPath)
 {
@@ -16,7 +16,7 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
 
     private Loaded? _loaded;
 
-    /// <summary>Reads pg_hba.conf; to be called when the agent has PostgreSQL load it.</summary>
+    /// <summary>Reads pg_hba.conf. Call it whenever the agent makes PostgreSQL load the file.</summary>
     public void NoteLoad()
     {
         try

@@ -12,10 +12,8 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// Puts pages into their files on a few threads of its own, in units of 64 consecutive pages. A read of a page that is on its way waits for
 /// it instead of fetching it again. What does not fit the queue is not prefetched. Thread-safe.
 /// </summary>
-/// <param name="newFiller">Gives a thread its own.</param>
+/// <param name="newFiller">Creates the filler of one thread.</param>
 /// <param name="units">Whole units that may be under way at once.</param>
-/// <param name="metrics">Counts the reads that wait.</param>
-/// <param name="logger">Told of what nobody expects.</param>
 internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageMetrics metrics, ILogger logger) : IDisposable
 {
     private const int MostJobs = 512;
@@ -23,7 +21,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
     private const int MostThreads = 8;
     private const int IdleMs = 1_000;
 
-    /// <summary>Pages under way at which no further job begins.</summary>
+    /// <summary>No further job begins while this many pages are being fetched.</summary>
     private readonly int _mostRunning = (units * PageStream.MaxPages) - (PageStream.MaxPages / 4);
 
     private readonly object _gate = new();
@@ -38,8 +36,8 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
     private bool _hasFailed;
 
     /// <summary>
-    /// One unit keeps a core busy if storage runs on it too, and more would only compete with their reader. A unit from another machine
-    /// spends most of its time waiting.
+    /// The number of units to fetch at once. One unit keeps a core busy if storage runs on it too, and more would only compete with their
+    /// reader. A unit from another machine spends most of its time waiting.
     /// </summary>
     public static int UnitsFor(bool isStorageRemote) => Math.Max(2, Environment.ProcessorCount) * (isStorageRemote ? 2 : 1);
 
@@ -159,7 +157,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
         }
     }
 
-    /// <summary>Null: the thread ends, which closes its files.</summary>
+    /// <summary>Waits for a job. Null ends the thread, which closes its files.</summary>
     private Job? Take()
     {
         lock (_gate)
@@ -168,7 +166,8 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
             {
                 if (_running < _mostRunning && (TakeQueued() ?? TakeGuess()) is { } job)
                 {
-                    (job.Running, job.Wanted) = (job.Wanted, 0);
+                    job.Running = job.Wanted;
+                    job.Wanted = 0;
                     _running += BitOperations.PopCount(job.Running);
                     if (_running < _mostRunning && _queued.Count > 0)
                     {
@@ -246,7 +245,6 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
         }
     }
 
-    /// <summary>Returns the reads that have waited for a job.</summary>
     private ShimRequest[] Finish(Job job)
     {
         lock (_gate)
@@ -255,7 +253,8 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
             job.Readers.Clear();
             _isGuessing &= !job.IsGuess;
             _running -= BitOperations.PopCount(job.Running);
-            (job.Running, job.IsGuess) = (0, false);
+            job.Running = 0;
+            job.IsGuess = false;
             if (job.Wanted == 0)
             {
                 _jobs.Remove(job.Unit);

@@ -26,7 +26,7 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
                 () => cache.TakesAnyPage && !fetcher.IsStorageBusy)
             : null;
 
-    /// <summary>Takes note of a request. True if it waits for a prefetch of its first page, which then answers it.</summary>
+    /// <summary>Records a request. Returns true if it now waits for a prefetch of its first page, which will answer it.</summary>
     public bool Takes(in ShimRequest request)
     {
         var (first, count) = (request.First, request.Count);
@@ -71,7 +71,8 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
             uint taken = Math.Min(count, Unit - (first.Block % Unit));
             ulong marker = leavesMarkers && unit.Block % Scans.MarkerSpacing == 0 ? 1UL : 0;
             queue.Add(unit, Mask(first.Block % Unit, taken) & ~marker);
-            (first, count) = (first with { Block = first.Block + taken }, count - taken);
+            first = first with { Block = first.Block + taken };
+            count -= taken;
         }
     }
 }

@@ -21,15 +21,13 @@ internal sealed class Scans
     private const int MostScans = 32;
     private const int ExpiryMs = 2_000;
 
-    /// <summary>A miss so near to a scan's position belongs to it.</summary>
+    /// <summary>A miss within this many pages of a scan's position belongs to that scan.</summary>
     private const uint Reach = (2 * MarkerSpacing) + Unit;
 
     private readonly List<Scan> _scans = [];
 
-    /// <summary>Takes note of a miss in a main fork.</summary>
-    /// <param name="first">Its first page.</param>
-    /// <param name="count">Its pages.</param>
-    /// <param name="run">What <see cref="ReadRun.Follow"/> says of it.</param>
+    /// <summary>Records a miss of <paramref name="count"/> pages in a main fork.</summary>
+    /// <param name="run">The result of <see cref="ReadRun.Follow"/> for the miss.</param>
     /// <param name="mostAhead">Pages that all scans together may be read ahead.</param>
     /// <param name="now">Milliseconds.</param>
     /// <returns>The blocks to read ahead, perhaps none; null if the miss is no part of a scan.</returns>
@@ -60,9 +58,10 @@ internal sealed class Scans
             return (end, end);
         }
 
-        (scan.Position, scan.SeenAt) = (end, now);
+        scan.Position = end;
+        scan.SeenAt = now;
 
-        // It grows with what has been read, so a scan that ends early has wasted about as much as it has used.
+        // The window grows with what was read, so a scan that ends early has wasted about as much as it has used.
         long window = Math.Min(Math.Max(Unit / 2, end - scan.Start), Math.Max(Unit / 2, mostAhead / _scans.Count));
         uint from = Math.Max(scan.Frontier, end);
         scan.Frontier = Math.Max(from, (uint)Math.Min(uint.MaxValue, (end + window + Unit - 1) / Unit * Unit));

@@ -14,7 +14,7 @@ internal sealed class Misses(
     private const int Size = PageRedo.PageSize;
     private const int Header = ShimConnection.ReplyLength;
 
-    /// <summary>A reply of so many pages fits its socket, so a process that is stopped keeps no other waiting.</summary>
+    /// <summary>A reply of this many pages fits its socket's buffer, so a stopped process keeps no other waiting.</summary>
     private const int MostShared = 8;
 
     /// <summary>Answers requests: one batch on this thread, and whatever cannot share its request on others.</summary>
@@ -180,7 +180,7 @@ internal sealed class Misses(
         Observe(request);
     }
 
-    /// <summary>A page that a crash has left was cached already: it moves, and takes no more room.</summary>
+    /// <summary>Whether pgshim should cache the reply. A page left by a crash was cached already, so it takes no more space.</summary>
     private bool Keeps(in ShimRequest request, ulong left) =>
         request is not { Count: 1, OtherPath: null } || (left & 1) != 0 || admission?.Admits(request.First) != false;
 

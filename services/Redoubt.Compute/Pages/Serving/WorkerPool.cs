@@ -15,7 +15,7 @@ internal sealed class WorkerPool(string name)
     /// <summary>Starts a thread; tests make it fail.</summary>
     public Action<Thread>? StartThread { get; set; }
 
-    /// <summary>False if no thread is to be had. The job handles its own exceptions.</summary>
+    /// <summary>Returns false if no thread can be started. The job must handle its own exceptions.</summary>
     public bool TryRun(Action job)
     {
         Worker? idle = null;

@@ -3,21 +3,21 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages.Shim;
 
-/// <summary>Finds ascending misses of one process: PostgreSQL does not announce a sequential read.</summary>
+/// <summary>Detects ascending misses of one process, because PostgreSQL does not announce a sequential read.</summary>
 internal sealed class ReadRun
 {
-    /// <summary>So many pages may lie between two that are asked for: they are in PostgreSQL's buffers, or local.</summary>
+    /// <summary>The most pages between two misses of a run. Those pages are in PostgreSQL's buffers, or local.</summary>
     private const uint Gap = 2 * PageMap.ChunkPages;
 
     private PageKey _next;
     private int _length;
 
-    /// <summary>Takes note of a read.</summary>
-    /// <returns>Pages that it and those before it in the same run have missed.</returns>
+    /// <summary>Records a miss, and returns the number of pages that its run has missed so far.</summary>
     public int Follow(in PageKey first, int count)
     {
         int before = first.Fork == Fork.Main && first.Rel == _next.Rel && first.Block - _next.Block < Gap ? _length : 0;
-        (_next, _length) = (first with { Block = first.Block + (uint)count }, before + count);
+        _next = first with { Block = first.Block + (uint)count };
+        _length = before + count;
         return _length;
     }
 }

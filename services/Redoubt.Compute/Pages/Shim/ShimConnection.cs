@@ -68,15 +68,13 @@ internal sealed class ShimConnection(Socket socket)
         return count > 0;
     }
 
-    /// <summary>Sends pages.</summary>
     /// <param name="reply">The pages, after <see cref="ReplyLength"/> bytes that are overwritten.</param>
     /// <param name="keeps">Whether pgshim is to write them into their file.</param>
     public void SendPages(Span<byte> reply, bool keeps) => Send(reply, status: 0, keeps ? 0 : DoNotKeep);
 
-    /// <summary>Sends a reply without pages.</summary>
     public void SendStatus(uint status) => Send(stackalloc byte[ReplyLength], status, flags: 0);
 
-    /// <summary>Answers a question.</summary>
+    /// <summary>Answers a request with <see cref="ShimRequest.IsQuestion"/>.</summary>
     public void SendLsn(ulong lsn) => Send(BitConverter.GetBytes(lsn));
 
     /// <summary>Ends the connection: the process's read fails or is repeated.</summary>
@@ -97,7 +95,8 @@ internal sealed class ShimConnection(Socket socket)
         Span<char> path = stackalloc char[request.Length - RequestLength];
         path = path[..Encoding.UTF8.GetChars(request[RequestLength..], path)];
         string? other = RelPath.TryParse(path, out var first) ? null : path.ToString();
-        uint block = BinaryPrimitives.ReadUInt32LittleEndian(request[8..]), count = BinaryPrimitives.ReadUInt32LittleEndian(request[12..]);
+        uint block = BinaryPrimitives.ReadUInt32LittleEndian(request[8..]);
+        uint count = BinaryPrimitives.ReadUInt32LittleEndian(request[12..]);
         first = first with { Block = first.Block + block };
         return new ShimRequest(this, operation == Prefetch, first, count <= MaxBlocks ? (int)count : 0, other, Stopwatch.GetTimestamp())
         {

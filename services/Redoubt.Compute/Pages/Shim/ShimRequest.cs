@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages.Shim;
 
-/// <summary>What a PostgreSQL process asks of the agent.</summary>
+/// <summary>A page request of a PostgreSQL process to the agent.</summary>
 /// <param name="IsPrefetch">It only announces the pages, and waits for no reply.</param>
 /// <param name="First">The first page. Of a file that storage does not know, only its block counts.</param>
 /// <param name="Count">Consecutive pages; 0 if the request names no valid number.</param>
