@@ -1,8 +1,8 @@
 namespace Redoubt.Protocol;
 
-/// <summary>The snapshot that storage holds by itself while it writes a base backup, as it does right after a first start.</summary>
+/// <summary>Identifies the snapshot that storage takes by itself while it writes a base backup, as right after a first start.</summary>
 internal static class ArchivePin
 {
-    /// <summary>Tells it from all other snapshots. It is stored with the pin.</summary>
+    /// <summary>Distinguishes this snapshot from all others. It is stored with the pin.</summary>
     public const string NeededBy = "the archive, until a base is written";
 }

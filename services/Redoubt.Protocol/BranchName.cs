@@ -2,13 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Protocol;
 
-/// <summary>The name of a branch. It is a label of a TLS server name.</summary>
+/// <summary>Validates branch names. A name is also a label of a TLS server name.</summary>
 public static partial class BranchName
 {
-    /// <summary>What a valid name is, for error messages.</summary>
     public const string Rule = "use at most 63 lower-case letters, digits and '-', with a letter or digit at each end";
 
-    /// <summary>Whether a branch can have that name.</summary>
     public static bool IsValid(string name) => Pattern().IsMatch(name);
 
     [GeneratedRegex(@"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\z")]

@@ -4,7 +4,7 @@ using K4os.Compression.LZ4;
 namespace Redoubt.Protocol;
 
 /// <summary>
-/// What may stand for a frame in a <see cref="LogStream"/> (docs/decisions/0290): magic <c>RDLZ</c>, u32 length of the frame, LZ4 block.
+/// A compressed frame in a <see cref="LogStream"/> (docs/decisions/0290): magic <c>RDLZ</c>, u32 frame length, LZ4 block.
 /// </summary>
 internal static class CompressedFrame
 {
@@ -21,13 +21,20 @@ internal static class CompressedFrame
 
     /// <returns>The length of the frame that these bytes stand for; null if they are not compressed.</returns>
     /// <exception cref="LogFrameException">No frame has that length.</exception>
-    public static int? PeekLength(ReadOnlySpan<byte> bytes) =>
-        bytes.Length < HeaderLength || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic ? null
-        : BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]) is >= LogFrame.HeaderLength and <= LogFrame.MaxLength and var length ? length
-        : throw new LogFrameException("a compressed log frame has an impossible length");
+    public static int? PeekLength(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < HeaderLength || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
+        {
+            return null;
+        }
+
+        int length = BinaryPrimitives.ReadInt32LittleEndian(bytes[4..]);
+        return length is >= LogFrame.HeaderLength and <= LogFrame.MaxLength
+            ? length
+            : throw new LogFrameException("a compressed log frame has an impossible length");
+    }
 
     /// <summary>Fills <paramref name="frame"/>, whose CRC is still to be checked.</summary>
-    /// <exception cref="LogFrameException">The block is damaged.</exception>
     public static void Read(ReadOnlySpan<byte> bytes, Span<byte> frame)
     {
         if (LZ4Codec.Decode(bytes[HeaderLength..], frame) != frame.Length)

@@ -1,4 +1,4 @@
 namespace Redoubt.Protocol;
 
-/// <summary>Told of one entry.</summary>
+/// <summary>A callback that receives one log entry.</summary>
 public delegate void LogEntryAction(in LogEntry entry);

@@ -4,8 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Protocol;
 
 /// <summary>
-/// The first record of a relation. It proves that the primary had no file of that name, so any that storage or a replica has is one
-/// that PostgreSQL removed without WAL, after a creation or a move of a database had failed.
+/// Recognizes the record that creates a relation. It proves that the primary had no file of that name. Any such file in storage or on a
+/// replica is one that PostgreSQL removed without WAL, after a failed creation or move of a database.
 /// </summary>
 internal static class NewRelation
 {

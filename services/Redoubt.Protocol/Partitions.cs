@@ -10,10 +10,10 @@ public readonly record struct Partitions(ulong Bits)
 {
     private static readonly GroupRouter Router = new(GroupRouter.MaxGroups);
 
-    /// <summary>Of a full copy.</summary>
+    /// <summary>What a full copy holds.</summary>
     public static Partitions All => new(ulong.MaxValue);
 
-    /// <summary>Of a log-only copy.</summary>
+    /// <summary>What a log-only copy holds.</summary>
     public static Partitions None => default;
 
     /// <summary>The even and the odd partitions. Every copy holds each of them whole or not at all.</summary>
@@ -22,13 +22,10 @@ public readonly record struct Partitions(ulong Bits)
     /// <summary>The other partitions. Messages carry these, so that a program which knows no partitions holds and wants all.</summary>
     public ulong Absent => ~Bits;
 
-    /// <summary>The union.</summary>
     public static Partitions operator |(Partitions a, Partitions b) => new(a.Bits | b.Bits);
 
-    /// <summary>The intersection.</summary>
     public static Partitions operator &(Partitions a, Partitions b) => new(a.Bits & b.Bits);
 
-    /// <summary>The difference.</summary>
     public static Partitions operator -(Partitions a, Partitions b) => new(a.Bits & ~b.Bits);
 
     /// <summary>The inverse of <see cref="Absent"/>.</summary>
@@ -37,7 +34,6 @@ public readonly record struct Partitions(ulong Bits)
     /// <summary>The partition of a page. A stripe, and its copy in another database, are in one.</summary>
     public static Partitions Of(in PageKey key) => key.IsSlru ? None : new(1UL << Router.GroupOf(key));
 
-    /// <summary>The partitions of encoded keys.</summary>
     public static Partitions Of(ReadOnlySpan<byte> keys)
     {
         var all = None;
@@ -49,7 +45,6 @@ public readonly record struct Partitions(ulong Bits)
         return all;
     }
 
-    /// <summary>The shards that meet a condition.</summary>
     public static Partitions Where(Func<Partitions, bool> condition) =>
         Shards.Where(condition).Aggregate(None, (all, shard) => all | shard);
 
@@ -59,17 +54,19 @@ public readonly record struct Partitions(ulong Bits)
     /// <summary>True when none of the others is missing here.</summary>
     public bool Covers(Partitions others) => others - this == None;
 
-    /// <summary>True when both have a partition in common.</summary>
     public bool Overlaps(Partitions others) => (this & others) != None;
 
-    /// <summary>The numbers of the shards that are whole here.</summary>
     public int[] ShardNumbers()
     {
         var held = this;
         return [.. Shards.Index().Where(shard => held.Covers(shard.Item)).Select(shard => shard.Index)];
     }
 
-    /// <inheritdoc/>
-    public override string ToString() => this == All ? "all pages" : this == None ? "no pages"
-        : ShardNumbers() is [var shard] ? $"shard {shard}" : $"partitions {Bits:x16}";
+    public override string ToString() => ShardNumbers() switch
+    {
+        _ when this == All => "all pages",
+        _ when this == None => "no pages",
+        [var shard] => $"shard {shard}",
+        _ => $"partitions {Bits:x16}",
+    };
 }

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Protocol;
 
-/// <summary>A <see cref="RelFileLocator"/> in messages.</summary>
+/// <summary>Converts a <see cref="RelFileLocator"/> to and from its protocol message.</summary>
 public static class RelationFiles
 {
     public static RelationFile ToMessage(this RelFileLocator file) => new() { Spc = file.SpcOid, Db = file.DbOid, Rel = file.RelNumber };

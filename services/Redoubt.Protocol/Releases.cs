@@ -1,9 +1,8 @@
 namespace Redoubt.Protocol;
 
-/// <summary>Which releases' programs can run beside this one's. Stored data of every release opens.</summary>
+/// <summary>Says which releases' programs can run beside this one's. Data stored by any release can be opened.</summary>
 public static class Releases
 {
-    /// <summary>The oldest such release.</summary>
     public const string Oldest = "0.4.0";
 
     /// <summary>Why an older process is refused, as a clause that begins with its name.</summary>

@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Redoubt.Protocol;
 
-/// <summary>Failed gRPC calls in words for a status or an error message.</summary>
+/// <summary>Describes failed gRPC calls for a status or an error message.</summary>
 public static partial class RpcErrors
 {
     /// <summary>Whether a call has failed because no process listens at the address, as during every start.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.Protocol;
 /// <summary>The gRPC channel to a storage process.</summary>
 public static class StorageChannel
 {
-    /// <summary>Connects directly, and gives a machine that does not answer up after 2 s.</summary>
+    /// <summary>Connects without a proxy, and gives up on a machine that does not answer within 2 s.</summary>
     /// <param name="identity">Null: no TLS.</param>
     /// <param name="pingAfter">A connection that is silent for so long is tested; null: none is.</param>
     public static SocketsHttpHandler Handler(TlsIdentity? identity, TimeSpan? pingAfter = null) => TlsIdentity.Use(

@@ -1,6 +1,6 @@
 namespace Redoubt.Protocol;
 
-/// <summary>A branch that lives only while a history command reads it. No list, count or sweep of users' branches has it.</summary>
+/// <summary>A branch that exists only while a history command reads it. Lists, counts and sweeps of users' branches omit it.</summary>
 public static class TemporaryBranch
 {
     /// <summary>Its <c>owner</c> in storage.</summary>

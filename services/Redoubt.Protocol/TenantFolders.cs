@@ -2,7 +2,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol;
 
-/// <summary>Where a node of a pool has its tenants. A folder's name says whose it is, so no damaged file can hide that.</summary>
+/// <summary>The folders of a pool node's tenants. A folder's name identifies its tenant, so no damaged file can hide the owner.</summary>
 internal sealed class TenantFolders(string node)
 {
     public string Tenants => Path.Combine(node, "tenants");

@@ -16,17 +16,17 @@ public sealed record WriterId(string Name, long Turn = 0, string Cluster = "")
     public bool IsFollower { get; init; }
 
     /// <summary>Reads what <see cref="ToString"/> wrote; any other text is a name.</summary>
-    public static WriterId Parse(string text) =>
-        text.StartsWith(FollowerPrefix, StringComparison.Ordinal) ? Parse(text[FollowerPrefix.Length..]) with { IsFollower = true }
-        : text.Split('#', '@') is [var name, var turn, var cluster]
-        && long.TryParse(turn, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? new WriterId(name, number, cluster)
-            : new WriterId(text);
+    public static WriterId Parse(string text) => text.Split('#', '@') switch
+    {
+        _ when text.StartsWith(FollowerPrefix, StringComparison.Ordinal) => Parse(text[FollowerPrefix.Length..]) with { IsFollower = true },
+        [var name, var turn, var cluster] when long.TryParse(turn, NumberStyles.None, CultureInfo.InvariantCulture, out long number) =>
+            new WriterId(name, number, cluster),
+        _ => new WriterId(text),
+    };
 
     /// <summary>Whether the other is a later primary of the same cluster.</summary>
     public bool IsReplacedBy(WriterId other) => Turn > 0 && other.Turn > Turn && other.Cluster == Cluster && other.Name != Name;
 
-    /// <inheritdoc/>
     public override string ToString() =>
         (IsFollower ? FollowerPrefix : "") + (Turn > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Name}#{Turn}@{Cluster}") : Name);
 }

@@ -4,14 +4,12 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
 
-/// <summary>The issuer's record in a file. The caller makes sure that only one process writes it.</summary>
+/// <summary>Keeps the issuer's record in a file. The caller must ensure that only one process writes it.</summary>
 /// <param name="volume">Volume id. A record of another volume counts as none.</param>
 public sealed class ConfigurationFile(string path, string volume) : IConfigurationStore
 {
-    /// <inheritdoc/>
     public Task<VolumeConfiguration?> ReadAsync(CancellationToken cancellation) => Task.FromResult(Read());
 
-    /// <inheritdoc/>
     public Task<bool> TryReplaceAsync(ulong generation, VolumeConfiguration configuration, CancellationToken cancellation)
     {
         if ((Read()?.Generation ?? 0) != generation)

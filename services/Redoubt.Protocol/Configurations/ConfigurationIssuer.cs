@@ -14,7 +14,6 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     /// <summary>Called with each configuration after it is stored and before any copy hears of it.</summary>
     public Action<VolumeConfiguration>? Issued { get; init; }
 
-    /// <inheritdoc cref="Reconfiguration.Layout"/>
     public PageLayout? Layout { get; set; }
 
     /// <summary>Asks all processes, issues at most one configuration, and sends the record to those that lack it.</summary>
@@ -66,7 +65,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     private static IEnumerable<SegmentState> SegmentsOf((StorageTarget Target, ProcessState? State)[] answers) =>
         answers.SelectMany(a => a.State?.Segments ?? []);
 
-    /// <summary>An issuer that knows nothing of a disk believes it only together with V - Vw other members, who may know more.</summary>
+    /// <summary>Updates the sightings. An unknown disk is believed only if V - Vw other members answer too, who may know more.</summary>
     private List<Sighting> SightingsOf(VolumeConfiguration record, List<Sighting> seen, List<SegmentState> states)
     {
         var members = states.FindAll(s => new Quorum(record, shape, (int)s.Segment.Group).SeatOf(s.Disk).InMembers);
@@ -80,7 +79,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
             members.Count(m => m.Segment.Group == state.Segment.Group && m.Disk != state.Disk) >= shape.Copies - shape.WriteQuorum;
     }
 
-    /// <summary>Has some segments compare their disks with sightings. One that does not answer counts as silent from then on.</summary>
+    /// <summary>Asks some segments to compare their disks with sightings. One that does not answer counts as silent from then on.</summary>
     private static Task<(StorageTarget Target, ProcessState? State)[]> CompareAsync(
         (StorageTarget Target, ProcessState? State)[] answers, Func<SegmentState, bool> isAsked, List<Sighting> sightings, bool vouches,
         CancellationToken cancellation) => Task.WhenAll(answers.Select(async answer =>
@@ -90,7 +89,8 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
         {
             for (int group = 0; group < segments.Count; group++)
             {
-                if (segments[group] is var state && isAsked(state))
+                var state = segments[group];
+                if (isAsked(state))
                 {
                     var request = new CompareDisksRequest { Segment = state.Segment, Vouches = vouches };
                     request.Seen.AddRange(sightings.Where(s => s.IsOf(state)));

@@ -2,7 +2,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
 
-/// <summary>What holds for every <see cref="VolumeConfiguration"/>. One that was issued is never changed in place.</summary>
+/// <summary>Compares, copies and validates a <see cref="VolumeConfiguration"/>. One that was issued is never changed in place.</summary>
 public static class ConfigurationRules
 {
     /// <summary>The id that a disk of release 33c64ee or older has if it is the first one of its copy.</summary>
@@ -16,10 +16,8 @@ public static class ConfigurationRules
     public static VolumeConfiguration? Newest(IEnumerable<SegmentState> states) =>
         states.Select(s => s.Configuration).MaxBy(c => c?.Generation ?? 0);
 
-    /// <summary>The configuration as it is stored.</summary>
     public static VolumeConfiguration WithoutAddresses(this VolumeConfiguration configuration) => configuration.WithAddresses(_ => "");
 
-    /// <summary>A copy of the configuration with other addresses.</summary>
     public static VolumeConfiguration WithAddresses(this VolumeConfiguration configuration, Func<ConfigurationMember, string> addressOf)
     {
         var copy = configuration.Clone();
@@ -43,12 +41,14 @@ public static class ConfigurationRules
     }
 
     /// <summary>Checks a configuration that comes from outside.</summary>
-    /// <exception cref="ArgumentException">It does not fit the volume.</exception>
     public static void Validate(this VolumeConfiguration configuration, VolumeShape shape)
     {
-        string? fault = configuration.Generation == 0 ? "its generation is 0"
-            : configuration.Restored > configuration.Generation ? "it names a later generation as restored"
-            : FaultOf(configuration.Members, shape) ?? (configuration.Next.Count == 0 ? null : FaultOf(configuration.Next, shape));
+        string? fault = configuration switch
+        {
+            { Generation: 0 } => "its generation is 0",
+            _ when configuration.Restored > configuration.Generation => "it names a later generation as restored",
+            _ => FaultOf(configuration.Members, shape) ?? (configuration.Next.Count == 0 ? null : FaultOf(configuration.Next, shape)),
+        };
         if (fault is not null)
         {
             throw new ArgumentException($"configuration {configuration.Generation} does not fit a volume of {shape}: {fault}");
@@ -62,12 +62,17 @@ public static class ConfigurationRules
     private static string? FaultOf(IList<ConfigurationMember> set, VolumeShape shape)
     {
         var disks = set.SelectMany(m => m.Disks.Select((disk, group) => (Disk: disk, Group: group))).ToList();
-        return !set.Select(m => (int)m.Copy).SequenceEqual(Enumerable.Range(0, shape.Copies)) ? "a set must name each copy once, in order"
-            : set.Any(m => m.Disks.Count != shape.Groups) ? "a member must name one disk for each group"
-            : disks.Exists(d => d.Disk.Length == 0) || disks.Distinct().Count() < disks.Count ? "a disk id is empty or named twice"
-            : set.Any(m => m.Role is not (MemberRole.Full or MemberRole.Partial)) ? "this program knows only full and partial copies"
-            : set.Any(m => m.Role == MemberRole.Partial) && !IsSoundDivision(set, shape) ? "each shard needs three copies of six"
-            : set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) ? "an address is not a URL"
-            : null;
+        return set switch
+        {
+            _ when !set.Select(m => (int)m.Copy).SequenceEqual(Enumerable.Range(0, shape.Copies)) =>
+                "a set must name each copy once, in order",
+            _ when set.Any(m => m.Disks.Count != shape.Groups) => "a member must name one disk for each group",
+            _ when disks.Exists(d => d.Disk.Length == 0) || disks.Distinct().Count() < disks.Count => "a disk id is empty or named twice",
+            _ when set.Any(m => m.Role is not (MemberRole.Full or MemberRole.Partial)) => "this program knows only full and partial copies",
+            _ when set.Any(m => m.Role == MemberRole.Partial) && !IsSoundDivision(set, shape) => "each shard needs three copies of six",
+            _ when set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) =>
+                "an address is not a URL",
+            _ => null,
+        };
     }
 }

@@ -25,8 +25,9 @@ internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout
         }
 
         var lacking = record.Members.FirstOrDefault(m => !m.Assigned().Covers(_wanted[m.Copy]));
-        return record.Members.Select(m => lacking is null ? m.With(_wanted[m.Copy])
-            : m == lacking ? m.With(m.Assigned() | _wanted[m.Copy]) : m);
+        return lacking is null
+            ? record.Members.Select(m => m.With(_wanted[m.Copy]))
+            : record.Members.Select(m => m == lacking ? m.With(m.Assigned() | _wanted[m.Copy]) : m);
 
         bool HasWhatItKeeps(ConfigurationMember member) => copies[(int)member.Copy].Segments[0] is { Joined: true } state
             && state.Membership == record.Generation && state.State != "failed" && state.Applied >= state.LogStart

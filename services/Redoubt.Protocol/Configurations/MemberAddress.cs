@@ -24,7 +24,8 @@ public sealed class MemberAddress(int copy, string configured)
         }
 
         string before = Current;
-        (_generation, Current) = (configuration.Generation, configuration.Members[copy].Address);
+        _generation = configuration.Generation;
+        Current = configuration.Members[copy].Address;
         return Current != before;
     }
 }

@@ -15,20 +15,23 @@ public enum PageLayout
     TwoShards,
 }
 
-/// <summary>What configurations and states say about partitions.</summary>
+/// <summary>Reads the assigned and the held partitions from configurations and states.</summary>
 public static class PageLayouts
 {
-    /// <summary>So many copies hold each partition of a divided volume, at least.</summary>
+    /// <summary>The least number of copies that hold each partition of a divided volume.</summary>
     public const int Holders = 3;
 
-    /// <summary>Only a volume of so many copies, and of one protection group, can be divided.</summary>
+    /// <summary>Only a volume with this many copies, and with one protection group, can be divided.</summary>
     public const int Copies = 6;
 
     /// <summary>The layout of a spec's <c>pageCopies</c> and <c>pageShards</c>.</summary>
-    public static PageLayout Of(int copies, int pageCopies, int pageShards) =>
-        pageCopies >= copies ? PageLayout.Full : pageShards > 1 ? PageLayout.TwoShards : PageLayout.ThreeCopies;
+    public static PageLayout Of(int copies, int pageCopies, int pageShards) => pageShards switch
+    {
+        _ when pageCopies >= copies => PageLayout.Full,
+        > 1 => PageLayout.TwoShards,
+        _ => PageLayout.ThreeCopies,
+    };
 
-    /// <summary>For people.</summary>
     public static string Describe(this PageLayout layout) => layout switch
     {
         PageLayout.Full => "6 page copies",

@@ -11,10 +11,9 @@ namespace Redoubt.Protocol.Configurations;
 /// <param name="configuration">The newest one that the caller knows; null: none, and nothing counts.</param>
 public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape, int group)
 {
-    /// <summary>Of the configuration; 0: there is none.</summary>
+    /// <summary>The configuration's generation; 0 if there is none.</summary>
     public ulong Generation => configuration?.Generation ?? 0;
 
-    /// <summary>Votes needed in each set.</summary>
     public int Needed(QuorumKind kind) => kind switch
     {
         QuorumKind.Write => shape.WriteQuorum,
@@ -53,7 +52,6 @@ public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape
         return Math.Min(BitOperations.PopCount(members), BitOperations.PopCount(next));
     }
 
-    /// <summary>True when the votes are a quorum.</summary>
     public bool IsMet(QuorumKind kind, IEnumerable<Vote?> votes) => Count(votes) >= Needed(kind);
 
     /// <summary>The highest value that a quorum has reached; 0: there is no quorum. Allocates nothing.</summary>

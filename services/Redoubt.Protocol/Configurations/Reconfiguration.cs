@@ -3,8 +3,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>
-/// The issuer's decisions, without I/O (docs/decisions/0115): from its record and the answers of one round to the next configuration.
-/// It keeps nothing between rounds, so an issuer that was killed continues from any step.
+/// Decides the next configuration from the issuer's record and one round of answers (docs/decisions/0115). It does no I/O and keeps nothing
+/// between rounds, so an issuer that was killed continues from any step.
 /// </summary>
 /// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
 public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
@@ -106,7 +106,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         .Where(m => m.Copy == copy && m.Id != NoDisk)
         .OrderBy(m => m.Epoch).ThenBy(m => m.Id, StringComparer.Ordinal).LastOrDefault();
 
-    /// <summary>A joint configuration for the first learner that is ready. One copy changes at a time.</summary>
+    /// <summary>Issues a joint configuration for the first learner that is ready. One copy changes at a time.</summary>
     private VolumeConfiguration? Begin(VolumeConfiguration record)
     {
         if (Copies.FirstOrDefault(copy => IsReady(record, copy), -1) is >= 0 and int ready)
@@ -175,8 +175,11 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     });
 
     private bool HasCopied(ProcessState learner, ConfigurationMember member) => Groups.All(g =>
-        learner.Segments[g] is var mine && mine.Applied >= mine.LogStart && mine.Pages().Covers(member.Assigned())
-        && Of(g).Where(s => s.Joined).All(s => s.Scl <= mine.Scl + MaxBehindBytes && s.LogStart <= mine.Scl));
+    {
+        var own = learner.Segments[g];
+        return own.Applied >= own.LogStart && own.Pages().Covers(member.Assigned())
+            && Of(g).Where(s => s.Joined).All(s => s.Scl <= own.Scl + MaxBehindBytes && s.LogStart <= own.Scl);
+    });
 
     /// <param name="copy">Its member is left out.</param>
     /// <param name="orOlder">Members count that have not stored this generation yet.</param>

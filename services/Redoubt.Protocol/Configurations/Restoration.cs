@@ -3,8 +3,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>
-/// The issuer's decision when so many disks were put back that no blocking set of members is left to teach them (docs/decisions/0156):
-/// the former members become the members. Every copy must answer, so that nothing newer is left out.
+/// Restores a volume when so many disks are older copies that no blocking set of members is left to rebuild them from
+/// (docs/decisions/0156). The former members become the members. Every copy must answer, so that nothing newer is left out.
 /// </summary>
 /// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
 internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
@@ -43,7 +43,7 @@ internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarge
     private static bool IsMember(VolumeConfiguration record, SegmentState state) =>
         record.Members.Any(m => m.Disks[(int)state.Segment.Group] == state.Disk);
 
-    /// <summary>It would join with WAL that the restore undoes. The others fetch that WAL from it if they can.</summary>
+    /// <summary>Such a learner would join with WAL that the restore undoes. The others fetch that WAL from it if they can.</summary>
     private static bool HasLearnerAhead(List<SegmentState> group, List<SegmentState> chosen) =>
         group.Exists(s => !s.Abandoned && !chosen.Contains(s) && chosen.TrueForAll(c => PositionOf(c).CompareTo(PositionOf(s)) < 0));
 

@@ -2,7 +2,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
 
-/// <summary>Tells a disk that was put back from one that has crashed or lags (docs/decisions/0155).</summary>
+/// <summary>Detects a disk restored from an older copy, as opposed to one that has crashed or lags (docs/decisions/0155).</summary>
 public static class Sightings
 {
     /// <summary>What a state shows of its disk; null: it has no history.</summary>
@@ -10,7 +10,6 @@ public static class Sightings
         ? new Sighting { Group = state.Segment.Group, Disk = state.Disk, Run = run.Id, Version = history.Version }
         : null;
 
-    /// <summary>True when a sighting is of the state's disk.</summary>
     public static bool IsOf(this Sighting sighting, SegmentState state) =>
         sighting.Disk == state.Disk && sighting.Group == state.Segment.Group;
 
@@ -55,7 +54,6 @@ public static class Sightings
         return all.FindAll(configuration.Names);
     }
 
-    /// <summary>A copy of the configuration with other sightings.</summary>
     public static VolumeConfiguration WithSightings(this VolumeConfiguration configuration, IEnumerable<Sighting> sightings)
     {
         var copy = configuration.Clone();

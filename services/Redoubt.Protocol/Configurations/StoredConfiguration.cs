@@ -13,14 +13,12 @@ public sealed record StoredConfiguration(ulong Generation, IReadOnlyList<StoredM
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong Restored { get; init; }
 
-    /// <summary>Converts a message.</summary>
     public static StoredConfiguration Of(VolumeConfiguration configuration) =>
         new(configuration.Generation, [.. configuration.Members.Select(Of)], [.. configuration.Next.Select(Of)])
         {
             Restored = configuration.Restored,
         };
 
-    /// <summary>Converts to a message.</summary>
     public VolumeConfiguration ToMessage() => new()
     {
         Generation = Generation,

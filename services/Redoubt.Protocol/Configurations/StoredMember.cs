@@ -8,7 +8,7 @@ namespace Redoubt.Protocol.Configurations;
 public sealed record StoredMember(
     IReadOnlyList<string> Disks, [property: JsonConverter(typeof(JsonStringEnumConverter<MemberRole>))] MemberRole Role, string Zone)
 {
-    /// <summary>That a partial member should hold.</summary>
+    /// <summary>The partitions that a partial member should hold.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong Partitions { get; init; }
 }

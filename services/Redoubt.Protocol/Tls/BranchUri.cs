@@ -10,7 +10,6 @@ public static class BranchUri
 {
     private const string Prefix = "urn:redoubt:branch:";
 
-    /// <summary>The URI of a branch.</summary>
     /// <exception cref="ArgumentException">An id is no UUID, or both are the same.</exception>
     public static Uri Of(string branch, string root) => AreIds(branch, root)
         ? new Uri($"{Prefix}{branch}:{root}")
