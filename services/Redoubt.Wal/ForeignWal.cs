@@ -20,7 +20,7 @@ public static class ForeignWal
     private const byte DatabaseFileCopy = 0x00;
     private const byte StorageCreate = 0x10;
 
-    /// <summary>Of <c>ThisTimeLineID</c> in both <c>CheckPoint</c> and <c>xl_end_of_recovery</c>; <c>PrevTimeLineID</c> follows.</summary>
+    /// <summary>Offset of <c>ThisTimeLineID</c> in CheckPoint and xl_end_of_recovery. <c>PrevTimeLineID</c> follows.</summary>
     private const int TimelinesAt = 8;
 
     /// <summary>The counters at the redo point of a running server's last checkpoint. Its files must be copied afterwards.</summary>
@@ -52,7 +52,6 @@ public static class ForeignWal
 
     /// <summary>The other server's next record as the volume stores it; it ends where the original does.</summary>
     /// <param name="control">State at the end of the volume's WAL.</param>
-    /// <param name="record">A whole record.</param>
     /// <exception cref="WalFormatException">It does not continue that WAL.</exception>
     public static WalRecord Adopt(ControlState control, WalRecord record)
     {

@@ -21,7 +21,6 @@ public static class IndexSpace
     /// <summary>The largest <c>pd_lower</c> of an emptied page: B-trees and GiST keep a transaction ID on it, and GIN a bound.</summary>
     private const int MostEmptiedLower = BufPage.HeaderSize + 8;
 
-    /// <summary>Whether a record of this kind can free a page.</summary>
     public static bool MayFree(byte rmgr, byte info) => rmgr switch
     {
         RmgrId.Btree => info is BtreeRedo.UnlinkPage or BtreeRedo.UnlinkPageMeta,
@@ -31,7 +30,7 @@ public static class IndexSpace
         _ => rmgr is RmgrId.Brin or RmgrId.Generic,
     };
 
-    /// <summary>What a change does to an index page, told from the record alone.</summary>
+    /// <summary>What a change does to an index page, judged from the record alone.</summary>
     public static SpaceEffect Of(in BlockChange change)
     {
         if (change is { Rmgr: RmgrId.Xlog, Key.Fork: Fork.Main })
@@ -87,7 +86,7 @@ public static class IndexSpace
         return IsIndexPage(page) && FreeBytes(page) > 0;
     }
 
-    /// <summary>Which of the record's pages it frees.</summary>
+    /// <summary>Whether this block is one that the record frees.</summary>
     private static bool Frees(in BlockChange change) => change.Rmgr switch
     {
         RmgrId.Gin when change.Info == GinRedo.DeleteListPage => change.BlockId != 0,
@@ -102,7 +101,8 @@ public static class IndexSpace
         const int Header = 4;
         while (fragments.Length >= Header)
         {
-            int length = Math.Min(WordAt(fragments, 2), fragments.Length - Header), flags = BloomFlagsAt - WordAt(fragments, 0);
+            int length = Math.Min(WordAt(fragments, 2), fragments.Length - Header);
+            int flags = BloomFlagsAt - WordAt(fragments, 0);
             if (flags >= 0 && flags < length)
             {
                 return fragments[Header + flags] == BloomDeleted;

@@ -2,7 +2,7 @@ using Redoubt.Wal.Redo;
 
 namespace Redoubt.Wal;
 
-/// <summary>What records say of the rows that queries see. The fields that are read are the same in 17, 18 and 19.</summary>
+/// <summary>Reads from WAL records how they change the rows that queries see. The fields are the same in 17, 18 and 19.</summary>
 public static class RowRecords
 {
     // catalog/pg_control.h, commands/dbcommands_xlog.h

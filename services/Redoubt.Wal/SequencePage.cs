@@ -16,7 +16,6 @@ public static class SequencePage
     private const byte Log = 0x00; // XLOG_SEQ_LOG
     private const byte WillInit = 0x40; // BKPBLOCK_WILL_INIT, access/xlogrecord.h
 
-    /// <summary>Whether a page is a sequence's.</summary>
     public static bool Is(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt16LittleEndian(page[SpecialAt..]) == Special
         && BinaryPrimitives.ReadUInt32LittleEndian(page[Special..]) == Magic;
 
@@ -56,7 +55,6 @@ public static class SequencePage
 
     /// <summary>The record that <c>setval</c> would write for a tuple.</summary>
     /// <param name="control">State at the end of the WAL, which it continues.</param>
-    /// <param name="tuple">From <see cref="ExactTuple"/>.</param>
     public static MadeRecord Record(ControlState control, in RelFileLocator rel, byte[] tuple)
     {
         byte[] file = new byte[12];
@@ -70,7 +68,6 @@ public static class SequencePage
         return control.MakeRecord(RmgrId.Sequence, Log, xid: 0, data, reference);
     }
 
-    /// <summary><c>pd_lsn</c>.</summary>
     public static Lsn LsnOf(ReadOnlySpan<byte> page) =>
         new(((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Redoubt.Wal;
 
-/// <summary>How text that a database has stored is read without a server.</summary>
+/// <summary>Decodes the text that a database has stored, without a server.</summary>
 public static class ServerEncoding
 {
     /// <summary>PG_SQL_ASCII, mb/pg_wchar.h. It declares no encoding, and neither do the shared catalogs.</summary>
