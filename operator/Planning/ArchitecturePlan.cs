@@ -15,21 +15,21 @@ internal static class ArchitecturePlan
 
     private const string NodeLabel = "kubernetes.io/arch";
 
-    /// <summary>For <c>status.architecture</c>: what the newest compute has said, by its refusal to start or by its report.</summary>
+    /// <summary>The value of <c>status.architecture</c>: what the newest compute named in its report or its refusal to start.</summary>
     public static string? Observe(PlanDraft draft)
     {
-        var said = draft.ComputePods.Reverse().Concat(draft.Replicas.Reverse()).Select(pod =>
+        var reported = draft.ComputePods.Reverse().Concat(draft.Replicas.Reverse()).Select(pod =>
             CpuArchitecture.NamedIn(pod.Ended() is { ExitCode: 2 } refusal ? refusal.Message : null)
             ?? draft.Snapshot.Reports.GetValueOrDefault(pod.Name())?.Compute?.Architecture);
         return CpuArchitecture.Matters(draft.Spec.Postgres.Version)
-            ? said.FirstOrDefault(architecture => architecture is not null) ?? draft.OldStatus.Architecture
+            ? reported.FirstOrDefault(architecture => architecture is not null) ?? draft.OldStatus.Architecture
             : null;
     }
 
     /// <summary>The architecture that the cluster's new computes need; null: any.</summary>
     public static string? Needed(PlanDraft draft) => Needed(draft.Spec, Observe(draft));
 
-    /// <summary>The same for a compute with this spec, on a volume that was written on an architecture.</summary>
+    /// <summary>The architecture that a compute with this spec needs for a volume written on <paramref name="written"/>.</summary>
     public static string? Needed(DatabaseClusterSpec spec, string? written) =>
         CpuArchitecture.Matters(spec.Postgres.Version)
         && spec.Settings?.Contains(new(Variables.AnyArchitecture, 1)) != true ? written : null;
@@ -45,11 +45,11 @@ internal static class ArchitecturePlan
         }
     }
 
-    /// <summary>For a pod that restarts in place, and so would never leave a node that it got before the architecture was known.</summary>
+    /// <summary>Detects a pod that got its node before the architecture was known. It restarts in place, so it would never leave.</summary>
     public static bool IsMisplaced(V1Pod pod, IEnumerable<V1Node> nodes, string? needed) =>
         needed is not null && nodes.Any(node => node.Name() == pod.Spec.NodeName && IsOther(node, needed));
 
-    /// <summary>Why <c>spec.scheduling</c> leaves a pod no node of the architecture; null: it may.</summary>
+    /// <summary>Why <c>spec.scheduling</c> leaves a pod no node of the needed architecture; null: there may be one.</summary>
     public static string? Against(PlanDraft draft, V1Pod pod)
     {
         if (!pod.IsCompute() || Needed(draft) is not { } needed)

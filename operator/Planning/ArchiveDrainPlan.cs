@@ -3,7 +3,7 @@ using Redoubt.Orchestration.Kept;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A cluster that is deleted with its volumes keeps them, and runs their storage, until the archive has all their WAL.</summary>
+/// <summary>Delays the deletion of a cluster's volumes, and keeps their storage running, until the archive has all their WAL.</summary>
 internal static class ArchiveDrainPlan
 {
     /// <summary>While a cluster has this finalizer, the garbage collector deletes all that it owns, also what is created anew.</summary>
@@ -14,9 +14,8 @@ internal static class ArchiveDrainPlan
     private static readonly ArchiveBacklog OtherArchive =
         new("storage does not write to spec.objectStore yet", IsStalled: false, Progress: 0);
 
-    /// <param name="draft">The plan of a cluster that is being deleted.</param>
+    /// <summary>Returns whether the deletion of the cluster has to wait for the archive.</summary>
     /// <param name="hasWriter">PostgreSQL still runs, so nothing is final.</param>
-    /// <returns>Whether the deletion waits.</returns>
     public static bool Waits(PlanDraft draft, bool hasWriter)
     {
         if (draft.Spec is not { DeletionPolicy: "Delete", ObjectStore: not null })
@@ -34,7 +33,8 @@ internal static class ArchiveDrainPlan
                 continue;
             }
 
-            if ((volume == draft && Outdated(draft).Any(copy => copy.Answers) ? OtherArchive : claims.Backlog) is not { } backlog)
+            var backlog = volume == draft && Outdated(draft).Any(copy => copy.Answers) ? OtherArchive : claims.Backlog;
+            if (backlog is null)
             {
                 if (!hasWriter)
                 {
@@ -67,7 +67,7 @@ internal static class ArchiveDrainPlan
         return unconfirmed.Count > 0 && draft.Waits(PollInterval);
     }
 
-    /// <summary>The copies whose pods began before the archive was added or changed. What they report is not about it.</summary>
+    /// <summary>The copies whose pods predate the present archive settings, so that their reports are not about that archive.</summary>
     private static IEnumerable<CopyState> Outdated(PlanDraft draft) => draft.Copies
         .Where(copy => copy.Pod is { } pod && DefaultHistory.PodOf(draft, copy) is var wanted
             && !PlanDraft.IsCurrent(pod, wanted) && KeptClaims.ArchiveOf(pod) != KeptClaims.ArchiveOf(wanted));
@@ -76,7 +76,7 @@ internal static class ArchiveDrainPlan
     {
         if (draft.Cluster.Finalizers().Contains(Foreground))
         {
-            // One on a lost node would keep that finalizer in place.
+            // A terminating pod on a lost node would keep that finalizer in place.
             foreach (var pod in draft.Snapshot.Pods.Where(pod => pod.IsStorage() && pod.IsTerminating()))
             {
                 DeletionPlan.Remove(draft, pod);

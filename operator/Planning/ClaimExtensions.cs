@@ -6,7 +6,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Questions about claims of both kinds.</summary>
+/// <summary>Extension methods for PersistentVolumeClaims, PoolClaims and the pools that they refer to.</summary>
 internal static class ClaimExtensions
 {
     /// <summary>Null: the cluster wants dedicated storage.</summary>
@@ -29,7 +29,7 @@ internal static class ClaimExtensions
     public static ResourceType StoredType(this V1PersistentVolumeClaim claim) =>
         claim is PooledClaim ? ResourceType.PoolClaims : ResourceType.Claims;
 
-    /// <summary>What <c>kubectl</c> calls them.</summary>
+    /// <summary>The claims' resource types, as a <c>kubectl</c> argument.</summary>
     public static string Kinds(this IEnumerable<V1PersistentVolumeClaim> claims) =>
         string.Join(',', claims.Select(claim => claim is PooledClaim ? "poolclaim" : "pvc").DefaultIfEmpty("pvc").Distinct());
 

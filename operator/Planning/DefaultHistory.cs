@@ -20,7 +20,6 @@ internal static class DefaultHistory
     public static TimeSpan WindowOf(PlanDraft draft) =>
         draft.Spec.History?.Length() ?? (IsMarked(draft) ? HistorySpec.DefaultLength : TimeSpan.Zero);
 
-    /// <summary>Gives a claim its cluster's mark.</summary>
     public static void Mark(PlanDraft draft, V1PersistentVolumeClaim claim)
     {
         if (IsMarked(draft))

@@ -4,7 +4,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>The volumes that a cluster had before. Each is looked after by a <see cref="KeptVolumePlan"/> until it is deleted.</summary>
+/// <summary>Plans a cluster's earlier volumes: each has a <see cref="KeptVolumePlan"/> until it is deleted.</summary>
 internal static class EarlierVolumesPlan
 {
     public static void Plan(PlanDraft draft)

@@ -4,12 +4,12 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// Deletes the pods of history commands that the plugin has left behind. It comes after the cluster's plan, so that no such pod shows in
-/// the cluster's status, and also a paused cluster loses them.
+/// Deletes the pods of history commands that the plugin has left behind. It runs after the cluster's plan, so these pods never show in the
+/// cluster's status, and are deleted in a paused cluster too.
 /// </summary>
 internal static class HistoryPodPlan
 {
-    /// <summary>The plugin reads from a pod that has failed why it has.</summary>
+    /// <summary>How long a failed pod stays, so that the plugin can read why it failed.</summary>
     private static readonly TimeSpan FailureStays = TimeSpan.FromMinutes(1);
 
     /// <summary>A pod that never starts cannot find out that its plugin is gone.</summary>
@@ -32,15 +32,16 @@ internal static class HistoryPodPlan
         return plan;
     }
 
-    /// <summary>When the pod goes, and why; null: it is at work.</summary>
-    private static (DateTime Due, string Why)? End(V1Pod pod, ClusterSnapshot seen) =>
-        seen.Cluster.Metadata.DeletionTimestamp is not null ? (seen.Now, "the cluster is deleted")
-        : seen.Cluster.Status?.VolumeId is { } volume && pod.Metadata.Label(Names.VolumeLabel) != volume
-            ? (seen.Now, "the cluster has another volume")
-        : pod.IsTerminal() && pod.Ended()?.ExitCode == 0 ? (seen.Now, "its command has ended")
-        : pod.IsTerminal() ? (EndedAt(pod, seen) + FailureStays, "it has failed")
-        : pod.Status?.Phase is null or "Pending" ? ((pod.CreationTimestamp() ?? seen.Now) + LongestStart, "it has not started")
-        : null;
+    /// <summary>When the pod is deleted, and why; null: it is still at work.</summary>
+    private static (DateTime Due, string Why)? End(V1Pod pod, ClusterSnapshot seen) => seen.Cluster switch
+    {
+        { Metadata.DeletionTimestamp: not null } => (seen.Now, "the cluster is deleted"),
+        { Status.VolumeId: { } id } when pod.Metadata.Label(Names.VolumeLabel) != id => (seen.Now, "the cluster has another volume"),
+        _ when pod.IsTerminal() && pod.Ended()?.ExitCode == 0 => (seen.Now, "its command has ended"),
+        _ when pod.IsTerminal() => (EndedAt(pod, seen) + FailureStays, "it has failed"),
+        _ when pod.Status?.Phase is null or "Pending" => ((pod.CreationTimestamp() ?? seen.Now) + LongestStart, "it has not started"),
+        _ => null,
+    };
 
     private static DateTime EndedAt(V1Pod pod, ClusterSnapshot seen) =>
         pod.Ended()?.FinishedAt ?? pod.Status.Conditions?.Max(c => c.LastTransitionTime) ?? pod.CreationTimestamp() ?? seen.Now;

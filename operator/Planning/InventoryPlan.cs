@@ -10,7 +10,7 @@ internal static class InventoryPlan
 {
     public const string Incomplete = "DataIncomplete", Lost = "DataLost";
 
-    /// <summary>A new disk lacks every branch at first. Those that are lost are all listed, because their objects go by that.</summary>
+    /// <summary>A new disk lacks every branch at first. Lost ones are all listed, because their objects read this list.</summary>
     private const int MostListed = 20;
     private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(2);
 
@@ -27,7 +27,7 @@ internal static class InventoryPlan
             return null;
         }
 
-        // Without a write quorum, the first problem would be given as the cause of that.
+        // Without a write quorum this would be the first problem, and would be shown as the cause of the outage.
         if (draft.Copies.Count(c => c.IsReady) >= draft.Shape.WriteQuorum)
         {
             string message = PlannedEvent.Capital(worst.Message!) + (listed.Count > 1 ? "; status.incomplete lists more" : "");

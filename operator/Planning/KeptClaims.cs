@@ -8,9 +8,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>What the claims of a volume record for the time in which its storage does not run (docs/decisions/0228).</summary>
+/// <summary>Reads and writes what a volume's claims record for the time while its storage is stopped (docs/decisions/0228).</summary>
 /// <param name="present">The plan of the cluster.</param>
-/// <param name="volume">The cluster with that volume.</param>
+/// <param name="volume">The plan of the same cluster with the volume in question.</param>
 internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
 {
     /// <summary>Reason when a volume stays only because the archive lacks its WAL.</summary>
@@ -21,10 +21,10 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
 
     private const string Archived = "redoubt.dev/archived", Scrubbed = "redoubt.dev/scrubbed-at", Yes = "yes";
 
-    /// <summary>The claim's uid, then the id and the disks of the cluster's present volume. Empty: it is in doubt.</summary>
+    /// <summary>Value: the claim's uid, then the id and the disks of the present volume. Empty: the claim is in doubt.</summary>
     private const string Checked = "redoubt.dev/checked";
 
-    /// <summary>Those that are not being deleted.</summary>
+    /// <summary>The claims that are not being deleted.</summary>
     public IReadOnlyList<V1PersistentVolumeClaim> All { get; } = [.. volume.Claims.Where(c => c.Metadata.DeletionTimestamp is null)];
 
     public IReadOnlyList<InventoryCopy> Copies { get; } =
@@ -41,7 +41,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public ArchiveBacklog? Backlog => present.Spec.ObjectStore is null || IsKeptWithoutArchive ? null
         : ArchiveBacklog.Of(Copies, volume.Shape.WriteQuorum, LastState, awaitsDisks: true);
 
-    /// <summary>How a user gives that WAL up.</summary>
+    /// <summary>The command with which a user gives up the unarchived WAL.</summary>
     public string DiscardCommand =>
         $"kubectl -n {present.Cluster.Namespace()} annotate {All.Kinds()} -l {Names.VolumeLabel}={volume.VolumeId} {DiscardWal}={Yes}";
 
@@ -49,7 +49,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public DateTime? ScrubbedAt => All.Max(claim => DateTimeOffset.TryParse(
         claim.Metadata.Annotation(Scrubbed), CultureInfo.InvariantCulture, out var at) ? at.UtcDateTime : (DateTime?)null);
 
-    /// <summary>The claims whose disks are as they were at the last check, as far as that can be seen without their pods.</summary>
+    /// <summary>How many claims have unchanged disks since the last check, as far as can be seen without their pods.</summary>
     public int CheckedCount => volume.Copies.Count(copy => copy.Claim is { Metadata.DeletionTimestamp: null, Status.Phase: "Bound" } claim
         && claim.Metadata.Annotation(Checked)?.Split(' ') is [var uid, var beside, .. var disks] && uid == claim.Uid()
         && (beside != present.VolumeId || !PresentDisks.Except(disks).Any()) && !RepairPlan.HasLostNode(volume, copy));
@@ -62,7 +62,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     private bool IsKeptWithoutArchive =>
         volume.VolumeId != present.VolumeId && Pods.Count == volume.Shape.Copies && Pods.All(pod => ArchiveOf(pod) is null);
 
-    /// <summary>A new one may mean that a node has lost a device, with a kept volume on it.</summary>
+    /// <summary>A new disk may mean that a node has lost a device with a kept volume on it.</summary>
     private IEnumerable<string> PresentDisks => present.Copies.Select(copy => copy.Segment(0)?.Disk).OfType<string>();
 
     /// <summary>A present volume may be retained after all, and get more WAL under another cluster object.</summary>
@@ -78,7 +78,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
         .Select(claim => (claim.Metadata.Label(Names.VolumeLabel)!, Generation: (int?)Names.StorageGeneration(draft.Name, claim.Name())))
         .Where(kept => kept.Generation > 0 && kept.Generation < draft.StorageGeneration).Distinct().OrderBy(kept => kept.Generation);
 
-    /// <summary>Whether an annotation says something of the whole volume, and so goes with a copy that moves.</summary>
+    /// <summary>Whether an annotation applies to the whole volume, and so follows a copy that moves.</summary>
     public static bool IsOfVolume(string annotation) =>
         annotation is Archived or Scrubbed or DiscardWal or Adoption.VolumeLedger.SnapshotsAnnotation;
 

@@ -7,13 +7,13 @@ using Redoubt.Orchestration.Kept;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>One round of <see cref="KeptUpkeep"/> for a volume that the cluster had before, and what the status says of it.</summary>
+/// <summary>Plans one round of <see cref="KeptUpkeep"/> for an earlier volume of the cluster, and reports its health.</summary>
 internal sealed class KeptVolumePlan
 {
-    /// <summary>So long pods may take to start, and restored claims to be all there.</summary>
+    /// <summary>The time for pods to start, and for all restored claims to arrive.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(2);
 
-    /// <summary>So long a new volume waits for the room of the old one's pods, which archive their last WAL.</summary>
+    /// <summary>How long the old volume's pods may hold the new volume's resources, to archive their last WAL.</summary>
     private static readonly TimeSpan HandoverTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
@@ -46,7 +46,7 @@ internal sealed class KeptVolumePlan
     private bool IsArchived => _claims.IsArchived
         || (_draft.Restore is { Id: not null, Before: null } && _volume.StorageGeneration == _draft.StorageGeneration - 1);
 
-    /// <summary>Those whose objects are absent count too, until an order deletes them.</summary>
+    /// <summary>Snapshots whose objects are absent count too, until an order deletes them.</summary>
     private bool HasSnapshots => _snapshots.Count > 0
         || VolumeLedger.Of(_draft.Name, _claims.All).Exists(ledger => !ledger.IsReleased && !ledger.IsDiscardedBy(_draft.Cluster));
 
@@ -112,7 +112,7 @@ internal sealed class KeptVolumePlan
         return obstacle is null;
     }
 
-    /// <summary>Why its pods must leave their room to the present volume's; null: they need not.</summary>
+    /// <summary>Why its pods must give up their resources to the present volume's; null: they need not.</summary>
     private string? Obstacle()
     {
         var switchedAt = _draft.Claims.Min(claim => claim.Metadata.CreationTimestamp) ?? _draft.Snapshot.Now;
@@ -126,9 +126,9 @@ internal sealed class KeptVolumePlan
             return "there are too few nodes for its pods; set spec.storage.antiAffinity to Preferred";
         }
 
-        bool lacksRoom = _draft.Copies.Any(
+        bool lacksResources = _draft.Copies.Any(
             c => c.Pod is null ? _draft.IsRefused(Names.Storage) : c.Pod.Trouble() is { Reason: "Unschedulable" });
-        return lacksRoom ? "its pods wait until those of the present volume have room" : null;
+        return lacksResources ? "its pods wait until those of the present volume have room" : null;
     }
 
     private void Run()

@@ -2,7 +2,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Leaves a cluster alone whose storage is too old: its copies and newer ones would make no quorum together.</summary>
+/// <summary>Refuses to manage a cluster whose storage is too old: its copies could form no quorum with newer ones.</summary>
 internal static class OldReleasePlan
 {
     public const string TooOld = "StorageTooOld";

@@ -5,7 +5,7 @@ using Redoubt.Protocol.Configurations;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Which page layout the issuer may be given, and what the status says about the pages. No pod depends on the layout.</summary>
+/// <summary>Validates the wanted page layout, and reports where the pages are. No pod depends on the layout.</summary>
 internal static class PageLayoutPlan
 {
     public const string Invalid = "PageLayoutInvalid", OneHolder = "LastPageHolder", NoHolder = "PagesUnavailable";

@@ -9,8 +9,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// Passes <c>spec.peer</c> and the orders to the agents, and repeats in the status the role that they report. They switch roles without
-/// the operator, which only leads the Services to them (docs/decisions/0286).
+/// Passes <c>spec.peer</c> and the role change requests to the agents, and copies the role that they report into the status. The agents
+/// switch roles without the operator, which only points the Services at them (docs/decisions/0286).
 /// </summary>
 internal static class PeerPlan
 {
@@ -74,12 +74,12 @@ internal static class PeerPlan
         draft.Peer = draft.Spec.Peer is null && draft.Peer?.Record is null ? null : draft.Peer;
         if (draft.Peer is { } peer)
         {
-            Tell(draft, peer);
+            ReportRoleChange(draft, peer);
         }
 
         // A change of the pod makes its kubelet renew the file now, and not within a minute.
-        if (pod?.Metadata.Annotation(StoreAnnotation) is not null && PodParts.Hash(SettingsOf(draft).ToJson()) is var hash
-            && pod.Metadata.Annotation(FileAnnotation) != hash)
+        string? hash = pod?.Metadata.Annotation(StoreAnnotation) is null ? null : PodParts.Hash(SettingsOf(draft).ToJson());
+        if (hash is not null && pod!.Metadata.Annotation(FileAnnotation) != hash)
         {
             var annotation = new Dictionary<string, string> { [FileAnnotation] = hash };
             draft.Steps.Add(new PlanStep.AnnotatePod(ObjectKey.Of(pod), annotation, "its peer file has changed"));
@@ -113,7 +113,7 @@ internal static class PeerPlan
 
         if (isPrimary)
         {
-            // A later volume of the cluster is in no record, and goes by these.
+            // A later volume of the cluster is in no term record, so it relies on these two values.
             draft.CopyId = record.CopyId;
             draft.Restore = draft.Restore is { Follows: true } restore ? restore.With(r => r.Follows = false) : draft.Restore;
         }
@@ -126,7 +126,7 @@ internal static class PeerPlan
         }
     }
 
-    private static void Tell(PlanDraft draft, PeerStatus peer)
+    private static void ReportRoleChange(PlanDraft draft, PeerStatus peer)
     {
         var spec = draft.Spec;
         if (peer.Role == PeerRoles.Diverged && !WantsRejoin(draft))

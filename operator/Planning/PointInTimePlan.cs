@@ -9,18 +9,18 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// A pod and a Service for each entry of <c>spec.pointInTimeReplicas</c> (docs/decisions/0171). The pods need only storage, so they take
-/// no notice of the primary's failovers and sleeps.
+/// Plans a pod and a Service for each entry of <c>spec.pointInTimeReplicas</c> (docs/decisions/0171). The pods need only storage, so the
+/// primary's failovers and sleeps do not affect them.
 /// </summary>
 internal static class PointInTimePlan
 {
     /// <summary>Reason of the problem that a point cannot be shown.</summary>
     public const string Failed = PointInTimeReplicaStatus.FailedReason;
 
-    /// <summary>A pod that its node has ended is not replaced sooner after its creation.</summary>
-    private static readonly TimeSpan ShortLife = TimeSpan.FromSeconds(30);
+    /// <summary>A pod that has terminated is replaced only when it is this old.</summary>
+    private static readonly TimeSpan LeastAgeToReplace = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a time that cannot be shown yet is looked at.</summary>
+    /// <summary>Poll interval for a point in time that cannot be shown yet.</summary>
     private static readonly TimeSpan TimeCheck = TimeSpan.FromSeconds(5);
 
     public static IEnumerable<V1Pod> Pods(PlanDraft draft) => draft.Snapshot.Pods.Where(p => p.Role() == Names.PointInTime);
@@ -59,11 +59,14 @@ internal static class PointInTimePlan
         draft.PointInTimeReplicas = all;
     }
 
-    /// <summary>A plan that has not got here, because of a pause or a restore, keeps what each point refers to.</summary>
-    public static IList<PointInTimeReplicaStatus>? Status(PlanDraft draft) =>
-        (draft.PointInTimeReplicas ?? draft.OldStatus.PointInTimeReplicas?
+    /// <summary>The status entries. If a pause or a restore has cut the plan short, each keeps what its point refers to.</summary>
+    public static IList<PointInTimeReplicaStatus>? Status(PlanDraft draft)
+    {
+        var all = draft.PointInTimeReplicas ?? draft.OldStatus.PointInTimeReplicas?
             .Select(s => Pods(draft).Any(p => p.Name() == s.Service && p.IsReady()) || s.State != ProcessStates.Ready ? s
-                : s with { State = ProcessStates.Unreachable }).ToList()) is { Count: > 0 } all ? all : null;
+                : s with { State = ProcessStates.Unreachable }).ToList();
+        return all is { Count: > 0 } ? all : null;
+    }
 
     private static PointInTimeReplicaStatus Keep(PlanDraft draft, PointInTimeReplicaSpec entry, PointInTimeReplicaStatus? old)
     {
@@ -93,13 +96,17 @@ internal static class PointInTimePlan
             draft.CheckAgain(TimeCheck);
         }
 
-        // In another volume the same LSN or time would silently show another history.
-        against ??= entry.Snapshot is not null && snapshot is null ? "the cluster has no DatabaseSnapshot of that name"
-            : status.VolumeId != draft.VolumeId ? "it belongs to a volume that the cluster no longer runs on"
-            : kept is not null && (kept, snapshot!.Status!.VolumeId) != (status.SnapshotLsn, status.VolumeId)
-                ? "its snapshot has been deleted, and another has the name now"
-            : PrimaryLacksRoom(draft) ? "the primary needs its room in a quota or on a node"
-            : null;
+        against ??= snapshot switch
+        {
+            null when entry.Snapshot is not null => "the cluster has no DatabaseSnapshot of that name",
+
+            // In another volume the same LSN or time would silently show another history.
+            _ when status.VolumeId != draft.VolumeId => "it belongs to a volume that the cluster no longer runs on",
+            _ when kept is not null && (kept, snapshot!.Status!.VolumeId) != (status.SnapshotLsn, status.VolumeId) =>
+                "its snapshot has been deleted, and another has the name now",
+            _ when PrimaryLacksResources(draft) => "the primary needs its room in a quota or on a node",
+            _ => null,
+        };
         string? asOf = entry.Lsn ?? entry.Time ?? kept;
         if (against is not null || asOf is null || !draft.HasHadDatabase)
         {
@@ -112,8 +119,9 @@ internal static class PointInTimePlan
         if (pod is null)
         {
             SuccessorParts.AvoidSilentNodes(draft, wanted);
-            var told = new PlannedEvent(false, "PointInTimeReplicaStarted", $"Point-in-time replica {entry.Name} starts at {status.Point}");
-            draft.Create(wanted, "the spec has this point-in-time replica", told);
+            var started = new PlannedEvent(
+                false, "PointInTimeReplicaStarted", $"Point-in-time replica {entry.Name} starts at {status.Point}");
+            draft.Create(wanted, "the spec has this point-in-time replica", started);
         }
         else if (ReasonToReplace(draft, entry, pod, wanted) is { } why)
         {
@@ -128,19 +136,21 @@ internal static class PointInTimePlan
     }
 
     /// <summary>Only its pod makes storage keep an LSN or a time, so one that serves such a point is not replaced for the spec.</summary>
-    private static string? ReasonToReplace(PlanDraft draft, PointInTimeReplicaSpec entry, V1Pod pod, V1Pod wanted) =>
-        pod.IsTerminating() ? "it is terminating"
-        : PointOf(pod) != PointOf(wanted) ? "its point has changed"
-        : HasNoPoint(draft, pod) && ArchitecturePlan.IsMisplaced(pod, draft.Snapshot.Nodes, ArchitecturePlan.Needed(draft))
-            ? ArchitecturePlan.Misplaced
-        : pod.IsTerminal() ? draft.Waits(pod.CreationTimestamp() + ShortLife - draft.Snapshot.Now) ? null : "it has terminated"
-        : draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod)) ? draft.NodeTrouble(pod)
-        : !PlanDraft.IsCurrent(pod, wanted) && (HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll))
-            ? "the pod spec has changed"
-        : null;
+    private static string? ReasonToReplace(PlanDraft draft, PointInTimeReplicaSpec entry, V1Pod pod, V1Pod wanted) => pod switch
+    {
+        _ when pod.IsTerminating() => "it is terminating",
+        _ when PointOf(pod) != PointOf(wanted) => "its point has changed",
+        _ when HasNoPoint(draft, pod) && ArchitecturePlan.IsMisplaced(pod, draft.Snapshot.Nodes, ArchitecturePlan.Needed(draft)) =>
+            ArchitecturePlan.Misplaced,
+        _ when pod.IsTerminal() => draft.Waits(pod.CreationTimestamp() + LeastAgeToReplace - draft.Snapshot.Now) ? null : "it has terminated",
+        _ when draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod)) => draft.NodeTrouble(pod),
+        _ when !PlanDraft.IsCurrent(pod, wanted) && (HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll)) =>
+            "the pod spec has changed",
+        _ => null,
+    };
 
-    /// <summary>Such a pod is as large as the primary's, and cannot take over.</summary>
-    private static bool PrimaryLacksRoom(PlanDraft draft) => !draft.ComputePods.Any(draft.IsUp)
+    /// <summary>A point-in-time replica then gives way: its pod is as large as the primary's, and cannot take over.</summary>
+    private static bool PrimaryLacksResources(PlanDraft draft) => !draft.ComputePods.Any(draft.IsUp)
         && (draft.Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(Names.Compute)
                 && r.ToProblem(draft.Spec).Reason == "QuotaExceeded")
             || draft.ComputePods.Any(p => p.IsLiving() && p.Trouble() is ("Unschedulable", var why)
@@ -163,10 +173,13 @@ internal static class PointInTimePlan
         }
 
         PendingPlan.Check(draft, pod);
-        return report is { State: ProcessStates.Failed } ? Fail(draft, status, report.Message ?? "its agent has failed")
-            : draft.IsSilent(pod) ? Await(draft, status, "its pod does not answer") with { State = ProcessStates.Unreachable }
-            : draft.IsUp(pod) ? status with { State = ProcessStates.Ready, Lsn = report?.ReplayLsn }
-            : Await(draft, status, null);
+        return report switch
+        {
+            { State: ProcessStates.Failed } => Fail(draft, status, report.Message ?? "its agent has failed"),
+            _ when draft.IsSilent(pod) => Await(draft, status, "its pod does not answer") with { State = ProcessStates.Unreachable },
+            _ when draft.IsUp(pod) => status with { State = ProcessStates.Ready, Lsn = report?.ReplayLsn },
+            _ => Await(draft, status, null),
+        };
     }
 
     private static PointInTimeReplicaStatus Await(PlanDraft draft, PointInTimeReplicaStatus status, string? why)

@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A <see cref="PoolClaim"/> as the plans of a cluster see it: a claim like any other (docs/decisions/0282).</summary>
+/// <summary>Presents a <see cref="PoolClaim"/> to a cluster's plans as a PersistentVolumeClaim (docs/decisions/0282).</summary>
 internal sealed record PooledClaim : V1PersistentVolumeClaim
 {
     public PooledClaim(V1PersistentVolumeClaim claim, ObjectKey pool)

@@ -6,10 +6,10 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Credentials that are restored into another namespace lead to the original, which accepts them.</summary>
+/// <summary>Fixes credential Secrets restored into another namespace. They would lead to the original, which accepts them.</summary>
 internal static class RestoredHosts
 {
-    /// <summary>Points them at their own namespace, for as long as no plan writes them as a whole.</summary>
+    /// <summary>Points the Secrets at their own namespace, for as long as no plan writes them as a whole.</summary>
     public static IEnumerable<PlanStep> Correct(IEnumerable<V1Secret> secrets)
     {
         foreach (var secret in secrets)

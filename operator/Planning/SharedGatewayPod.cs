@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A gateway of a pool, as one of its clusters sees it. The cluster's plans ask it, and take no step about it.</summary>
+/// <summary>A pool's gateway, as one of its clusters sees it. The cluster's plans query it, but never change it.</summary>
 internal sealed record SharedGatewayPod : V1Pod
 {
     /// <summary>On the Secret with a cluster's logins: their <see cref="ListedTenant.SleepId"/>, and their key.</summary>
@@ -20,7 +20,7 @@ internal sealed record SharedGatewayPod : V1Pod
 
     public ObjectKey Pool { get; }
 
-    /// <summary>What comes before the routes of its status port.</summary>
+    /// <summary>The path prefix of the cluster's routes on the gateway's status port.</summary>
     public string Path { get; }
 
     /// <summary>Null: it has no order for the cluster.</summary>

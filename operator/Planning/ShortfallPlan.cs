@@ -7,7 +7,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Whether a cluster has reached its spec. One that sleeps, or wakes for a client, has.</summary>
+/// <summary>Decides whether a cluster has reached its spec. One that sleeps, or wakes for a client, has.</summary>
 internal static class ShortfallPlan
 {
     /// <returns>Null when it has, and when it is being deleted.</returns>
@@ -47,15 +47,20 @@ internal static class ShortfallPlan
 
         bool isAwake = state is not (ClusterPhases.Sleeping or ClusterPhases.Waking);
         bool isJudged = parameters.ObservedGeneration == draft.Cluster.Metadata.Generation && parameters.Status != "Unknown";
-        return draft.Restoring is not null ? "Switching to another volume"
-            : draft.IsFollowing && PeerPlan.WantsPromotion(draft) ? "Promoting the standby cluster"
-        : PeerPlan.WantsDemotion(draft) ? "Demoting the cluster"
-            : draft.Primary is not null && !isJudged ? "Waiting until PostgreSQL has the spec's parameters"
-            : draft.RestartFor is { } pending ? $"Restarting PostgreSQL to change {string.Join(", ", pending)}"
-            : draft.Copies.FirstOrDefault(c => IsTooSmall(draft, c)) is { } small ? $"Waiting until the volume of {small.Name} has grown"
-            : draft.Replicas.FirstOrDefault(p => p.IsLiving() && draft.IsAway(p)) is { } away ? $"Waiting until {away.Name()} answers"
-            : isAwake && draft.Steps.Exists(ChangesPods) ? "Updating pods"
-            : null;
+        return draft switch
+        {
+            { Restoring: not null } => "Switching to another volume",
+            { IsFollowing: true } when PeerPlan.WantsPromotion(draft) => "Promoting the standby cluster",
+            _ when PeerPlan.WantsDemotion(draft) => "Demoting the cluster",
+            { Primary: not null } when !isJudged => "Waiting until PostgreSQL has the spec's parameters",
+            { RestartFor: { } pending } => $"Restarting PostgreSQL to change {string.Join(", ", pending)}",
+            _ when draft.Copies.FirstOrDefault(c => IsTooSmall(draft, c)) is { } small =>
+                $"Waiting until the volume of {small.Name} has grown",
+            _ when draft.Replicas.FirstOrDefault(p => p.IsLiving() && draft.IsAway(p)) is { } away =>
+                $"Waiting until {away.Name()} answers",
+            _ when isAwake && draft.Steps.Exists(ChangesPods) => "Updating pods",
+            _ => null,
+        };
     }
 
     private static bool IsTooSmall(PlanDraft draft, CopyState copy) =>

@@ -3,8 +3,8 @@ using Redoubt.Orchestration.Restores;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Whether the snapshot of an in-place restore or a rollback can be read now. Its status only tells that it once could.</summary>
-/// <param name="Obstacle">A clause; null: it can, or the target is no snapshot.</param>
+/// <summary>Checks that the snapshot of an in-place restore or a rollback is readable now; its status only says it once was.</summary>
+/// <param name="Obstacle">Why it cannot be read, as a clause; null: it can, or the target is no snapshot.</param>
 /// <param name="IsPending">Storage pods that may have it are starting, or have not been asked yet.</param>
 internal sealed record SnapshotProof(string? Obstacle, bool IsPending)
 {

@@ -9,8 +9,8 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// The disks of a replaced volume name its successor, so objects from before the switch cannot bring it back (docs/decisions/0288).
-/// A pool keeps that record for its own copies.
+/// Records on the disks of a replaced volume which volume succeeds it, so that objects from before the switch cannot bring it back
+/// (docs/decisions/0288). A pool keeps that record for its own copies.
 /// </summary>
 internal static class SuccessorPlan
 {
@@ -20,8 +20,7 @@ internal static class SuccessorPlan
     /// </summary>
     public static bool IsDue(PlanDraft draft) => Unrecorded(draft) is not null;
 
-    /// <summary>Has the record stored, after the switch.</summary>
-    /// <returns>Whether the rest of the plan waits for that.</returns>
+    /// <summary>Stores the record after the switch. Returns whether the rest of the plan waits for that.</summary>
     public static bool Waits(PlanDraft draft)
     {
         if (Unrecorded(draft) is not { } replaced)

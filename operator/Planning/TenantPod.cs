@@ -6,7 +6,7 @@ using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A <see cref="TenantRun"/> as the plans of a cluster see it: a storage pod (docs/decisions/0282).</summary>
+/// <summary>Presents a <see cref="TenantRun"/> to a cluster's plans as a storage pod (docs/decisions/0282).</summary>
 internal sealed record TenantPod : V1Pod
 {
     private TenantPod(V1Pod pod)
@@ -17,7 +17,7 @@ internal sealed record TenantPod : V1Pod
     /// <summary>Null while it is only wanted.</summary>
     public PoolClaim? Stored { get; private init; }
 
-    /// <summary>In place of a storage pod. Its hash covers only what a tenant has, so a new image restarts none.</summary>
+    /// <summary>Converts a storage pod. The hash covers only what a tenant has, so a new image restarts no tenant.</summary>
     public static TenantPod For(V1Pod pod, DateTime now)
     {
         var tenant = new TenantPod(pod);
@@ -62,7 +62,7 @@ internal sealed record TenantPod : V1Pod
         return new TenantPod(pod) { Stored = claim };
     }
 
-    /// <summary>What comes before the routes of a pod's status port.</summary>
+    /// <summary>The path prefix of the routes on a pod's status port.</summary>
     public static string PathOf(V1Pod pod) =>
         pod is TenantPod { Stored: { } claim } ? $"/tenants/{claim.Volume()}" : (pod as SharedGatewayPod)?.Path ?? "";
 

@@ -9,17 +9,17 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// A cluster that comes from a backup gets its status back once its claims and Secrets are there. Until then nothing is made for it: an
+/// Rebuilds the status of a cluster that comes from a backup, once its claims and Secrets have arrived. Nothing is created before that: an
 /// empty claim or a new password would take the name, and the restore would skip the real one.
 /// </summary>
 public static class ClusterAdoption
 {
     public const string Adopting = "Adopting";
 
-    /// <summary>How long a part that can be replaced is waited for, from the arrival of the last one.</summary>
+    /// <summary>How long to wait for a replaceable part, counted from the arrival of the newest claim.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMinutes(2);
 
-    /// <summary>Without a record nothing says which volume is the last, so no claim must have arrived for so long.</summary>
+    /// <summary>Without a record the latest volume is unknown, so adoption waits until no claim has arrived for this long.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether a cluster comes from a backup and has not got its volume yet.</summary>
@@ -46,7 +46,7 @@ public static class ClusterAdoption
             return Wait(seen, $"{volume}: restore them. To go on with the claims that exist, or else with a new database: {anew}", null);
         }
 
-        // Its certificates would also open the volume of a cluster that still runs there.
+        // A pool that does not serve the claims may still run the original cluster, whose volume these certificates would open.
         if (present?.Claims.OfType<PooledClaim>().ToList() is [var pooled, ..] all && all.TrueForAll(claim => claim.Capacity() is null))
         {
             string why = pooled.Stored?.Status?.Message ?? "it has not answered";
@@ -55,7 +55,8 @@ public static class ClusterAdoption
 
         var arrived = seen.Claims.Select(c => c.CreationTimestamp()).Append(cluster.CreationTimestamp()).Max();
         string? part = present is null ? "its PersistentVolumeClaims" : MissingPart(seen, present, volumes);
-        if ((part is not null || saved is null) && arrived + (part is null ? Quiet : Grace) - seen.Now is { Ticks: > 0 } left)
+        var left = arrived + (part is null ? Quiet : Grace) - seen.Now;
+        if ((part is not null || saved is null) && left is { Ticks: > 0 })
         {
             return Wait(seen, $"{part ?? "further PersistentVolumeClaims"}; it goes on by itself if nothing arrives", left);
         }
@@ -70,7 +71,7 @@ public static class ClusterAdoption
         long named = Names.ComputeGeneration(cluster.Name(), cluster.Metadata.Annotation(Names.PrimaryAnnotation) ?? "");
         status.ComputeGeneration = named > 0 ? named : null;
         string message = $"The cluster comes from a backup, and has adopted volume {status.VolumeId}";
-        return new ClusterPlan([], Tell(seen, status, message), [new PlannedEvent(false, "Adopted", message)], TimeSpan.Zero);
+        return new ClusterPlan([], MarkAdopting(seen, status, message), [new PlannedEvent(false, "Adopted", message)], TimeSpan.Zero);
     }
 
     /// <summary>Stops a cluster whose status is older than its claims: it would serve the rows of an earlier volume.</summary>
@@ -108,7 +109,7 @@ public static class ClusterAdoption
             .Where(step => step.Read is { DeletionTimestamp: null, OwnerReferences: null or [] });
     }
 
-    /// <summary>One that an earlier object has reserved counts too, because its label may be older than its disks.</summary>
+    /// <summary>Finds a later volume. One that an earlier object reserved counts too, as its label may be older than its disks.</summary>
     internal static VolumeLedger? LaterVolume(PlanDraft draft) => VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
         .FindLast(v => v.Generation > draft.StorageGeneration && (!v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft)));
 
@@ -122,7 +123,7 @@ public static class ClusterAdoption
             + $"To delete it with its data: kubectl delete {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id}";
     }
 
-    /// <summary>What cannot be done without.</summary>
+    /// <summary>Describes the claims that adoption cannot do without; null: none is missing.</summary>
     private static string? MissingVolume(
         ClusterSnapshot seen, DatabaseClusterStatus? saved, VolumeLedger? present, List<VolumeLedger> volumes)
     {
@@ -132,11 +133,13 @@ public static class ClusterAdoption
             return saved is null ? $"{Claims} its volume" : $"{Claims} volume {saved.VolumeId}";
         }
 
-        if (saved?.Restore is { Id: not null, ObjectStore: null, Copied: false } restore
-            && (restore.RootVolumeId ?? restore.VolumeId) is var source
-            && !volumes.Exists(v => v.Id == source && v.HasQuorum(seen.Cluster)))
+        if (saved?.Restore is { Id: not null, ObjectStore: null, Copied: false } restore)
         {
-            return $"{Claims} volume {source}, from which it copies pages";
+            string? source = restore.RootVolumeId ?? restore.VolumeId;
+            if (!volumes.Exists(v => v.Id == source && v.HasQuorum(seen.Cluster)))
+            {
+                return $"{Claims} volume {source}, from which it copies pages";
+            }
         }
 
         if (saved is null && present!.Generation == 1 && seen.Cluster.Spec.RestoreTo is not null)
@@ -177,14 +180,15 @@ public static class ClusterAdoption
         };
 
     private static ClusterPlan Wait(ClusterSnapshot seen, string what, TimeSpan? left) =>
-        new(
-            [.. RestoredHosts.Correct(seen.Secrets)], Tell(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [],
-            left);
+        new([.. RestoredHosts.Correct(seen.Secrets)],
+            MarkAdopting(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [], left);
 
-    private static DatabaseClusterStatus Tell(ClusterSnapshot seen, DatabaseClusterStatus status, string message)
+    private static DatabaseClusterStatus MarkAdopting(ClusterSnapshot seen, DatabaseClusterStatus status, string message)
     {
         var conditions = new ConditionBuilder(seen.Cluster.Status?.Conditions, seen.Cluster.Generation(), seen.Now);
-        (status.Phase, status.Message, status.ObservedGeneration) = (Adopting, message, seen.Cluster.Generation());
+        status.Phase = Adopting;
+        status.Message = message;
+        status.ObservedGeneration = seen.Cluster.Generation();
         var ready = conditions.Build(ConditionTypes.Ready, false, Adopting, message);
         status.Conditions = [ready, .. conditions.Build(Shortfall.Reconciling(Adopting, message))];
         return status;

@@ -3,8 +3,8 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// The part of each status that cannot be observed again: which data the object has, and which orders are finished. An order under way is
-/// left out and begins again, because the data may have moved on since the backup. So is all that changes often.
+/// Extracts the part of a status that cannot be observed again: which data the object has, and which requests are finished. It omits values
+/// that change often, and unfinished requests: those start again, because the data may have changed since the backup.
 /// </summary>
 internal static class DurableStatus
 {

@@ -5,8 +5,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// A volume says which request has made it. An object from an older backup does not know that request, and would carry it out again when
-/// the manifest from Git brings it back.
+/// Marks a volume with the restore or reset request that created it. Without the mark, an object from an older backup would run that
+/// request again when the manifest from Git brings it back.
 /// </summary>
 internal static class FinishedRequests
 {
@@ -38,8 +38,8 @@ internal static class FinishedRequests
     public static bool HasReset(string? volume, string reset) => volume?.Length > MarkDigits && WithReset(volume, reset) == volume;
 
     /// <summary>
-    /// A status knows the request only if it has seen that request make the volume. Otherwise it may come from an older backup, and a
-    /// replaced claim, an upgrade or a regrouping passes on the mark of the latest claims that have one.
+    /// The id of the last finished restore. The status is trusted only if it saw that request create the volume. Otherwise it may come from
+    /// an older backup, so a replaced claim, an upgrade or a regrouping inherits the mark of the latest marked claims.
     /// </summary>
     private static string? LastRestore(PlanDraft draft)
     {

@@ -12,7 +12,7 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// </summary>
 public sealed record ObjectRecord
 {
-    /// <summary>The value by which a user says that an object stands for the data of its name.</summary>
+    /// <summary>The annotation value with which a user lets an object adopt the stored data of its name.</summary>
     public const string Restored = "restored";
 
     private const int CurrentFormat = 1;
@@ -20,16 +20,16 @@ public sealed record ObjectRecord
 
     [JsonPropertyName("format")] public int Format { get; init; } = CurrentFormat;
 
-    /// <summary>A manifest that is copied under another name does not stand for the original's data.</summary>
+    /// <summary>The object's name. A manifest that is copied under another name must not adopt the original's data.</summary>
     [JsonPropertyName("name")] public string? Name { get; init; }
 
-    /// <summary>The object of which <see cref="IsNew"/> is said.</summary>
+    /// <summary>The uid of the object to which <see cref="IsNew"/> applies.</summary>
     [JsonPropertyName("uid")] public string? Uid { get; init; }
 
-    /// <summary>It adopts nothing by its name.</summary>
+    /// <summary>The object adopts no data by its name.</summary>
     [JsonPropertyName("new")] public bool? IsNew { get; init; }
 
-    /// <summary>It came from a backup without a record, as the objects of 0.3.0 do.</summary>
+    /// <summary>The object came from a backup without a record, as the objects of 0.3.0 do.</summary>
     [JsonPropertyName("restored")] public bool? IsRestored { get; init; }
 
     [JsonPropertyName("cluster")] public DatabaseClusterStatus? Cluster { get; init; }
@@ -41,7 +41,7 @@ public sealed record ObjectRecord
     [JsonIgnore]
     public bool HasPast => IsRestored == true || this is not { Cluster: null, Branch: null, Snapshot: null, Stream: null };
 
-    /// <summary>An empty record when the object has none. One that cannot be read only says that there is a past.</summary>
+    /// <summary>Reads an object's record: empty if it has none, and only <see cref="IsRestored"/> if it is unreadable.</summary>
     public static ObjectRecord On(IMetadata<V1ObjectMeta> value)
     {
         try

@@ -4,7 +4,7 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Operator.Planning.Adoption;
 
-/// <summary>Data that no object stands for and no order names. It is reported, and stays.</summary>
+/// <summary>Stored data that has neither an object nor a deletion order. It is reported and never deleted automatically.</summary>
 /// <param name="What">For example <c>branch pr-1</c>.</param>
 internal sealed record Orphan(string What, string Command)
 {

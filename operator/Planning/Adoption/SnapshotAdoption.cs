@@ -3,8 +3,8 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Adoption;
 
-/// <summary>What becomes of a DatabaseSnapshot whose status names no data. With neither member set, it is taken now.</summary>
-/// <param name="Found">The snapshot that it stands for, and its volume.</param>
+/// <summary>Decides what a DatabaseSnapshot without data adopts. With neither member set, a new snapshot is taken.</summary>
+/// <param name="Found">The stored snapshot to adopt, and its volume.</param>
 /// <param name="Refusal">The status that says why it is neither adopted nor taken.</param>
 internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)? Found = null, DatabaseSnapshotStatus? Refusal = null)
 {
@@ -53,7 +53,7 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
             return new((volume.Id, found));
         }
 
-        // A user's snapshot of 0.3.0 has no trace of its past but that it came with its cluster.
+        // A user's snapshot of 0.3.0 has no record. The only sign of a backup is that it arrived together with its cluster.
         bool cameWithCluster = ObjectRecord.On(cluster).IsRestored == true && isAsOldAsCluster;
         return isNew || !(record.HasPast || cameWithCluster) ? new() : new(Refusal: SnapshotPhases.NotStored(
             snapshot,

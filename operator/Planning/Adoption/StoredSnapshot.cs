@@ -6,7 +6,6 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// <summary>A snapshot that storage holds for a DatabaseSnapshot.</summary>
 /// <param name="ObjectName">Name of the DatabaseSnapshot that it was taken for.</param>
 /// <param name="Lsn">Everything that ends at or below it is in the snapshot.</param>
-/// <param name="CreatedUnixMs">When it was taken.</param>
 public sealed record StoredSnapshot(
     [property: JsonPropertyName("pin")] string Pin,
     [property: JsonPropertyName("name")] string Name,
@@ -14,10 +13,10 @@ public sealed record StoredSnapshot(
     [property: JsonPropertyName("lsn")] ulong Lsn,
     [property: JsonPropertyName("created")] long CreatedUnixMs)
 {
-    /// <summary>Begins <see cref="Snapshot.NeededBy"/>, in every release. The object's name follows.</summary>
+    /// <summary>The prefix of <see cref="Snapshot.NeededBy"/> in every release. The object's name follows.</summary>
     public const string NeededByPrefix = "DatabaseSnapshot ";
 
-    /// <summary>Its object was gone when its kept volume was listed, and others were not. 0.3.0 deleted no snapshot there.</summary>
+    /// <summary>Its object, unlike others, was gone when its kept volume was listed. 0.3.0 deleted no snapshot there.</summary>
     [JsonPropertyName("leftOver")] public bool? IsLeftOver { get; init; }
 
     public static List<StoredSnapshot> Among(IEnumerable<Snapshot> all) =>

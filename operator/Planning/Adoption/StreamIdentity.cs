@@ -4,10 +4,10 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Operator.Planning.Adoption;
 
-/// <summary>The id by which a stream's slot, publication and destination know it: the uid of its first object.</summary>
+/// <summary>The id of a change stream in its slot, publication and destination: the uid of its first object.</summary>
 public static class StreamIdentity
 {
-    /// <summary>The stream's status, or what its record has kept of that.</summary>
+    /// <summary>The stream's status, or the part of it that its record has saved.</summary>
     public static ChangeStreamStatus? Known(ChangeStream stream) =>
         stream.Status?.Slot is null ? ObjectRecord.On(stream).Stream ?? stream.Status : stream.Status;
 

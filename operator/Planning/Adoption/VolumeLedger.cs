@@ -7,29 +7,28 @@ using Redoubt.Protocol;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// What the claims of one volume say about its contents: the orders to delete a part of it, and the snapshots of a volume that is kept.
-/// Claims last as long as the data, so an order needs neither its object nor running storage (docs/decisions/0230).
+/// Reads the annotations on one volume's claims: deletion orders, and the snapshots of a kept volume. Claims last as long as the data, so
+/// an order needs neither its object nor running storage (docs/decisions/0230).
 /// </summary>
 /// <param name="Generation">Which of the cluster's volumes it is.</param>
 /// <param name="Claims">An annotation on any of them counts.</param>
 public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1PersistentVolumeClaim> Claims)
 {
-    /// <summary>Each begins the key of an annotation, which ends with the id of what is to be deleted.</summary>
-    public const string SnapshotOrder = "delete.redoubt.dev/snapshot-", BranchOrder = "delete.redoubt.dev/branch-";
-
-    /// <inheritdoc cref="SnapshotOrder"/>
+    /// <summary>Prefixes of the annotation keys that order a deletion. The id of what is to be deleted follows.</summary>
+    public const string SnapshotOrder = "delete.redoubt.dev/snapshot-";
+    public const string BranchOrder = "delete.redoubt.dev/branch-";
     public const string VolumeOrder = "delete.redoubt.dev/volume-";
 
     /// <summary>
-    /// Followed by the pin of a snapshot that another cluster copies. The value is the uid of the DatabaseCluster that has seen that
-    /// reader. One with another uid comes from a backup, as the reader may yet do, so its absence releases nothing.
+    /// Prefix, before the pin, that marks a snapshot which another cluster copies. The value is the uid of the cluster that saw the reader.
+    /// If it differs, the cluster is from a backup and the reader may yet follow, so its absence releases nothing.
     /// </summary>
     public const string ReaderMark = "copied.redoubt.dev/snapshot-";
 
-    /// <summary>The value of an order. Any other orders nothing.</summary>
+    /// <summary>The only annotation value that counts as an order.</summary>
     public const string Yes = "yes";
 
-    /// <summary>Has <see cref="Snapshots"/>.</summary>
+    /// <summary>The annotation that stores <see cref="Snapshots"/>.</summary>
     public const string SnapshotsAnnotation = "redoubt.dev/snapshots-v1";
 
     /// <summary>What the storage of a kept volume has listed; null until it has been asked.</summary>
@@ -61,7 +60,7 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     public bool IsUnlisted(DatabaseCluster cluster) =>
         Generation < Names.StorageGeneration(cluster) && Snapshots is null && !IsReleased && !IsDiscardedBy(cluster);
 
-    /// <summary>For an unlisted volume, from which nothing is adopted: an object that knows it has never lost its status.</summary>
+    /// <summary>Whether an unlisted volume still has its objects. One that names it cannot have been adopted.</summary>
     public bool HasKeptItsObjects(IEnumerable<DatabaseSnapshot> objects) =>
         objects.Any(s => s.Status?.VolumeId == Id) || Ordered(SnapshotOrder).Count > 0;
 
@@ -81,7 +80,7 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
             .Where(a => a.Value == Yes && a.Key.StartsWith(kind, StringComparison.Ordinal)).Select(a => a.Key[kind.Length..]).Distinct(),
     ];
 
-    /// <summary>How a user gives an order.</summary>
+    /// <summary>The kubectl command with which a user gives an order.</summary>
     public string Command(string order) => AnnotateCommand($"{order}={Yes}");
 
     public string AnnotateCommand(string change) =>

@@ -13,14 +13,13 @@ namespace Redoubt.Operator.Planning.Branches;
 /// </summary>
 internal static class BranchAdoption
 {
-    /// <summary>For the claims and the other clusters, whose changes bring no plan of a branch.</summary>
+    /// <summary>Poll interval for the claims and the other clusters, whose changes trigger no plan of a branch.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(2);
 
     /// <summary>Whether a branch in storage is this object's. After an adoption its owner there is still the first object.</summary>
     public static bool Owns(DatabaseBranch branch, Branch stored) =>
         stored.Owner == BranchNames.Owner(branch) || Volumes(branch).Contains(stored.Volume);
 
-    /// <summary>The volumes that the object names.</summary>
     public static IEnumerable<string> Volumes(DatabaseBranch branch)
     {
         var known = branch.Status?.CreatedAt is null ? ObjectRecord.On(branch).Branch : branch.Status;
@@ -50,11 +49,11 @@ internal static class BranchAdoption
 
         if (stored is null)
         {
-            return record.HasPast && Miss(draft, record.Branch);
+            return record.HasPast && ReportMissing(draft, record.Branch);
         }
 
         var saved = record.Branch?.VolumeId == stored.Volume ? record.Branch : null;
-        if (Against(draft, record, stored) is { } why)
+        if (WhyNotAdoptable(draft, record, stored) is { } why)
         {
             draft.Fail(
                 BranchPhases.Failed, "CreateFailed",
@@ -75,13 +74,13 @@ internal static class BranchAdoption
 
     private static bool Wait(BranchDraft draft, string message)
     {
-        // Not before the next plan has looked at its scripts and its detach.
+        // Clients stay out until the next plan has checked the branch's scripts and its detach.
         draft.Refuse("it is being adopted");
         draft.NotReady(BranchPhases.Waiting, ClusterAdoption.Adopting, message);
         return draft.Waits(LookAgain);
     }
 
-    private static bool Miss(BranchDraft draft, DatabaseBranchStatus? saved)
+    private static bool ReportMissing(BranchDraft draft, DatabaseBranchStatus? saved)
     {
         if (saved is not null)
         {
@@ -97,7 +96,7 @@ internal static class BranchAdoption
         return true;
     }
 
-    private static string? Against(BranchDraft draft, ObjectRecord record, Branch stored)
+    private static string? WhyNotAdoptable(BranchDraft draft, ObjectRecord record, Branch stored)
     {
         if (record.IsNew == true)
         {

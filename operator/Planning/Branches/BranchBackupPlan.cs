@@ -5,7 +5,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>Makes storage follow <c>spec.backup</c>, and tells how the backup is.</summary>
+/// <summary>Applies <c>spec.backup</c> to storage, and reports the state of the backup.</summary>
 internal static class BranchBackupPlan
 {
     /// <summary>Reason when the cluster has no object store.</summary>
@@ -35,7 +35,7 @@ internal static class BranchBackupPlan
         }
         else if (isWanted != (backup is not null))
         {
-            // Without its scripts nobody can tell storage from when on the data is masked. The branch has failed then, and says why.
+            // Without the scripts, storage cannot be told from which point the data is masked. The branch then fails, and says why.
             if ((isWanted ? LastScript(draft, stored.Volume, draft.Status.Scripts) : "") is { } script)
             {
                 Ask(draft, new() { Root = draft.Status.RootVolumeId, Volume = stored.Volume, Backup = isWanted, LastScript = script });

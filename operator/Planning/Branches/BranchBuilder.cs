@@ -12,8 +12,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// The Secrets and the pod of a branch. Whoever uses a branch may be its superuser and read the pod's files, so the pod mounts one Secret,
-/// its volume's, and has neither the cluster's pod template nor its ServiceAccount.
+/// Builds the Secrets and the pod of a branch. A branch's user may be its superuser and read the pod's files. So the pod mounts only its
+/// volume's Secret, and has neither the cluster's pod template nor its ServiceAccount.
 /// </summary>
 public static class BranchBuilder
 {
@@ -27,7 +27,7 @@ public static class BranchBuilder
 
     private const string ConfigFolder = "/etc/redoubt/postgres/";
 
-    /// <summary>They are sized for the cluster's memory.</summary>
+    /// <summary>Parameters that are sized for the cluster's memory.</summary>
     private static readonly string[] MemoryParameters = ["shared_buffers", "effective_cache_size", "huge_pages"];
 
     private static readonly string[] UnusedVariables = [Variables.RoleFile, Variables.DeclaredFile, Variables.RolePasswordsDir];
@@ -43,7 +43,7 @@ public static class BranchBuilder
         return metadata;
     }
 
-    /// <summary>Makes a Secret the branch's. Its key <c>options</c> selects the branch for a role whose user name does not.</summary>
+    /// <summary>Assigns a Secret to the branch. Its key <c>options</c> selects the branch for a role whose user name does not.</summary>
     public static V1Secret Credentials(DatabaseBranch branch, string name, V1Secret secret)
     {
         secret.Metadata = Metadata(branch, name);
@@ -59,11 +59,13 @@ public static class BranchBuilder
         Data = files.ToDictionary(f => f.Key, f => Encoding.UTF8.GetBytes(f.Value)),
     };
 
-    /// <summary>The cluster as the builders of its computes are to see it for a branch.</summary>
+    /// <summary>A copy of the cluster, adjusted so that the compute builders produce a branch's pod.</summary>
     public static DatabaseCluster AsCluster(DatabaseBranch branch, DatabaseCluster cluster)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(cluster.Spec));
-        (spec.Bootstrap, spec.Tls, spec.Compute.PodTemplate) = (new BootstrapSpec(), new TlsSpec(), null);
+        spec.Bootstrap = new BootstrapSpec();
+        spec.Tls = new TlsSpec();
+        spec.Compute.PodTemplate = null;
         (spec.Roles, spec.Databases, spec.Database.Extensions, spec.ServiceAccountAnnotations) = (null, null, null, null);
         if (branch.Spec.Compute.Resources is { } resources)
         {
@@ -92,7 +94,7 @@ public static class BranchBuilder
             }).ToJson(),
         };
 
-    /// <summary>A field that may be <see cref="GatewaySpec.Never"/>, which is null.</summary>
+    /// <summary>Parses a duration; null for <see cref="GatewaySpec.Never"/>.</summary>
     public static TimeSpan? Delay(string text) => text == GatewaySpec.Never ? null : Duration.Parse(text).Length;
 
     /// <param name="cluster">From <see cref="AsCluster"/>.</param>
@@ -107,7 +109,7 @@ public static class BranchBuilder
         pod.Metadata = Metadata(branch, BranchNames.Pod(name, generation), volume);
         spec.ServiceAccountName = BranchNames.Shared(cluster.Metadata.Name);
 
-        // It neither preempts other pods, nor takes a place that the cluster's rules mean for its own.
+        // The pod neither preempts others, nor takes a place that the cluster's scheduling rules reserve for the cluster.
         (spec.PriorityClassName, spec.TopologySpreadConstraints) = (null, null);
         spec.Affinity = spec.Affinity?.NodeAffinity is { } nodes ? new V1Affinity { NodeAffinity = nodes } : null;
 
@@ -141,7 +143,6 @@ public static class BranchBuilder
         return pod;
     }
 
-    /// <summary>The number that <see cref="Pod"/> was given.</summary>
     public static long GenerationOf(V1Pod pod) =>
         long.TryParse(pod.Metadata.Annotation(Names.TurnAnnotation), CultureInfo.InvariantCulture, out long turn) ? turn : 0;
 }

@@ -21,7 +21,7 @@ internal sealed class BranchDraft(BranchView view)
 
     public string Name => Branch.Metadata.Name;
 
-    /// <summary>Only the parts that run while there is a cluster use it.</summary>
+    /// <summary>Valid only in the parts of the plan that run while the cluster exists.</summary>
     public DatabaseCluster Cluster => view.Cluster!;
 
     public DatabaseBranchStatus Old { get; } = view.Branch.Status ?? new DatabaseBranchStatus();
@@ -46,7 +46,6 @@ internal sealed class BranchDraft(BranchView view)
 
     public bool NeedsScript { get; set; }
 
-    /// <inheritdoc cref="BranchPlan.Stopping"/>
     public string? Stopping { get; set; }
 
     public TimeSpan? CheckAgainAfter { get; private set; }
@@ -55,7 +54,7 @@ internal sealed class BranchDraft(BranchView view)
     public IReadOnlyList<V1Pod> Pods { get; } =
         [.. view.Pods.Where(p => Owners.Include(p.Metadata, view.Branch)).OrderBy(BranchBuilder.GenerationOf)];
 
-    /// <summary>How a user resets it.</summary>
+    /// <summary>The advice that tells a user how to reset the branch.</summary>
     public string ResetAdvice =>
         $"kubectl redoubt branch reset {Name} -n {Branch.Metadata.NamespaceProperty}, or a new value in spec.reset";
 
@@ -75,17 +74,17 @@ internal sealed class BranchDraft(BranchView view)
 
     public void NotReady(string phase, string reason, string message) => Obstacle ??= (phase, reason, message);
 
-    /// <summary>The same for something that a person has to mend.</summary>
+    /// <summary>Like <see cref="NotReady"/>, for a problem that a person has to fix.</summary>
     public void Fail(string phase, string reason, string message)
     {
         NotReady(phase, reason, message);
         Problems.Add(new Problem(reason, message));
     }
 
-    /// <summary>Turns clients away and stops the pod. They read it before they authenticate, so it names no data.</summary>
+    /// <summary>Refuses clients and stops the pod. Clients read the reason before they authenticate, so it must name no data.</summary>
     public void Refuse(string why) => Status = Status with { Refusal = Status.Refusal ?? $"{why}; see kubectl describe dbb {Name}" };
 
-    /// <summary>Asks for a call, unless another comes first.</summary>
+    /// <summary>Requests a storage call. Only the first request of a plan is made.</summary>
     /// <returns>How it ended when it was last made; null: it was not.</returns>
     public CallResult? Ask(StorageCall call)
     {
@@ -108,7 +107,7 @@ internal sealed class BranchDraft(BranchView view)
         }
     }
 
-    /// <summary>Whether any of a wait is left, and if so plans again at its end.</summary>
+    /// <summary>Returns whether any time is left, and if so schedules the next plan for its end.</summary>
     public bool Waits(TimeSpan? left)
     {
         if (left is not { Ticks: > 0 } rest)

@@ -8,19 +8,19 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>What a cluster does differently for its branches. One that never had any gets nothing of it.</summary>
+/// <summary>Plans the extra objects and rules of a cluster that hosts branches. A cluster that never had a branch gets none.</summary>
 public static class BranchHostPlan
 {
     private const int MostNamed = 5;
 
-    /// <summary>What the gateways get: each branch that has a volume.</summary>
+    /// <summary>The gateways' routes: one for each branch that has a volume.</summary>
     public static RouteList Routes(IEnumerable<DatabaseBranch> branches) => new(
     [
         .. branches.Where(b => b.Status?.VolumeId is not null)
             .Select(b => new BranchRoute(b.Name(), b.Status!.VolumeId!) { Refusal = b.Status.Refusal }),
     ]);
 
-    /// <summary>The identity of the branches' pods, and their ways to storage and the gateways. Policies add up.</summary>
+    /// <summary>Applies the branch pods' ServiceAccount, and the additional network policies for storage and the gateways.</summary>
     internal static void Plan(PlanDraft draft)
     {
         if (!draft.HostsBranches)

@@ -4,8 +4,8 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// Names and labels of what the operator makes for a branch. None of it has <see cref="Names.ClusterLabel"/>, so the cluster's
-/// Services, budgets, PodMonitor and plan never see it.
+/// Names and labels of a branch's objects. None has <see cref="Names.ClusterLabel"/>, so the cluster's Services, budgets, PodMonitor and
+/// plan never see them.
 /// </summary>
 public static class BranchNames
 {
@@ -15,7 +15,7 @@ public static class BranchNames
     public const string ClusterLabel = "redoubt.dev/branch-of";
     public const string Finalizer = "redoubt.dev/branch";
 
-    /// <summary>Begins the owner, in storage, of each branch that an operator has made.</summary>
+    /// <summary>Prefix of the owner that storage records for each branch made by an operator.</summary>
     public const string OwnerPrefix = "k8s-";
 
     public static string Owner(DatabaseBranch branch) => OwnerPrefix + branch.Metadata.Uid;

@@ -3,8 +3,7 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>What the planner of a branch wants: first the steps, then the status, then the call.</summary>
-/// <param name="Steps">In order.</param>
+/// <summary>The plan of a branch. The steps run first, in order; then the status is written; then the storage call is made.</summary>
 /// <param name="Status">Null: it stays as it is.</param>
 /// <param name="Call">It depends only on what the status has recorded before.</param>
 /// <param name="Events">To record once the status is written.</param>

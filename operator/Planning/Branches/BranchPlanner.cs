@@ -9,12 +9,12 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// The operator's judgement of one branch, free of input and output (docs/decisions/0146). A branch that nobody uses gets a plan without
-/// steps and with the status that it has.
+/// Plans one branch, as a pure function without I/O (docs/decisions/0146). The plan of an unused branch has no steps and leaves its status
+/// unchanged.
 /// </summary>
 public static class BranchPlanner
 {
-    /// <summary>Then the object goes though storage has not answered; an order on the claims deletes its volume later.</summary>
+    /// <summary>After this timeout the object goes without storage's answer; an order on the claims deletes the volume later.</summary>
     private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
 
     public static BranchPlan Plan(BranchView view)
@@ -93,7 +93,7 @@ public static class BranchPlanner
     }
 
     private static BranchPlan Finalize(BranchDraft draft, bool present, bool hasFinalizer) =>
-        new([.. draft.Steps, .. present == hasFinalizer ? [] : (PlanStep[])[new PlanStep.SetFinalizer(present)]], null, null, [], null);
+        new(present == hasFinalizer ? [.. draft.Steps] : [.. draft.Steps, new PlanStep.SetFinalizer(present)], null, null, [], null);
 
     private static void StopAll(BranchDraft draft, string why)
     {
@@ -135,7 +135,7 @@ public static class BranchPlanner
         }
     }
 
-    /// <summary>What an earlier branch of this name has left is never taken over: its passwords and scripts are not this one's.</summary>
+    /// <summary>Deletes what an earlier branch of this name has left. Its passwords and scripts must never be taken over.</summary>
     private static void RemoveLeftovers(BranchDraft draft)
     {
         string?[] volumes = [null, draft.Old.VolumeId, draft.Old.Next?.VolumeId];
@@ -155,7 +155,7 @@ public static class BranchPlanner
 
     private static BranchPlan Finish(BranchDraft draft)
     {
-        // Once ready, it does not follow the gateways: a restart of one would rewrite the status of every branch.
+        // A ready branch ignores the gateways' state, or a gateway's restart would rewrite the status of every branch.
         bool wasReady = Condition(draft, ConditionTypes.Ready)?.Status == "True" && draft.Old.VolumeId == draft.Status.VolumeId;
         if (!wasReady && (draft.Status.VolumeId is null || draft.View.RoutedVolume != draft.Status.VolumeId))
         {

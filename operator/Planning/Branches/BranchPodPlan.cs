@@ -9,10 +9,10 @@ using Redoubt.Orchestration.Branches;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary><see cref="BranchDemand"/> on Kubernetes.</summary>
+/// <summary>Starts, keeps and releases the pod of a branch, as <see cref="BranchDemand"/> decides.</summary>
 internal static class BranchPodPlan
 {
-    /// <summary>A pod that has never answered a gateway or the operator is given up after so long.</summary>
+    /// <summary>Start timeout of a pod that has never answered a gateway or the operator.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(30);
 
     /// <summary>A pod that has ended is kept for its log.</summary>
@@ -65,10 +65,9 @@ internal static class BranchPodPlan
             draft.DeletePod(pod, "the branch has no use for it");
         }
 
+        bool isWanted = draft.View.IsWanted || (current is null && HasWorkWithoutClient(draft));
         var demand = new BranchDemand.View(
-            mayRun, current is not null,
-            draft.View.IsWanted || (current is null
-                && (DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft))),
+            mayRun, current is not null, isWanted,
             Report(draft, current) is { IsReachable: true } report ? report.Compute : null,
             BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter));
         if (current is not null)
@@ -80,6 +79,9 @@ internal static class BranchPodPlan
             Start(draft, newest + 1, ended, isWanted: BranchDemand.Plan(demand) is [BranchDemand.Step.Start]);
         }
     }
+
+    private static bool HasWorkWithoutClient(BranchDraft draft) =>
+        DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft);
 
     /// <summary>A new pod would fence one that still saves its unlogged tables.</summary>
     private static bool AwaitsCleanStop(BranchDraft draft)
@@ -100,7 +102,7 @@ internal static class BranchPodPlan
     private static PodReport? Report(BranchDraft draft, V1Pod? pod) =>
         pod is null ? null : draft.View.Reports.GetValueOrDefault(pod.Name());
 
-    /// <summary>With the images that last served the cluster, so that a branch follows an upgrade only when it has worked.</summary>
+    /// <summary>The images that last served the cluster, so that a branch follows an upgrade only after it has worked.</summary>
     private static ComputeImages ClusterImages(BranchDraft draft) =>
         ComputeImages.From(draft.Cluster.Status?.LastGoodComputeImage, draft.Cluster.Status?.LastGoodAgentImage)
             ?? ComputeImages.Wanted(draft.Cluster.Spec, draft.View.Options);
@@ -109,7 +111,7 @@ internal static class BranchPodPlan
         draft.Branch, cluster, draft.View.Options.RunAsUser, generation, draft.Status.VolumeId!,
         BranchUpgradePlan.Images(draft, ClusterImages(draft)));
 
-    /// <summary>With the status of this plan, which may have another volume and version than the last one.</summary>
+    /// <summary>Uses this plan's status, whose volume and version may differ from the last one's.</summary>
     private static DatabaseCluster AsCluster(BranchDraft draft)
     {
         var cluster = BranchBuilder.AsCluster(draft.Branch, draft.Cluster);
@@ -216,7 +218,7 @@ internal static class BranchPodPlan
             { IsReachable: true } when BranchUpgradePlan.IsPending(draft) => null,
             _ when !PlanDraft.IsCurrent(pod, wanted) => "its image, resources or placement have changed",
             { UnreachableSince: { } since } report when draft.View.IsWanted
-                && !draft.Waits(since + Patience(pod, report) - draft.View.Now) => "it does not answer, and a client waits",
+                && !draft.Waits(since + SilenceTimeout(pod, report) - draft.View.Now) => "it does not answer, and a client waits",
             null when draft.View.IsWanted && WaitsForSilentNode(draft, pod) => "its node does not answer, and a client waits",
             { Compute: { PendingRestart.Count: > 0, ParametersRejected: null or [] } } when files is not null
                 && pod.Metadata.Annotation(Names.StartConfigAnnotation) != PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]) =>
@@ -224,11 +226,11 @@ internal static class BranchPodPlan
             _ => null,
         };
 
-    /// <summary>A pod that has served gets its lease: on a node that is cut off it answers reads for so long.</summary>
-    private static TimeSpan Patience(V1Pod pod, PodReport report) =>
+    /// <summary>A pod that has served gets the length of its lease, because on a node that is cut off it answers reads that long.</summary>
+    private static TimeSpan SilenceTimeout(V1Pod pod, PodReport report) =>
         report.Compute is not null || pod.IsReady() ? Witness.LeaseOf(pod) : LongStart;
 
-    /// <summary>It was bound before the node's loss was known. A successor that is bound there too had no other node, and stays.</summary>
+    /// <summary>Whether the pod waits on a node that fell silent. A successor bound there too had no choice, and stays.</summary>
     private static bool WaitsForSilentNode(BranchDraft draft, V1Pod pod)
     {
         if (pod.Status?.Phase is not (null or "Pending") || pod.Spec.NodeName is not { Length: > 0 } node
@@ -244,7 +246,7 @@ internal static class BranchPodPlan
 
     private static void Release(BranchDraft draft, V1Pod pod, BranchDemand.View demand, TimeSpan left)
     {
-        // The report may be seconds old, and no event tells that it has grown.
+        // The report may be seconds old, and no event announces that the idle time has grown.
         draft.Waits(Durations.Max(left, AskAgain));
         if (BranchDemand.Plan(demand) is [BranchDemand.Step.Release])
         {

@@ -8,7 +8,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// The two Secrets for clients, which outlast resets, and the Secret of the volume. That one is kept up to date only for a pod, so an
+/// Maintains a branch's two client Secrets, which outlast resets, and its volume's Secret. The volume's is updated only for a pod, so an
 /// idle branch costs nothing when the cluster's parameters change or a certificate ages.
 /// </summary>
 internal static class BranchSecretsPlan
@@ -46,8 +46,10 @@ internal static class BranchSecretsPlan
         }
 
         var files = BranchBuilder.Config(draft.Branch, cluster);
-        (files[BranchBuilder.SuperuserKey], files[BranchBuilder.AppKey]) = (superuser, app);
-        (files[TlsIdentity.AuthoritiesFile], files[BranchBuilder.ScriptsKey]) = (trusted, scripts.ToJson());
+        files[BranchBuilder.SuperuserKey] = superuser;
+        files[BranchBuilder.AppKey] = app;
+        files[TlsIdentity.AuthoritiesFile] = trusted;
+        files[BranchBuilder.ScriptsKey] = scripts.ToJson();
 
         // The cluster's own certificates tell when a new CA is trusted everywhere, and may sign.
         string signer = tls!.Metadata.Annotation(Names.SignerAnnotation) ?? "";

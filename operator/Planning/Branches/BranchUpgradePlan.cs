@@ -7,7 +7,7 @@ using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>A branch of a newer major version than its cluster. Its first pod upgrades it, without waiting for a client.</summary>
+/// <summary>Upgrades a branch to a newer major version than its cluster's. The first pod does it, without waiting for a client.</summary>
 internal static class BranchUpgradePlan
 {
     public const string Failed = UpgradeStatus.FailedReason;
@@ -41,19 +41,26 @@ internal static class BranchUpgradePlan
     /// <summary>Why no volume of the spec's version can be made; null: one can.</summary>
     public static string? Against(BranchDraft draft)
     {
+        if (draft.Spec.PostgresVersion is not { } version)
+        {
+            return null;
+        }
+
         var (cluster, inherited) = (draft.Cluster.Spec, draft.View.Parent?.Status?.PostgresVersion);
         int parent = inherited ?? cluster.Postgres.Version;
-        return draft.Spec.PostgresVersion is not { } version ? null
-            : version < parent ? $"spec.postgresVersion is {version}, and the parent has PostgreSQL {parent}: remove it"
-            : version == cluster.Postgres.Version && draft.Spec.PostgresImage is not null
-                ? $"{draft.Spec.Cluster} has PostgreSQL {version} too, and its branches run its image: remove spec.postgresImage"
-            : version == parent ? null
-            : inherited is not null ? "The parent is upgraded already: remove spec.postgresVersion, or start from the cluster"
-            : !draft.View.Options.ComputeImages.ContainsKey(version)
-                ? $"Redoubt does not run PostgreSQL {version}: write {draft.View.Options.ComputeImages.Keys.Max()} in spec.postgresVersion"
-            : draft.Spec.PostgresImage is null && (cluster.Postgres.Image ?? cluster.Images.Compute) is not null
-                ? $"{draft.Spec.Cluster} has an image of its own: write one with PostgreSQL {version} in spec.postgresImage"
-            : null;
+        return version switch
+        {
+            _ when version < parent => $"spec.postgresVersion is {version}, and the parent has PostgreSQL {parent}: remove it",
+            _ when version == cluster.Postgres.Version && draft.Spec.PostgresImage is not null =>
+                $"{draft.Spec.Cluster} has PostgreSQL {version} too, and its branches run its image: remove spec.postgresImage",
+            _ when version == parent => null,
+            _ when inherited is not null => "The parent is upgraded already: remove spec.postgresVersion, or start from the cluster",
+            _ when !draft.View.Options.ComputeImages.ContainsKey(version) =>
+                $"Redoubt does not run PostgreSQL {version}: write {draft.View.Options.ComputeImages.Keys.Max()} in spec.postgresVersion",
+            _ when draft.Spec.PostgresImage is null && (cluster.Postgres.Image ?? cluster.Images.Compute) is not null =>
+                $"{draft.Spec.Cluster} has an image of its own: write one with PostgreSQL {version} in spec.postgresImage",
+            _ => null,
+        };
     }
 
     /// <summary>What the branch's pod runs. The agent for a user's image comes from the cluster's.</summary>
@@ -64,7 +71,7 @@ internal static class BranchUpgradePlan
         _ => cluster,
     };
 
-    /// <summary>After the hash: the pod that has upgraded the branch goes on serving it.</summary>
+    /// <summary>Adds the old programs. Call it after hashing, so that the pod which upgraded the branch goes on serving it.</summary>
     public static void AddTo(V1Pod pod, BranchDraft draft, DatabaseCluster cluster, ComputeImages old)
     {
         if (IsPending(draft))
@@ -77,15 +84,15 @@ internal static class BranchUpgradePlan
 
     /// <summary>Notes how far the upgrade is. A branch whose upgrade has failed gets no pod until it is reset.</summary>
     /// <param name="pod">The newest of its volume; null: there is none.</param>
-    public static void Observe(BranchDraft draft, V1Pod? pod, ComputeReport? said)
+    public static void Observe(BranchDraft draft, V1Pod? pod, ComputeReport? compute)
     {
         if (IsPending(draft))
         {
             // A child of the cluster inherits the report of the cluster's own last upgrade.
-            var report = said?.Upgrade?.To == draft.Status.PostgresVersion ? said!.Upgrade : null;
+            var report = compute?.Upgrade?.To == draft.Status.PostgresVersion ? compute!.Upgrade : null;
             if (pod?.Ended()?.ExitCode == ImageFallback.Unusable)
             {
-                report = new UpgradeReport { Stage = UpgradeStages.Failed, Failure = Endings.OfUpgrade(pod, said) };
+                report = new UpgradeReport { Stage = UpgradeStages.Failed, Failure = Endings.OfUpgrade(pod, compute) };
             }
 
             draft.Status = report is null ? draft.Status : draft.Status with { Upgrade = StatusOf(report) };
@@ -102,7 +109,7 @@ internal static class BranchUpgradePlan
         }
     }
 
-    /// <summary>Runs after the pod's plan, whose troubles say more.</summary>
+    /// <summary>Reports a pending upgrade. Call it after the pod's plan, whose problems are more specific.</summary>
     public static void Tell(BranchDraft draft)
     {
         if (IsPending(draft))

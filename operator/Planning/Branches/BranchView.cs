@@ -20,15 +20,14 @@ public sealed record BranchView
     /// <summary>UTC, in whole seconds.</summary>
     public required DateTime Now { get; init; }
 
-    /// <summary>Makes a UUID.</summary>
     public required Func<string> NewId { get; init; }
 
     public required Func<string> NewPassword { get; init; }
 
-    /// <summary>Makes, with the cluster's CA, the certificate of a branch's volume in a root.</summary>
+    /// <summary>Issues the certificate of a branch's volume. The arguments are the cluster's CA, the volume and its root volume.</summary>
     public required Func<IssuedCertificate, string, string, IssuedCertificate> NewCertificate { get; init; }
 
-    /// <summary>Makes what PostgreSQL shows the gateways. It is not of the cluster's CA, so no client trusts it.</summary>
+    /// <summary>Issues PostgreSQL's certificate for the gateways. It is not from the cluster's CA, so no client trusts it.</summary>
     public required Func<IssuedCertificate> NewServerCertificate { get; init; }
 
     /// <summary>What <c>spec.parent</c> names; null: it is not there.</summary>
@@ -46,10 +45,9 @@ public sealed record BranchView
     /// <summary>The name of a cluster whose claims lack its pages. They can outlast that cluster's object.</summary>
     public string? ClaimsOfCopy { get; init; }
 
-    /// <summary>Those with its label, which an earlier branch of its name may have left.</summary>
+    /// <summary>The pods and Secrets with the branch's label, including those that an earlier branch of its name has left.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
-    /// <inheritdoc cref="Pods"/>
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
     public IReadOnlyList<V1Secret> ParentSecrets { get; init; } = [];
@@ -77,10 +75,10 @@ public sealed record BranchView
     /// <summary>Nodes on which a pod of any cluster has fallen silent and none answers.</summary>
     public IReadOnlyList<string> SilentNodes { get; init; } = [];
 
-    /// <summary>Those of its pods.</summary>
+    /// <summary>The nodes of its pods.</summary>
     public IReadOnlyList<V1Node> Nodes { get; init; } = [];
 
-    /// <summary>What the cluster's primary says of that; null: it does not answer.</summary>
+    /// <summary>Whether C's <c>char</c> is signed on the cluster's primary; null: the primary does not answer.</summary>
     public bool? CharIsSigned { get; init; }
 
     /// <summary>Whether a client waits at a gateway to which no agent of the branch is linked.</summary>

@@ -10,9 +10,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>
-/// Keeps the volume of a branch and its status the same: limits, expiry, loss. A volume that is gone is made again only by a reset.
-/// </summary>
+/// <summary>Reconciles a branch's volume with its status: limits, expiry, loss. Only a reset recreates a volume that is gone.</summary>
 internal static class BranchVolumePlan
 {
     private const long Mebibyte = 1024 * 1024;
@@ -151,7 +149,8 @@ internal static class BranchVolumePlan
 
         var scripts = NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)));
         var own = scripts?.Scripts.FirstOrDefault(s => s.Id == volume);
-        if (own is null ? scripts is not null || draft.Status.Scripts is null or 0 : own.Sql != (wanted.Sql ?? own.Sql))
+        bool hasNotRun = own is null ? scripts is not null || draft.Status.Scripts is null or 0 : own.Sql != (wanted.Sql ?? own.Sql);
+        if (hasNotRun)
         {
             draft.Problems.Add(new Problem("ScriptNotRun", $"spec.script has not run in this branch; reset it: {draft.ResetAdvice}"));
         }

@@ -5,7 +5,7 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary><see cref="Detach"/> on Kubernetes, for a cluster with <c>spec.bootstrap.branch</c>.</summary>
+/// <summary>Carries out <see cref="Detach"/>: hands a branch over to a cluster with <c>spec.bootstrap.branch</c>.</summary>
 internal static class DetachPlan
 {
     /// <summary>What must happen before the branch's pages may go; null: nobody needs them.</summary>
@@ -49,7 +49,7 @@ internal static class DetachPlan
                 draft.Events.Add(new PlannedEvent(false, "Detaching", $"The branch stops, and becomes DatabaseCluster {cluster}"));
                 break;
             case [Detach.Step.StopCompute]:
-                // The refusal ends it.
+                // The refusal below stops the pod.
                 draft.NotReady(BranchPhases.Detaching, "Detaching", $"Waiting until Pod {pod!.Metadata.Name} has terminated");
                 break;
             case [Detach.Step.TakeSnapshot]:

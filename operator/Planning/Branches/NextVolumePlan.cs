@@ -12,13 +12,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary><see cref="BranchCreation"/> on Kubernetes: the volume's id goes into the status, and its scripts into a Secret.</summary>
+/// <summary>Creates or resets a volume by <see cref="BranchCreation"/>. Its id goes in the status, its scripts in a Secret.</summary>
 internal static class NextVolumePlan
 {
-    /// <summary>For what the caches have.</summary>
+    /// <summary>Poll interval for cached objects.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>For a script, which is read from the API server.</summary>
+    /// <summary>Poll interval for a script, which is read from the API server.</summary>
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
 
     public static bool IsCalledFor(BranchDraft draft) =>

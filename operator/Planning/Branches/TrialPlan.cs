@@ -8,7 +8,7 @@ using static Redoubt.Orchestration.Branches.ResetRehearsal;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary><see cref="ResetRehearsal"/> on Kubernetes: the trial is a DatabaseBranch that belongs to the one which is reset.</summary>
+/// <summary>Rehearses a reset (<see cref="ResetRehearsal"/>) in a trial: a DatabaseBranch owned by the branch that is reset.</summary>
 internal static class TrialPlan
 {
     /// <summary>On a trial: the name of its branch.</summary>

@@ -17,13 +17,13 @@ public static class HistoryPodBuilder
     private const string LiveVolume = HistoryPod.LiveVolume, LiveFolder = "/etc/redoubt/live", PasswordFile = "password";
     private const string CacheAnnotation = "redoubt.dev/cache-size", CacheFile = "cache-size";
 
-    /// <summary>Of each of the two servers, which read most pages once.</summary>
+    /// <summary>Cache size of each of the pod's two servers, which read most pages once.</summary>
     private const int CacheMb = 1024;
 
-    /// <summary>For a connection that has died without either side noticing.</summary>
+    /// <summary>The pod's deadline. It ends a pod whose connection has died without either side noticing.</summary>
     private const long LongestSeconds = 24 * 3600;
 
-    /// <summary>Its servers have no clients.</summary>
+    /// <summary>The pod's servers have no clients.</summary>
     private static readonly string[] UnusedVolumes = ["server-tls", "superuser", "app", "roles"];
 
     private static readonly string[] UnusedVariables =
@@ -36,12 +36,14 @@ public static class HistoryPodBuilder
     /// <param name="knowsAuthority">Whether the superuser's Secret has the CA of the server's certificate.</param>
     public static V1Pod Build(DatabaseCluster cluster, long? userId, string volumeId, ComputeImages images, bool knowsAuthority)
     {
-        var pod = ComputePodBuilder.Build(View(cluster), userId, generation: 0, volumeId, images);
+        var view = WithoutClients(cluster);
+        view.Spec.Compute.Resources = Resources(view.Spec.Compute.Resources);
+        var pod = ComputePodBuilder.Build(view, userId, generation: 0, volumeId, images);
         var spec = pod.Spec;
         pod.Metadata = Metadata(cluster, volumeId);
         (spec.TerminationGracePeriodSeconds, spec.ActiveDeadlineSeconds) = (30, LongestSeconds);
 
-        // It neither preempts other pods, nor takes a place that the cluster's rules mean for its own.
+        // The pod neither preempts others, nor takes a place that the cluster's scheduling rules reserve for the cluster.
         (spec.PriorityClassName, spec.TopologySpreadConstraints) = (null, null);
         spec.Affinity = spec.Affinity?.NodeAffinity is { } nodes ? new V1Affinity { NodeAffinity = nodes } : null;
 
@@ -84,14 +86,14 @@ public static class HistoryPodBuilder
         return pod;
     }
 
-    /// <summary>The cluster as the builder of its computes is to see it.</summary>
-    private static DatabaseCluster View(DatabaseCluster cluster)
+    /// <summary>A copy of the cluster from which the compute builder makes a pod without clients, such as a stream's reader.</summary>
+    internal static DatabaseCluster WithoutClients(DatabaseCluster cluster)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(cluster.Spec));
-        (spec.Bootstrap, spec.Compute.Resources) = (new BootstrapSpec(), Resources(spec.Compute.Resources));
+        spec.Bootstrap = new BootstrapSpec();
         if (spec.Compute.PodTemplate is { } template)
         {
-            // The rest may bring extensions that PostgreSQL needs. Sidecars serve clients.
+            // Sidecars serve clients, so they are dropped. The rest may bring extensions that PostgreSQL needs.
             var setup = template.InitContainers?.Where(c => c.RestartPolicy is null).ToList();
             spec.Compute.PodTemplate = template with { Containers = null, InitContainers = setup };
         }
@@ -100,7 +102,7 @@ public static class HistoryPodBuilder
         return new DatabaseCluster { Metadata = cluster.Metadata, Spec = spec, Status = status };
     }
 
-    /// <summary>Its needs do not follow the cluster's size. A quota may demand a CPU limit, and then the computes have one too.</summary>
+    /// <summary>Independent of the cluster's size. A quota may demand a CPU limit, so the pod gets one if the computes do.</summary>
     private static ContainerResources Resources(ContainerResources? compute)
     {
         var limits = new Dictionary<string, ResourceQuantity> { ["memory"] = new("1Gi"), ["ephemeral-storage"] = new("10Gi") };

@@ -17,7 +17,7 @@ internal static class OldPrograms
     private const string Script = "/redoubt/agent.sh";
     private const string Programs = "redoubt-old-programs", Share = "redoubt-old-share";
 
-    /// <summary>Where the agent finds them.</summary>
+    /// <summary>The folder in which the agent finds the old programs.</summary>
     public static string Bin(int version) => string.Create(CultureInfo.InvariantCulture, $"/usr/lib/postgresql/{version}/bin");
 
     /// <param name="pod">A pod of the new version.</param>

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 
-/// <summary>The source in <c>spec.bootstrap</c> that a cluster's claims were made from. It outlasts the cluster's object.</summary>
+/// <summary>Records on the claims, which outlast the cluster object, the <c>spec.bootstrap</c> source that they came from.</summary>
 internal static class OriginRecord
 {
     /// <summary>The record of claims whose cluster has declared no source.</summary>
@@ -26,7 +26,7 @@ internal static class OriginRecord
     /// <summary>The field of <c>spec.bootstrap</c> that names the source; null: none does.</summary>
     public static string? Field(DatabaseClusterSpec spec) => Declared(spec)?.Split(' ')[0];
 
-    /// <summary>What the claims of the latest volume say; null: nothing, as those that release 0.4.0 has retained.</summary>
+    /// <summary>The origin on the latest volume's claims; null: none, as on claims that release 0.4.0 has retained.</summary>
     public static string? Recorded(ClusterSnapshot seen) => seen.Claims
         .OrderByDescending(claim => Names.StorageGeneration(seen.Cluster.Name(), claim.Name()))
         .Select(claim => claim.Metadata.Annotation(Annotation)).FirstOrDefault(origin => origin is not null);
@@ -35,9 +35,7 @@ internal static class OriginRecord
     public static bool Contradicts(ClusterSnapshot seen) => seen.Cluster.Spec.Bootstrap.Import is null
         && Declared(seen.Cluster.Spec) is { } declared && Recorded(seen) is { } recorded && recorded != declared;
 
-    /// <summary>
-    /// Whether a cluster's volume has had a database, so that empty disks are lost ones. Its claims know that when its status is new.
-    /// </summary>
+    /// <summary>Whether the volume has had a database, so that empty disks mean lost data. If the status is new, the claims know.</summary>
     public static bool HasDatabase(DatabaseCluster cluster, string volume, IEnumerable<V1PersistentVolumeClaim> claims) =>
         PlanDraft.HadDatabase(cluster.Status)
         || claims.Any(claim => claim.GetLabel(Names.VolumeLabel) == volume && claim.GetAnnotation(DatabaseMark) is not null);

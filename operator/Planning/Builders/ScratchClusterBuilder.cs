@@ -5,7 +5,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 
-/// <summary>The short-lived cluster into which a test restore goes.</summary>
+/// <summary>Builds the short-lived cluster of a restore test.</summary>
 public static class ScratchClusterBuilder
 {
     /// <summary>On a scratch cluster: the name of the cluster whose archive it restores.</summary>
@@ -24,7 +24,7 @@ public static class ScratchClusterBuilder
     public static string? SourceOf(DatabaseCluster cluster) =>
         cluster.Metadata.Label(SourceLabel) is { } source && NameFor(source) == cluster.Metadata.Name ? source : null;
 
-    /// <summary>One copy of the end of the source's archive. It writes no archive, and its volume is deleted with it.</summary>
+    /// <summary>A one-copy cluster at the end of the source's archive. It writes no archive, and its volume is not retained.</summary>
     public static DatabaseCluster Build(DatabaseCluster source, OperatorOptions options, DateTime now)
     {
         // Images, parameters, resources, pod templates and scheduling stay: a real restore would have them too.
@@ -37,7 +37,10 @@ public static class ScratchClusterBuilder
         };
         spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Export) = (null, null, null, null, null);
-        (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
+        spec.Storage.Copies = 1;
+        spec.Replicas = 0;
+        spec.Paused = false;
+        spec.DeletionPolicy = "Delete";
         spec.Storage.StartAt(source.Status.StorageSize);
 
         // Its only copy holds every shard.

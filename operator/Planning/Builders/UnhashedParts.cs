@@ -5,8 +5,8 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Operator.Planning.Builders;
 
 /// <summary>
-/// What a pod gets when it is created, after its hash was taken: no running pod is replaced for the lack of it. What the spec sets
-/// (<c>resources</c>, <c>podTemplate.env</c>) wins.
+/// Adds settings to a new pod after its hash is taken, so that no running pod is replaced for lacking them. Values from the spec
+/// (<c>resources</c>, <c>podTemplate.env</c>) take precedence.
 /// </summary>
 internal static class UnhashedParts
 {

@@ -7,7 +7,7 @@ internal static class AutoscalerHints
 {
     private const string SafeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict", DoNotDisrupt = "karpenter.sh/do-not-disrupt";
 
-    /// <summary>Those of a role, and over them the ones of <c>spec.podMetadata</c>.</summary>
+    /// <summary>The hints for a role, overridden by the annotations of <c>spec.podMetadata</c>.</summary>
     public static Dictionary<string, string> Annotations(DatabaseClusterSpec spec, string? role)
     {
         // Without the annotation, Cluster Autoscaler keeps every node whose pods have an emptyDir or a custom controller.

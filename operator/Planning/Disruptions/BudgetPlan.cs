@@ -9,10 +9,10 @@ namespace Redoubt.Operator.Planning.Disruptions;
 /// <summary>The disruption budgets of computes and gateways (docs/decisions/0258). Storage's is the <see cref="DrainPlan"/>'s.</summary>
 internal static class BudgetPlan
 {
-    /// <summary>So long a drain waits for a pod that takes an evicted one's work. It covers a new node's start.</summary>
+    /// <summary>How long a drain waits for the pod that replaces an evicted one. It covers a new node's start.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Clients wait, or are about to, for a major upgrade or a cutover.</summary>
+    /// <summary>Whether no pod may be evicted, because clients wait, or soon will, for a major upgrade or a cutover.</summary>
     public static bool IsPinned(PlanDraft draft) => draft.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing
         || draft.Import is { Status.Phase: ImportPhases.CuttingOver }
             or { Order.Goal: ImportGoal.Cutover, Status: { Phase: ImportPhases.Following, Refusal: null } };
@@ -49,7 +49,7 @@ internal static class BudgetPlan
         return IsPinned(draft) ? Math.Max(instances, living.Count) : Math.Max(instances - 1, awaitsStandIn ? 1 : 0);
     }
 
-    /// <summary>It keeps failing, or has not started in time. A drain must end all the same.</summary>
+    /// <summary>Whether the pod keeps failing or has not started in time. A drain must not wait for it.</summary>
     public static bool IsHopeless(PlanDraft draft, V1Pod pod) => draft.IsDown(pod)
         && (pod.Metadata.Annotation(Names.AttemptAnnotation) is not (null or "0" or "1")
             || !draft.Waits((pod.CreationTimestamp() ?? draft.Snapshot.Now) + StartTimeout - draft.Snapshot.Now));

@@ -5,7 +5,7 @@ namespace Redoubt.Operator.Planning.Disruptions;
 /// <summary>Which nodes are being drained, as one cluster sees it. A taint that its pods do not tolerate counts as a cordon.</summary>
 internal sealed class NodeDrains(ClusterSnapshot seen)
 {
-    /// <summary>Of Karpenter, of its beta, and of Cluster Autoscaler.</summary>
+    /// <summary>The taints of Karpenter, Karpenter's beta and Cluster Autoscaler.</summary>
     private static readonly string[] RetiringTaints =
         ["karpenter.sh/disrupted", "karpenter.sh/disruption", "ToBeDeletedByClusterAutoscaler"];
 
@@ -27,7 +27,7 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
 
     public bool IsLeaving(V1Node? node) => node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec, node);
 
-    /// <summary>A tenant's node is its pool's business.</summary>
+    /// <summary>A tenant's pod never counts: its pool handles the drain.</summary>
     public bool IsLeaving(V1Pod? pod) => pod is not TenantPod && IsLeaving(Find(pod?.Spec?.NodeName));
 
     /// <summary>The nodes that take pods of the cluster now, in one zone or, with null, in any.</summary>

@@ -5,12 +5,12 @@ using Redoubt.Operator.Planning.Failover;
 namespace Redoubt.Operator.Planning.Disruptions;
 
 /// <summary>
-/// A replica beyond those of the spec, for a primary that needs another node: its own is being drained, or no node fits its new spec.
-/// The primary serves while that pod is pending, which is what makes a node autoscaler add a node.
+/// Plans a stand-in: an extra replica for a primary whose node is being drained, or whose new spec fits no node. The primary serves while
+/// the stand-in is pending, and the pending pod makes a node autoscaler add a node.
 /// </summary>
 internal static class StandInPlan
 {
-    /// <summary>Whether the primary should be switched over because its node goes. One that sleeps has no clients to spare.</summary>
+    /// <summary>Whether the primary needs a switchover off a drained node. One that sleeps has no clients, and needs none.</summary>
     public static bool MustLeave(PlanDraft draft, V1Pod primary) => draft.Drains.IsLeaving(primary) && CanBeRelieved(draft, primary)
         && draft.ReportOf(primary)?.Compute?.State != ProcessStates.Sleeping && !NeedsCleanStop(draft, primary);
 
@@ -24,7 +24,7 @@ internal static class StandInPlan
             : getsSuccessor && MustLeave(draft, pod));
     }
 
-    /// <summary>Sees to a replica on a node that stays.</summary>
+    /// <summary>Asks for a replica on a node that is not being drained.</summary>
     /// <returns>Whether it can take over now.</returns>
     public static bool Evacuates(PlanDraft draft, V1Pod primary)
     {
@@ -39,13 +39,13 @@ internal static class StandInPlan
         return ReplicaPlan.Successor(draft) is { } next && !draft.Drains.IsLeaving(next) && draft.ReportOf(primary) is not null;
     }
 
-    /// <summary>For a primary that is not as the spec wants it.</summary>
-    /// <returns>Whether it waits for a stand-in that has got its node.</returns>
+    /// <summary>Whether a primary that differs from the spec waits for a stand-in that has got its node.</summary>
     public static bool IsAwaited(PlanDraft draft, V1Pod primary, V1Pod wanted)
     {
         var replicas = draft.Replicas.Where(pod => pod.IsLiving()).ToList();
         var current = replicas.FindAll(pod => draft.IsCurrentCompute(pod, wanted));
-        bool lacksNode = FitPlan.LacksNode(draft, wanted), hasStandIn = replicas.Count > draft.Spec.Replicas && current.Count > 0;
+        bool lacksNode = FitPlan.LacksNode(draft, wanted);
+        bool hasStandIn = replicas.Count > draft.Spec.Replicas && current.Count > 0;
         if (!CanBeRelieved(draft, primary) || !(lacksNode || hasStandIn))
         {
             return false;

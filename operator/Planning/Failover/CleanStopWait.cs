@@ -6,12 +6,12 @@ namespace Redoubt.Operator.Planning.Failover;
 /// <summary>How long a successor leaves a deleted compute unfenced, so that it can hand over what only it has.</summary>
 internal static class CleanStopWait
 {
-    /// <summary>For an agent that does not say that it stops. One that does writes a checkpoint first, and has its grace period.</summary>
+    /// <summary>The wait if the agent does not report a stop. One that does writes a checkpoint, and gets its grace period.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
 
     public static bool HasUnsavedTables(PodReport? report) => report is { IsReachable: true, Compute.UnsavedUnlogged: true };
 
-    /// <summary>The rest of that time; null for a pod that is not being deleted, or no longer runs.</summary>
+    /// <summary>The remaining wait; null for a pod that is not being deleted, or no longer runs.</summary>
     public static TimeSpan? Left(V1Pod pod, PodReport? report, DateTime now)
     {
         if (pod is not { Metadata.DeletionTimestamp: { } deadline, Status.Phase: "Running" } || pod.IsTerminal()

@@ -7,15 +7,15 @@ using Redoubt.Orchestration.Computes;
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// <see cref="Handover"/> on Kubernetes. The record is the replica's label, all that an operator needs to go on after a restart. An order
-/// tells the agent at once; an agent that takes none sees the label through its kubelet. The old primary is deleted, and writers are
-/// led to the new one, only when the agent has begun.
+/// Promotes a replica by the steps of <see cref="Handover"/>. The replica's label records the decision, so a restarted operator can go on.
+/// An order notifies the agent at once; an agent that takes no orders sees the label through its kubelet. Only after the agent has begun is
+/// the old primary deleted and are writers routed to the new one.
 /// </summary>
 internal static class HandoverPlan
 {
     private static readonly TimeSpan OrderAgain = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A kubelet has passed a changed label on to its pod after so long.</summary>
+    /// <summary>The time within which a kubelet passes a changed label on to its pod.</summary>
     private static readonly TimeSpan LabelDelay = TimeSpan.FromMinutes(2);
 
     /// <summary>Whether the API server refused the label of a promotion when it was last asked.</summary>
@@ -55,7 +55,9 @@ internal static class HandoverPlan
         });
         if (Refused(draft) is null)
         {
-            (draft.ComputeGeneration, draft.Primary, draft.ChosenComputeImages) = (turn, replica.Metadata.Name, ComputeImages.Of(replica));
+            draft.ComputeGeneration = turn;
+            draft.Primary = replica.Metadata.Name;
+            draft.ChosenComputeImages = ComputeImages.Of(replica);
         }
     }
 
@@ -84,12 +86,12 @@ internal static class HandoverPlan
         : null;
 
     /// <summary>The pod to which Service <c>-rw</c> leads; null: none.</summary>
-    public static string? Writer(PlanDraft draft) =>
-        draft.IsFollowing ? null
-        : Primary(draft) is not { } primary ? draft.Primary
-        : IsPending(draft, primary) ? Outgoing(draft)?.Metadata.Name
-        : SilencePlan.IsSuspect(draft, primary) ? null
-        : draft.Primary;
+    public static string? Writer(PlanDraft draft) => draft.IsFollowing ? null : Primary(draft) switch
+    {
+        { } primary when IsPending(draft, primary) => Outgoing(draft)?.Metadata.Name,
+        { } primary when SilencePlan.IsSuspect(draft, primary) => null,
+        _ => draft.Primary,
+    };
 
     /// <summary>When a replica got the primary's label; null for a pod that was made with it.</summary>
     public static DateTime? PromotedAt(V1Pod pod) => DateTime.TryParse(
@@ -98,8 +100,8 @@ internal static class HandoverPlan
         : null;
 
     /// <summary>
-    /// For a pod that has never answered this operator. Storage knows whether it has begun. Without storage's word, it has seen its label
-    /// after some minutes; the old primary, if there still is one, is not deleted on that guess.
+    /// Whether a pod that has never answered this operator has begun its promotion. Storage knows. If storage cannot tell, the pod is
+    /// assumed to have seen its label after some minutes; but an old primary that still exists is not deleted on that guess.
     /// </summary>
     private static bool HasBegunUnseen(PlanDraft draft, V1Pod pod, DateTime promoted)
     {

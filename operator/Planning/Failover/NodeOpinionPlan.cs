@@ -1,6 +1,6 @@
 namespace Redoubt.Operator.Planning.Failover;
 
-/// <summary>Tells when Kubernetes has given up nodes whose pods still serve.</summary>
+/// <summary>Reports nodes that Kubernetes considers lost although their pods still answer.</summary>
 internal static class NodeOpinionPlan
 {
     public static void Check(PlanDraft draft)

@@ -4,22 +4,22 @@ using Redoubt.Control.Status;
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// Whether a pod serves. Kubernetes marks every pod of a node as not ready when it misses the kubelet's reports, so where a pod's
-/// readiness is in doubt its process decides.
+/// Decides whether a pod serves. Kubernetes marks every pod of a node as not ready when it misses the kubelet's reports, so where readiness
+/// is in doubt, the report of the pod's process decides.
 /// </summary>
 internal static class PodHealth
 {
-    /// <summary>A kubelet has probed a container that has run for so long, and reported the result.</summary>
+    /// <summary>The time after a container's start within which its kubelet has probed it and reported the result.</summary>
     private static readonly TimeSpan Probed = TimeSpan.FromSeconds(20);
 
-    /// <summary>For so long after it slept, a primary that starts PostgreSQL counts as serving: the gateways hold its clients.</summary>
+    /// <summary>How long a primary that wakes from sleep counts as serving. The gateways hold its clients meanwhile.</summary>
     private static readonly TimeSpan Waking = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan LostNodeWait = TimeSpan.FromMinutes(1);
 
     public static PodReport? ReportOf(this PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
 
-    /// <summary>When a primary was last known to sleep. An operator that it has never answered goes by the status.</summary>
+    /// <summary>When a primary was last known to sleep. If it has never answered this operator, the status decides.</summary>
     public static DateTime? LastAsleep(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
     {
         { Compute: null } report when draft.OldStatus is { Sleep.Since: not null } old && old.Primary == pod.Metadata.Name =>
@@ -27,8 +27,8 @@ internal static class PodHealth
         var report => report?.AsleepAt,
     };
 
-    /// <summary>It is ready, by its kubelet's word or its own.</summary>
-    public static bool IsUp(this PlanDraft draft, V1Pod pod) => pod.IsReady() || (IsInDoubt(draft, pod) && SaysReady(draft, pod));
+    /// <summary>The pod is ready, according to its kubelet or its own report.</summary>
+    public static bool IsUp(this PlanDraft draft, V1Pod pod) => pod.IsReady() || (IsInDoubt(draft, pod) && ReportsReady(draft, pod));
 
     /// <summary>It is known not to serve, so deleting it takes nothing away. A pod can be neither up nor down.</summary>
     public static bool IsDown(this PlanDraft draft, V1Pod pod) => !draft.IsUp(pod) && (!IsInDoubt(draft, pod) || draft.ReportOf(pod) switch
@@ -72,7 +72,7 @@ internal static class PodHealth
         var report = draft.ReportOf(pod);
         if (report is { IsReachable: true })
         {
-            return draft.IsUp(pod) && SaysReady(draft, pod);
+            return draft.IsUp(pod) && ReportsReady(draft, pod);
         }
 
         var witness = Witness.Of(draft, pod);
@@ -98,7 +98,7 @@ internal static class PodHealth
         && (draft.NodeTrouble(pod) is not null || draft.Snapshot.Now - pod.RunsSince() > Probed);
 
     /// <summary>What its readiness probe would answer.</summary>
-    private static bool SaysReady(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
+    private static bool ReportsReady(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
     {
         { IsReachable: true, Storage: { } storage } => storage.Seeding is null && storage.State != ProcessStates.Failed,
         { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } =>

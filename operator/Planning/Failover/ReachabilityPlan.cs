@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning.Failover;
 /// </summary>
 internal static class ReachabilityPlan
 {
-    /// <summary>A gateway that answers again gets so long to be linked by the agents and to be given the current branches.</summary>
+    /// <summary>The time that a gateway which answers again gets to be linked by the agents and to receive the current branches.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>Labels the pods, and applies their Service.</summary>
@@ -41,7 +41,7 @@ internal static class ReachabilityPlan
         }
     }
 
-    /// <summary>The steps of a plan that let pods back into their Service. A pause takes them too, or it could stay empty.</summary>
+    /// <summary>The steps that let pods back into their Service. They run during a pause too, or it could stay empty.</summary>
     public static IEnumerable<PlanStep> Returns(PlanDraft draft, ClusterPlan plan) => plan.Steps.OfType<PlanStep.MarkPod>().Where(step =>
         step.Labels.GetValueOrDefault(Names.ReachableLabel) == "yes"
         && draft.Snapshot.Pods.Any(pod => ObjectKey.Of(pod) == step.Key && pod.IsWithdrawn()));

@@ -6,9 +6,9 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// When a primary that has not ended is given up. Storage is the witness: the primary goes once its lease has run out, and never while
-/// it holds it, whatever Kubernetes says of its node. Where storage cannot tell, the operator's own timeouts count. They are longer on
-/// a starved node, and double with each silent primary in a row, so that starvation causes no chain of failovers.
+/// Decides when a silent primary is replaced: once storage shows that its lease has expired, and never while it holds the lease, whatever
+/// Kubernetes says of its node. If storage cannot tell, the operator's own timeouts apply. They are longer on a starved node, and double
+/// with each silent primary in a row, so that starvation causes no chain of failovers.
 /// </summary>
 internal static class SilencePlan
 {
@@ -23,10 +23,10 @@ internal static class SilencePlan
     private static readonly TimeSpan LimitOnStarvedNode = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
-    /// <summary>When a partition heals, the primary gets so long to reach the copies that the operator reaches again.</summary>
+    /// <summary>After a partition heals, the primary gets this long to reach the copies that the operator reaches again.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>A primary that answered for so long has shown that the last failover helped.</summary>
+    /// <summary>A primary that answered for this long has shown that the last failover helped.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MemoryWithSuccessor = TimeSpan.FromSeconds(30);
 
@@ -91,7 +91,7 @@ internal static class SilencePlan
         draft.ReportOf(pod) is { IsReachable: false } && Witness.Of(draft, pod) is { IsWriter: true } witness
         && witness.Silence >= Witness.Suspicion;
 
-    /// <summary>How many silent primaries in a row this one comes after.</summary>
+    /// <summary>The number of consecutive silent primaries before this one.</summary>
     public static int Count(PlanDraft draft, V1Pod pod)
     {
         var now = draft.Snapshot.Now;
@@ -119,7 +119,7 @@ internal static class SilencePlan
     private static bool IsOver(PlanDraft draft, V1Pod pod, TimeSpan silence, TimeSpan limit)
     {
         var doubled = limit * Math.Pow(2, Math.Min(Count(draft, pod), 10));
-        return !draft.Waits((doubled < Longest ? doubled : limit > Longest ? limit : Longest) - silence);
+        return !draft.Waits(Durations.Min(doubled, Durations.Max(limit, Longest)) - silence);
     }
 
     private static bool HasSettled(PlanDraft draft)

@@ -5,13 +5,13 @@ using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning.Failover;
 
-/// <summary>What a new compute pod gets after its hash is taken: no pod that runs is replaced for lacking it.</summary>
+/// <summary>Adds the turn and node preferences to a new compute pod. They are not hashed, so they replace no running pod.</summary>
 internal static class SuccessorParts
 {
     private const string TurnFile = "turn";
 
     /// <summary>Tells the agent its number among the primaries, by which it yields to a later one.</summary>
-    /// <param name="scope">Within which the numbers count: a cluster's uid or a branch's volume.</param>
+    /// <param name="scope">The scope within which turns are counted: a cluster's uid or a branch's volume.</param>
     /// <param name="turn">Null for a replica, which gets it with its promotion.</param>
     public static void AddTurn(string scope, V1Pod pod, long? turn)
     {
@@ -30,10 +30,8 @@ internal static class SuccessorParts
     }
 
     /// <summary>The scheduler takes a lost node for ready for most of a minute, and prefers it, because its pods are gone.</summary>
-    public static void AvoidSilentNodes(PlanDraft draft, V1Pod pod)
-    {
+    public static void AvoidSilentNodes(PlanDraft draft, V1Pod pod) =>
         Avoid(pod, draft.Snapshot.Pods.Where(draft.IsAway).Select(p => p.Spec?.NodeName).OfType<string>());
-    }
 
     /// <summary>Makes a new pod prefer any other node.</summary>
     public static void Avoid(V1Pod pod, IEnumerable<string> nodes)

@@ -7,7 +7,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning.Failover;
 
-/// <summary>What storage says about a primary. Copies that do not answer say nothing.</summary>
+/// <summary>Storage's evidence on whether a primary is alive. Only copies that answer count.</summary>
 /// <param name="IsWriter">The newest epoch is this pod's.</param>
 /// <param name="Silence">How long a write quorum of some group has heard no writer; null when too few copies say.</param>
 /// <param name="Lease">How long the pod answers clients after storage last heard it.</param>
@@ -21,7 +21,8 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
     private const int DefaultLeaseMs = 10_000;
 
     /// <summary>
-    /// The pod has stopped answering clients, wherever it is: its lease needs copies - write quorum + 1 copies, so one of these.
+    /// The pod has stopped answering clients, wherever it is. Its lease needs (copies - write quorum + 1) copies, and any such set includes
+    /// one that has not heard it.
     /// </summary>
     public bool HasLostLease => IsWriter && Silence >= Lease;
 

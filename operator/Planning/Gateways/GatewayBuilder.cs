@@ -8,10 +8,10 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Gateways;
 
-/// <summary>A gateway's pod, and the objects around the gateways.</summary>
+/// <summary>Builds a gateway's pod, and the gateways' Services, disruption budget and network policy.</summary>
 public static class GatewayBuilder
 {
-    /// <summary>On a gateway: hash of what it cannot run without, of its resources and its settings. Another hash replaces it.</summary>
+    /// <summary>Annotation with the hash of a gateway's volume, certificate, resources and settings. A change replaces it.</summary>
     public const string RequiredAnnotation = "redoubt.dev/required-hash";
 
     private const string BranchPort = "branches";
@@ -82,11 +82,11 @@ public static class GatewayBuilder
             && version >= new Version(1, 31);
     }
 
-    /// <summary>The address for branches' host names. Its target port has a name, so a gateway without that gets no client.</summary>
+    /// <summary>The Service for branches' host names. Its target port is named, so a gateway without that port gets no client.</summary>
     public static V1Service Branches(DatabaseCluster cluster) =>
         Service(cluster, Names.BranchService(cluster.Metadata.Name), Port(BranchPort, Ports.Postgres));
 
-    /// <summary>Names every gateway, for agents and for cancel requests. One that starts or stops has sessions too.</summary>
+    /// <summary>The headless Service for agents and cancel requests. It includes unready gateways, which have sessions too.</summary>
     public static V1Service Links(DatabaseCluster cluster)
     {
         var service = Service(

@@ -7,7 +7,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Gateways;
 
-/// <summary>A cluster's gateways, its own or its pool's, and the Services that lead to them.</summary>
+/// <summary>Plans a cluster's gateways, which are its own or its pool's, and the Services that lead to them.</summary>
 internal static class GatewayPlan
 {
     /// <summary>Reason when no gateway is ready.</summary>
@@ -67,7 +67,7 @@ internal static class GatewayPlan
 
         if (HasOwn(draft))
         {
-            TellOfOwn(draft, spec, ready);
+            ReportOwnGateways(draft, spec, ready);
         }
 
         if ((draft.Sharing.Wanted ?? draft.Sharing.Pool) is not null)
@@ -92,10 +92,13 @@ internal static class GatewayPlan
             : Plural.Of(draft.Sharing.Instances, "shared gateway");
         string ready = $"{status.ReadyInstances} of {all} ready at {status.Endpoint}"
             + (status.Reads is not null && draft.Spec.Replicas == 0 ? "; spec.gateway.reads has no effect without spec.replicas" : "");
-        return status.ReadyInstances == 0 ? ("NoneReady", ready)
-            : status.OutdatedInstances == 0 ? ("AcceptingConnections", ready)
-            : ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "
-                + $"kubectl redoubt restart-gateways {draft.Name} {draft.Place} replaces them");
+        return status switch
+        {
+            { ReadyInstances: 0 } => ("NoneReady", ready),
+            { OutdatedInstances: 0 } => ("AcceptingConnections", ready),
+            _ => ("Outdated", $"{ready}; {status.OutdatedInstances} outdated, and left running for their sessions: "
+                + $"kubectl redoubt restart-gateways {draft.Name} {draft.Place} replaces them"),
+        };
     }
 
     /// <summary>Deletes a gateway whose sessions cannot go on, without the time that it takes to drain.</summary>
@@ -126,7 +129,7 @@ internal static class GatewayPlan
         draft.Apply(GatewayBuilder.Links(cluster));
     }
 
-    private static void TellOfOwn(PlanDraft draft, GatewaySpec spec, int ready)
+    private static void ReportOwnGateways(PlanDraft draft, GatewaySpec spec, int ready)
     {
         var living = Living(draft);
         if (living.Select(p => p.Trouble()).FirstOrDefault(t => t is not null) is var (reason, message))

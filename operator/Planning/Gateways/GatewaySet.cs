@@ -6,12 +6,12 @@ using Redoubt.Processes;
 namespace Redoubt.Operator.Planning.Gateways;
 
 /// <summary>
-/// The gateway pods of a cluster or a pool. One that stops takes its sessions along, so a gateway that serves is not replaced for a new
-/// image or pod spec: only on request, for its own resources, and for another certificate.
+/// Keeps the wanted number of gateway pods for a cluster or a pool. Stopping a gateway ends its sessions. So one that serves is replaced
+/// only on request, or for new resources or another certificate, and never for a new image or pod spec.
 /// </summary>
 internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
 {
-    /// <summary>The pod of a number, as it would be made now.</summary>
+    /// <summary>Builds the pod with a given number, as the spec wants it now.</summary>
     public required Func<int, V1Pod> Build { get; init; }
 
     /// <summary>Whether Kubernetes has given up its node.</summary>
@@ -25,10 +25,10 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
 
     public required Action<V1Pod, string, PlannedEvent> Create { get; init; }
 
-    /// <summary>False when the server refuses that, so that the pod still counts.</summary>
+    /// <summary>Deletes a pod. Returns false when the API server refuses, so that the pod still counts.</summary>
     public required Func<V1Pod, string, PlannedEvent[], bool> Delete { get; init; }
 
-    /// <param name="useless">Those that the caller deletes.</param>
+    /// <param name="useless">Pods that the caller deletes itself.</param>
     /// <returns>How many are outdated.</returns>
     public int Plan(IEnumerable<V1Pod> useless)
     {
@@ -73,7 +73,7 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
         ((string[])[GatewayBuilder.RequiredAnnotation, GatewayStatus.RestartAnnotation])
             .Any(name => wanted.Metadata.Annotation(name) is { } value && pod.Metadata.Annotation(name) != value);
 
-    /// <summary>Takes away the pods that serve nobody and never will.</summary>
+    /// <summary>Deletes the pods that serve nobody and never will.</summary>
     private void RemoveFailed(List<V1Pod> living, V1Pod wanted)
     {
         foreach (var pod in living.ToList())

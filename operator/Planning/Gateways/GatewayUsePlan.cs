@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Gateways;
 
-/// <summary>The status of pooling and of reads on replicas. The gateways learn of both from the primary, so no pod changes.</summary>
+/// <summary>Reports pooling and reads on replicas. The gateways get both settings from the primary, so no pod changes.</summary>
 internal static class GatewayUsePlan
 {
     /// <summary>Reason of the event that says that no read can go to a replica.</summary>

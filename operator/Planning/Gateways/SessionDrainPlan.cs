@@ -3,9 +3,9 @@ using Redoubt.Operator.Planning.Failover;
 namespace Redoubt.Operator.Planning.Gateways;
 
 /// <summary>
-/// With gateways, a primary that is replaced as planned goes before its successor comes. Its agent has the sessions saved when it gets
-/// SIGTERM, which needs a PostgreSQL that is not fenced yet. The pod's deletion is all that an operator needs to go on after a restart.
-/// The same holds for unlogged tables, unless a replica takes over: a promotion empties them.
+/// Delays a successor until the old primary has handed its sessions to the gateways and saved its unlogged tables. Its agent does both on
+/// SIGTERM, and needs a PostgreSQL that is not fenced yet. The pod's deletion is the only record that a restarted operator needs. Unlogged
+/// tables are not awaited if a replica takes over, because a promotion empties them.
 /// </summary>
 internal static class SessionDrainPlan
 {

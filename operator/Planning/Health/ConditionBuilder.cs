@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Redoubt.Operator.Planning.Health;
 
-/// <summary>Builds the conditions of one object. A condition that has not turned keeps its time.</summary>
+/// <summary>Builds the conditions of one object. A condition whose status is unchanged keeps its transition time.</summary>
 /// <param name="old">The conditions of its last status.</param>
 /// <param name="now">UTC.</param>
 internal sealed class ConditionBuilder(IList<V1Condition>? old, long? generation, DateTime now)
@@ -21,7 +21,6 @@ internal sealed class ConditionBuilder(IList<V1Condition>? old, long? generation
         };
     }
 
-    /// <summary>Its condition; none for null.</summary>
     public V1Condition[] Build(Shortfall? shortfall) =>
         shortfall is null ? [] : [Build(shortfall.Type, true, shortfall.Reason, shortfall.Message)];
 }

@@ -18,7 +18,7 @@ internal sealed record Shortfall(string Type, string Reason, string Message)
         "VolumeLimitReached", "VolumeResizesUsedUp",
     ];
 
-    /// <summary>What may pass without anybody's help: an outage, a node that an autoscaler adds, an object that is applied next.</summary>
+    /// <summary>Problems that may pass by themselves: an outage, a node yet to be added, an object yet to be applied.</summary>
     private static readonly HashSet<string> Transient =
     [
         "ServerError", "Unschedulable", "ComputeSilent", "NodeStarved", "NodeLost", "GatewayUnreachable", "SegmentFailed", "VolumeLost",
@@ -30,9 +30,10 @@ internal sealed record Shortfall(string Type, string Reason, string Message)
 
     public static Shortfall Stalled(string reason, string message) => new(ConditionTypes.Stalled, reason, message);
 
-    /// <summary>What a problem amounts to; null for a mere warning. A reason that is not listed needs a person.</summary>
-    public static Shortfall? Of(string reason, string message) =>
-        Warnings.Contains(reason) ? null : Transient.Contains(reason) ? Reconciling(reason, message) : Stalled(reason, message);
+    /// <summary>Classifies a problem; null for a mere warning. A reason in neither list needs a person.</summary>
+    public static Shortfall? Of(string reason, string message) => Warnings.Contains(reason)
+        ? null
+        : new(Transient.Contains(reason) ? ConditionTypes.Reconciling : ConditionTypes.Stalled, reason, message);
 
     /// <summary>The first that is stalled, or else the first; null when there is none.</summary>
     public static Shortfall? Worst(IEnumerable<Shortfall?> all) =>

@@ -5,7 +5,7 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Health;
 
-/// <summary><c>status.survives</c> and the condition <see cref="ConditionTypes.FaultTolerant"/>.</summary>
+/// <summary>Computes <c>status.survives</c> and the condition <see cref="ConditionTypes.FaultTolerant"/>.</summary>
 internal static class TolerancePlan
 {
     private const int ZonesNeeded = 3;
@@ -41,7 +41,7 @@ internal static class TolerancePlan
         return (survives, [conditions.Build(ConditionTypes.FaultTolerant, isAsPromised, $"Survives{survives}", message)]);
     }
 
-    /// <summary>Its pods are usually stopped, so its claims count unless a check has found it incomplete.</summary>
+    /// <summary>A kept volume's pods are usually stopped, so its claims count, unless a check has found it incomplete.</summary>
     private static FaultTolerance OfKept(PlanDraft draft, PlanDraft kept)
     {
         bool isInDoubt = draft.KeptIncomplete.Any(row => row.Id == kept.VolumeId && row.Holders < kept.Shape.Copies);

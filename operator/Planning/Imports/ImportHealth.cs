@@ -6,12 +6,12 @@ using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning.Imports;
 
-/// <summary>What an import or export adds to a cluster's problems, activities, conditions and events.</summary>
+/// <summary>Reports an import or export in the cluster's problems, activities, conditions and events.</summary>
 internal static class ImportHealth
 {
     public const string Refused = "ImportRefused", CutoverRefused = "CutoverRefused", Stalled = "ImportStalled", Failed = "ImportFailed";
 
-    /// <summary>Its lag changes also while nothing is written here.</summary>
+    /// <summary>An import's lag changes even while nothing is written to this cluster.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether clients must not write yet.</summary>
@@ -40,10 +40,10 @@ internal static class ImportHealth
         if (draft.Import.Order is { } order)
         {
             AddProblem(draft, status, order.Goal);
-            if (status.HasReached(order.Goal) is null || status.IsCopying)
+            // A refusal stays visible while it is checked again, because that is what the user has to act on.
+            if ((status.HasReached(order.Goal) is null || status.IsCopying) && status.Phase != ImportPhases.Refused)
             {
-                // A refusal is shown while it is checked again, and is what somebody has to act on.
-                draft.Activities.AddRange(status.Phase == ImportPhases.Refused ? [] : [sentence]);
+                draft.Activities.Add(sentence);
             }
 
             if (!status.IsSettled)
@@ -86,8 +86,8 @@ internal static class ImportHealth
 
         if (status.Verification is { Request: { } request } verification && request != old?.Verification?.Request)
         {
-            string said = string.Join(' ', verification.Differences.Take(3).Prepend(verification.Summary()));
-            draft.Event(verification.IsEqual() ? "ImportVerified" : "ImportDiffers", said, warning: !verification.IsEqual());
+            string summary = string.Join(' ', verification.Differences.Take(3).Prepend(verification.Summary()));
+            draft.Event(verification.IsEqual() ? "ImportVerified" : "ImportDiffers", summary, warning: !verification.IsEqual());
         }
 
         foreach (string warning in (status.Warnings ?? []).Except(old?.Warnings ?? []))
@@ -96,7 +96,7 @@ internal static class ImportHealth
         }
     }
 
-    /// <summary>The status has all of it.</summary>
+    /// <summary>Shortens a text to one line. The status has the full text.</summary>
     private static string Line(string text) =>
         text.Length > 1000 ? $"{Line(text[..1000])}… (see status.import)" : text.ReplaceLineEndings(" ").TrimEnd('.');
 }

@@ -6,8 +6,8 @@ using Redoubt.Operator.Planning.Builders;
 namespace Redoubt.Operator.Planning.Imports;
 
 /// <summary>
-/// What a primary or replica gets for an import or export, after its hash is taken. The pods of branches, streams and point-in-time
-/// replicas never get it, and the operator never reads the Secret.
+/// Mounts the Secret and the order of an import or export in a primary or replica, after hashing. The pods of branches, streams and
+/// point-in-time replicas never get them, and the operator never reads the Secret.
 /// </summary>
 internal static class ImportParts
 {
@@ -20,7 +20,7 @@ internal static class ImportParts
     public static bool IsMounted(V1Pod pod, string? secret = null) =>
         pod.Spec.Volumes?.Any(v => v.Name == Volume && (secret is null || v.Secret?.SecretName == secret)) == true;
 
-    /// <summary>With all its keys, so that the URI can name a CA. It is optional: no failover may depend on it.</summary>
+    /// <summary>Mounts all keys, so that the URI can name a CA. The Secret is optional: no failover may depend on it.</summary>
     public static void Mount(V1Pod pod, string secret, string orderKey, string orderHash)
     {
         var source = new V1SecretVolumeSource { SecretName = secret, DefaultMode = 0x120, Optional = true }; // 0440

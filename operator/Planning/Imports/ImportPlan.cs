@@ -8,8 +8,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Imports;
 
 /// <summary>
-/// Turns <c>spec.bootstrap.import</c> or <c>spec.export</c> into the order of the primary's agent, and its report into
-/// <c>status.import</c>. What the status has and the spec no longer asks for is cancelled before anything else begins.
+/// Turns <c>spec.bootstrap.import</c> or <c>spec.export</c> into an order for the primary's agent, and the agent's report into
+/// <c>status.import</c>. An import that the spec no longer asks for is cancelled before another one begins.
 /// </summary>
 /// <param name="Status">Null: there is no import or export.</param>
 /// <param name="Order">Null: the agent gets none.</param>
@@ -24,7 +24,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>The API server limits the size of an object.</summary>
     private const int MostListed = 200;
 
-    /// <summary>A start that is refused has changed nothing, so it is repeated: the user may have fixed the source or the Secret.</summary>
+    /// <summary>A refused start has changed nothing, so it is retried: the user may have fixed the source or the Secret.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>How long a cancel that nobody can withdraw may hold up a deletion, or the next import.</summary>
@@ -36,7 +36,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>Whether the other server may have a slot or a subscription, or is about to.</summary>
     public bool IsUnfinished => Order is { Goal: not ImportGoal.Check } && !Status!.IsSettled;
 
-    /// <summary>As long as there is an order, so that no later goal needs a restart.</summary>
+    /// <summary>True as long as there is an order, so that no later goal needs a restart.</summary>
     public bool NeedsLogical => Order is { Method: ImportMethod.Logical };
 
     /// <summary>Whether the order stays out of the ConfigMap, because a pod would begin it with the server of another Secret.</summary>
@@ -98,7 +98,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         return Steer(draft, spec, status);
     }
 
-    /// <summary>Adds the order to the cluster's ConfigMap, and makes the kubelets renew the mounts of the pods that have another.</summary>
+    /// <summary>Adds the order to the cluster's ConfigMap, and makes the kubelets renew the mounts that have an older one.</summary>
     public void Hand(PlanDraft draft, V1ConfigMap config)
     {
         if (Handed is { } order)
@@ -130,12 +130,15 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     public bool Fits(V1Pod pod) => Order is null || ImportParts.IsMounted(pod, Status!.SecretName);
 
     /// <summary>A refusal stays while its check is repeated, so that the conditions do not flap.</summary>
-    private static ImportStatus Observe(ImportStatus old, ImportReport? report) =>
-        old.Phase == ImportPhases.Refused && report?.Phase == ImportPhases.Checking ? old : old.With(report is null ? null : report with
+    private static ImportStatus Observe(ImportStatus old, ImportReport? report)
+    {
+        bool isRechecked = old.Phase == ImportPhases.Refused && report?.Phase == ImportPhases.Checking;
+        return isRechecked ? old : old.With(report is null ? null : report with
         {
             Findings = report.Findings?.OrderBy(finding => !finding.Blocks).Take(MostListed).ToList(),
             Warnings = report.Warnings?.Take(MostListed).ToList(),
         });
+    }
 
     private static ImportPlan Steer(PlanDraft draft, ImportSpec spec, ImportStatus old)
     {
@@ -164,7 +167,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         };
     }
 
-    /// <summary>The request is what is asked, the goal and a serial number: going back to an earlier goal is a new request too.</summary>
+    /// <summary>A request is "ASKED/GOAL/SERIAL". The serial number makes a return to an earlier goal a new request too.</summary>
     private static ImportPlan Ordered(ImportStatus status, ImportGoal goal, string asked, DateTime now, bool isRepeated = false)
     {
         string prefix = $"{asked}/{goal}/";

@@ -4,11 +4,11 @@ using k8s.Models;
 namespace Redoubt.Operator.Planning.Moves;
 
 /// <summary>
-/// The disks of one copy, each by the name of its claim and its pod. The claims' names, roles and <see cref="MemberProof"/>s are the
-/// whole record of a move (docs/decisions/0257).
+/// The disks of one copy, each identified by the name that its claim and pod share. The claims' names, roles and <see cref="MemberProof"/>s
+/// are the only record of a move (docs/decisions/0257).
 /// </summary>
-/// <param name="Holder">The one that the cluster has for the copy. Its claim may not exist yet.</param>
-/// <param name="Successor">The one that it moves to; null: none.</param>
+/// <param name="Holder">The disk that holds the copy now. Its claim may not exist yet.</param>
+/// <param name="Successor">The disk that the copy moves to; null: none.</param>
 /// <param name="Leaving">Earlier holders, and successors that were given up.</param>
 internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList<string> Leaving)
 {
@@ -18,11 +18,10 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
     public string NextName => string.Create(
         CultureInfo.InvariantCulture, $"{FirstName(Holder)}{Infix}{Leaving.Append(Holder).Append(Successor ?? Holder).Max(NumberOf) + 1}");
 
-    /// <summary>Those of each copy of one of a cluster's volumes.</summary>
-    /// <remarks>
-    /// A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If its number went back, a pool could
-    /// not lead a claim from an older backup to it.
-    /// </remarks>
+    /// <summary>
+    /// The disks of each copy of one volume. A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If
+    /// its number went back, a pool could not lead a claim from an older backup to it.
+    /// </summary>
     public static List<CopyDisks> Of(
         string cluster, int generation, int copies, IEnumerable<V1PersistentVolumeClaim> claims, IEnumerable<V1Pod> pods,
         IEnumerable<string>? known = null)

@@ -10,12 +10,12 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Planning.Moves;
 
 /// <summary>
-/// <see cref="CopyReplacement"/> on Kubernetes, with a successor beside the holder. Both pods have the copy's host name, and the Service
-/// publishes the one whose role is storage. So no other process needs a new address.
+/// Moves one copy to another disk by the steps of <see cref="CopyReplacement"/>. The successor runs beside the holder with the same host
+/// name, and the Service publishes the pod whose role is storage. So no other process needs a new address.
 /// </summary>
 internal sealed class CopyMove
 {
-    /// <summary>An autoscaler has usually added a node, and a provisioner a volume, after so long.</summary>
+    /// <summary>The time within which an autoscaler usually adds a node, and a provisioner a volume.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private readonly PlanDraft _draft;
@@ -32,8 +32,8 @@ internal sealed class CopyMove
 
     public CopyState? Successor { get; private set; }
 
-    /// <summary>The successor has had its time, and does not run or has no space.</summary>
-    public bool IsStalled => Successor is { Claim: not null } disk && (LacksSpace(disk) || (!disk.IsReady && HasHadItsTime(disk)));
+    /// <summary>The successor has no space, or has not become ready within its start timeout.</summary>
+    public bool IsStalled => Successor is { Claim: not null } disk && (LacksSpace(disk) || (!disk.IsReady && HasTimedOut(disk)));
 
     /// <remarks>A move that was given up cannot go back to a pool's lost node, so its disk waits for the end of the next one.</remarks>
     public bool IsUnderWay => Successor is null
@@ -41,7 +41,7 @@ internal sealed class CopyMove
             : disk.Claim!.DeletionTimestamp() is null && !HasNodeDown(_holder))
         : !IsStalled;
 
-    /// <summary>Why the successor is of no use any more; null: it is.</summary>
+    /// <summary>Why the successor is no longer of use; null: it still is.</summary>
     public string? Unfit => Successor switch
     {
         { Claim.Status.Phase: "Lost" } => "its volume has lost its disk",
@@ -102,7 +102,7 @@ internal sealed class CopyMove
         {
             _draft.Problems.Add(new Problem(reason, message));
         }
-        else if (disk is { IsReady: true, Report.IsReachable: false } && HasHadItsTime(disk))
+        else if (disk is { IsReady: true, Report.IsReachable: false } && HasTimedOut(disk))
         {
             _draft.Problems.Add(new Problem(
                 "MoveStalled", $"{disk.Name} does not answer the operator, so it cannot take over: check the network and its policies"));
@@ -182,7 +182,7 @@ internal sealed class CopyMove
 
     private static bool LacksSpace(CopyState disk) => disk.Report?.Storage?.Disk?.State is DiskStates.Tight or DiskStates.Full;
 
-    private bool HasHadItsTime(CopyState disk) =>
+    private bool HasTimedOut(CopyState disk) =>
         !_draft.Waits((disk.Claim?.CreationTimestamp() ?? _draft.Snapshot.Now) + StartTimeout - _draft.Snapshot.Now);
 
     /// <summary>A branch or a snapshot that no copy has any more may still be on the old disk.</summary>
@@ -219,10 +219,10 @@ internal sealed class CopyMove
         };
     }
 
-    private void SetRole(string role, PlannedEvent told)
+    private void SetRole(string role, PlannedEvent plannedEvent)
     {
         var claim = CopyClaims.Build(_draft, Successor!, Successor!.Claim!.Spec.Resources.Requests["storage"].ToString(), role);
-        _draft.Steps.Add(new PlanStep.Apply(claim) { Told = [told] });
+        _draft.Steps.Add(new PlanStep.Apply(claim) { Told = [plannedEvent] });
         _draft.Activities.Add($"Ending the move of {_holder.Name}");
     }
 

@@ -1,8 +1,7 @@
 namespace Redoubt.Operator.Planning.Moves;
 
 /// <summary>A copy that should get another disk.</summary>
-/// <param name="Copy">As it is now.</param>
-/// <param name="Zone">Of the new disk; null: zones are unknown.</param>
+/// <param name="Zone">The zone of the new disk; null: zones are unknown.</param>
 /// <param name="Why">A clause for the status and the event.</param>
 internal sealed record Move(CopyState Copy, string? Zone, string Why)
 {

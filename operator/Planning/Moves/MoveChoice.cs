@@ -4,7 +4,7 @@ using Redoubt.Operator.Planning.Resizing;
 
 namespace Redoubt.Operator.Planning.Moves;
 
-/// <summary>Which copies should move, and to which zone.</summary>
+/// <summary>Chooses which copies should move, and to which zone.</summary>
 internal sealed class MoveChoice(PlanDraft draft)
 {
     private int MostInZone => draft.Shape.Copies - draft.Shape.WriteQuorum;
@@ -12,7 +12,7 @@ internal sealed class MoveChoice(PlanDraft draft)
     /// <summary>The zones with a node that takes pods now, the one with the fewest copies first.</summary>
     private IEnumerable<string> OpenZones => draft.KnownZones.Where(zone => draft.Drains.OpenNodes(zone).Any()).OrderBy(CopiesIn);
 
-    /// <summary>Most urgent first. A drain that has begun with one node ends before the next one begins.</summary>
+    /// <summary>The moves that are due, most urgent first. One node is emptied completely before the next one.</summary>
     public List<Move> Due()
     {
         if (draft.Shape.Copies == 1 || !(draft.HasHadDatabase || draft.IsKept))

@@ -7,22 +7,15 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Moves;
 
-/// <summary>When the next copy moves to another disk (docs/decisions/0257). One moves at a time, by a <see cref="CopyMove"/>.</summary>
-internal sealed class MovePlan
+/// <summary>Decides when a copy moves to another disk (docs/decisions/0257). One <see cref="CopyMove"/> runs at a time.</summary>
+internal sealed class MovePlan(PlanDraft draft)
 {
     public const string TooSmall = "VolumeTooSmall";
 
     public const decimal Headroom = 1.25m;
 
-    private readonly PlanDraft _draft;
-    private readonly MoveChoice _choice;
-    private readonly List<CopyMove> _copies;
-
-    public MovePlan(PlanDraft draft)
-    {
-        (_draft, _choice) = (draft, new MoveChoice(draft));
-        _copies = [.. draft.Copies.Select(copy => new CopyMove(draft, copy))];
-    }
+    private readonly MoveChoice _choice = new(draft);
+    private readonly List<CopyMove> _copies = [.. draft.Copies.Select(copy => new CopyMove(draft, copy))];
 
     /// <summary>A copy may lose its vote at any time, or has not got it back, so no other may be taken away.</summary>
     public bool IsUnderWay => _copies.Exists(copy => copy.IsUnderWay);
@@ -30,27 +23,25 @@ internal sealed class MovePlan
     /// <summary>Whether no copy may be evicted, because one would then be without its disk before it has another.</summary>
     public bool HoldsEvictions => Due.Find(move => move.IsEvacuation) is { } first
         ? NodeDrains.IsRetiring(_choice.LocalNode(first.Copy)!) || !_copies.Exists(copy => copy.IsStalled)
-        : _draft.Copies.Any(MustMoveFirst) && !IsDraining;
+        : draft.Copies.Any(MustMoveFirst) && !IsDraining;
 
     /// <summary>Whether the node of some copy is being drained.</summary>
-    public bool IsDraining => _draft.Copies.Any(copy => _draft.Drains.IsLeaving(copy.Pod));
+    public bool IsDraining => draft.Copies.Any(copy => draft.Drains.IsLeaving(copy.Pod));
 
     /// <summary>Whether some copy's local disk has to leave its node.</summary>
     public bool IsEvacuating => Due.Exists(move => move.IsEvacuation);
 
     /// <summary>Whether a kept volume must run: to move, or because only a pod keeps an autoscaler from deleting a local disk.</summary>
-    public bool NeedsPods => Due.Count > 0 || _draft.Disks.Any(copy => copy.Successor is not null || copy.Leaving.Count > 0)
-        || _draft.Copies.Any(copy => LocalNode(copy) is { } node && NodeDrains.IsExpendable(node));
+    public bool NeedsPods => Due.Count > 0 || draft.Disks.Any(copy => copy.Successor is not null || copy.Leaving.Count > 0)
+        || draft.Copies.Any(copy => LocalNode(copy) is { } node && NodeDrains.IsExpendable(node));
 
     private List<Move> Due => field ??= _choice.Due();
 
-    /// <summary><see cref="IsUnderWay"/>, of the other copies.</summary>
+    /// <summary>Whether another copy than this one is moving.</summary>
     public bool IsUnderWayBeside(CopyState copy) => _copies.Where((_, index) => index != copy.Index).Any(other => other.IsUnderWay);
 
-    /// <inheritdoc cref="MoveChoice.LocalNode"/>
     public V1Node? LocalNode(CopyState copy) => _choice.LocalNode(copy);
 
-    /// <inheritdoc cref="CopyMove.Prove"/>
     public IEnumerable<PlanStep> Prove() => _copies.SelectMany(copy => copy.Prove());
 
     public void Plan()
@@ -71,7 +62,7 @@ internal sealed class MovePlan
     /// it would never begin with a node whose budget refuses.
     /// </summary>
     private bool MustMoveFirst(CopyState copy) =>
-        _draft.HasHadDatabase && _choice.LocalNode(copy) is { } node && !NodeDrains.IsKarpenters(node) && _choice.HasSpareNode(copy);
+        draft.HasHadDatabase && _choice.LocalNode(copy) is { } node && !NodeDrains.IsKarpenters(node) && _choice.HasSpareNode(copy);
 
     private void Continue(CopyMove moving)
     {
@@ -108,51 +99,51 @@ internal sealed class MovePlan
     {
         if (Obstacle(move) is { } problem)
         {
-            _draft.Problems.Add(problem);
+            draft.Problems.Add(problem);
             return false;
         }
 
-        var others = _draft.Copies.Where(copy => copy != move.Copy).ToList();
+        var others = draft.Copies.Where(copy => copy != move.Copy).ToList();
         int needed = move.IsEvacuation || move.IsOrdered || (move.Copy is { Claim: PooledClaim, IsReady: false })
-            ? _draft.Shape.WriteQuorum : others.Count;
-        bool changesVolume = _draft.Restore is { Copied: false } || _draft.OldStatus.Restoring is not null
-            || _draft.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing;
+            ? draft.Shape.WriteQuorum : others.Count;
+        bool changesVolume = draft.Restore is { Copied: false } || draft.OldStatus.Restoring is not null
+            || draft.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing;
         string? awaited = move switch
         {
-            _ when IsUnderWay || _draft.CopyGoes => "another copy has its new volume",
+            _ when IsUnderWay || draft.CopyGoes => "another copy has its new volume",
             _ when changesVolume => "the restore or upgrade has ended",
 
             // Each new configuration ends the WAL streams, which would lengthen the pause of a switchover.
-            _ when StandInPlan.IsSwitchingOver(_draft) => "the primary has left its node",
+            _ when StandInPlan.IsSwitchingOver(draft) => "the primary has left its node",
             { IsEvacuation: true } when IsHeldForKept(LocalNode(move.Copy)!) => "the kept volumes have left its node",
             { IsEvacuation: false } when IsDraining => "no node with a copy is cordoned or tainted",
-            _ when others.Count(copy => copy.IsComplete(_draft.Groups) && CopyMove.Votes(copy)) < needed => "the other copies are complete",
+            _ when others.Count(copy => copy.IsComplete(draft.Groups) && CopyMove.Votes(copy)) < needed => "the other copies are complete",
             _ when _copies[move.Copy.Index].Steps(CopyReplacement.Stage.Wanted) is not [CopyReplacement.Step.Record, ..] =>
                 "the other copies have all branches and snapshots",
             _ => null,
         };
         if (awaited is not null)
         {
-            _draft.Activities.Add($"Waiting to move {move.Copy.Name} until {awaited}");
+            draft.Activities.Add($"Waiting to move {move.Copy.Name} until {awaited}");
         }
 
         return awaited is null;
     }
 
-    /// <summary>No drain waits for a kept volume's pods that were started after it began. It does wait for this volume's.</summary>
-    private bool IsHeldForKept(V1Node node) => _draft.KeptVolumes.Any(kept => kept.Moves.CanLeave(node));
+    /// <summary>No drain waits for kept volumes' pods that started after it began, so this volume's pods hold it for them.</summary>
+    private bool IsHeldForKept(V1Node node) => draft.KeptVolumes.Any(kept => kept.Moves.CanLeave(node));
 
     /// <summary>Whether a copy has to leave a node, and enough members are left for that. Stopped ones count.</summary>
     private bool CanLeave(V1Node node) => Due.Exists(move => move.IsEvacuation && LocalNode(move.Copy) == node)
-        && _draft.Copies.Count(copy => copy.Claim?.IsBound() == true && copy.Segment(0)?.Membership != MembershipStates.Learner)
-            >= _draft.Shape.WriteQuorum;
+        && draft.Copies.Count(copy => copy.Claim?.IsBound() == true && copy.Segment(0)?.Membership != MembershipStates.Learner)
+            >= draft.Shape.WriteQuorum;
 
     private Problem? Obstacle(Move move)
     {
-        var (spec, claim) = (_draft.Spec.Storage, move.Copy.Claim!);
-        bool changesClass = CopyClaims.HasOtherClass(_draft, claim);
-        if (changesClass && _draft.Tenancy.Target is null && spec.StorageClassName is not null
-            && _draft.Snapshot.StorageClasses.All(known => known.Name() != spec.StorageClassName))
+        var (spec, claim) = (draft.Spec.Storage, move.Copy.Claim!);
+        bool changesClass = CopyClaims.HasOtherClass(draft, claim);
+        if (changesClass && draft.Tenancy.Target is null && spec.StorageClassName is not null
+            && draft.Snapshot.StorageClasses.All(known => known.Name() != spec.StorageClassName))
         {
             return new Problem(
                 "StorageClassMissing",
@@ -161,10 +152,10 @@ internal sealed class MovePlan
         }
 
         // A folder on a node's disk reports that whole disk. Then only a copy that has moved shows whether the data fits.
-        string size = VolumeSizes.ForNewClaim(_draft);
-        bool shrinks = CopyClaims.Shrinks(_draft, claim);
-        var crowded = _draft.Copies.FirstOrDefault(copy => copy is { Claim: { } own, Report.Storage.Disk: { } disk }
-            && (CopyClaims.Shrinks(_draft, own) || CopyClaims.HasOtherClass(_draft, own)
+        string size = VolumeSizes.ForNewClaim(draft);
+        bool shrinks = CopyClaims.Shrinks(draft, claim);
+        var crowded = draft.Copies.FirstOrDefault(copy => copy is { Claim: { } own, Report.Storage.Disk: { } disk }
+            && (CopyClaims.Shrinks(draft, own) || CopyClaims.HasOtherClass(draft, own)
                 ? shrinks && disk.Total <= own.Capacity() && (disk.Total - disk.Free) * Headroom > VolumeSizes.Of(size)
                 : disk.State != DiskStates.Ample));
         return (shrinks || changesClass) && crowded is not null

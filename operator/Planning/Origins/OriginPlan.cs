@@ -8,7 +8,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Origins;
 
-/// <summary>A source in <c>spec.bootstrap</c> is carried out or refused: claims of another origin never pass for its result.</summary>
+/// <summary>Refuses a cluster whose existing claims did not come from the source that <c>spec.bootstrap</c> declares.</summary>
 internal static class OriginPlan
 {
     public const string Differs = "OriginDiffers";
@@ -80,8 +80,7 @@ internal static class OriginPlan
         return recorded is null ? !isVouchedFor && draft.OldStatus.Restore is null : recorded != declared;
     }
 
-    /// <summary>Gives a cluster the major version of its source, unless its manifest names one.</summary>
-    /// <returns>Whether it does so.</returns>
+    /// <summary>Sets the major version to the source's, unless the manifest names one. Returns whether it did.</summary>
     public static bool TakesVersion(PlanDraft draft, int version)
     {
         if (version == draft.Spec.Postgres.Version || OriginRecord.Declared(draft.Spec) is null || NamesVersion(draft.Cluster.Metadata))
@@ -103,8 +102,8 @@ internal static class OriginPlan
     }
 
     /// <summary>
-    /// The API server fills in a default. Nobody owns that after a server-side apply. A client-side apply owns it, but records what it
-    /// has sent. Any other writer counts as having named it.
+    /// Whether the manifest has a version, as opposed to the API server's default. After a server-side apply nobody owns the default. A
+    /// client-side apply owns it, but records what it sent. Any other writer counts as having named it.
     /// </summary>
     private static bool NamesVersion(V1ObjectMeta metadata) => metadata.ManagedFields?.Any(entry =>
         entry.Manager == "kubectl-client-side-apply" && metadata.Annotation(LastApplied) is { } sent

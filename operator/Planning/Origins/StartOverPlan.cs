@@ -11,8 +11,8 @@ using Redoubt.Operator.Planning.Tenants;
 namespace Redoubt.Operator.Planning.Origins;
 
 /// <summary>
-/// A cluster without claims gets none while its pool or its archive may hold data of its name. After a lost namespace, a manifest from
-/// Git would otherwise bring back an empty database, or the state that the cluster began with, and look healthy.
+/// Holds back a cluster without claims while its pool or archive may have earlier data of its name. After a lost namespace, a manifest from
+/// Git would otherwise bring back an empty database, or the cluster's initial state, and look healthy.
 /// </summary>
 internal static class StartOverPlan
 {
@@ -21,7 +21,7 @@ internal static class StartOverPlan
     /// <summary>The user's order to use the unclaimed copies of a volume. The value is its id.</summary>
     public const string AdoptVolume = "redoubt.dev/adopt-volume";
 
-    /// <summary>No cluster is woken when a pool's nodes come up, or its unclaimed copies change.</summary>
+    /// <summary>Poll interval: no plan of a cluster is triggered when a pool's nodes start or its unclaimed copies change.</summary>
     private static readonly TimeSpan PoolPeriod = TimeSpan.FromSeconds(2);
 
     /// <returns>Whether the rest of the plan waits.</returns>

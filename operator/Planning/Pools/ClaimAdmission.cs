@@ -7,8 +7,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>
-/// Which claims a pool serves. Whoever may edit a namespace can write any claim there, so only the nodes' answers and a claim's status
-/// are believed.
+/// Decides which claims a pool serves. Whoever may edit a namespace can write any claim there, so only the nodes' answers and a claim's
+/// status are trusted.
 /// </summary>
 internal sealed class ClaimAdmission(PoolView view)
 {
@@ -52,13 +52,16 @@ internal sealed class ClaimAdmission(PoolView view)
     public bool IsAnothers(PoolClaim claim) => _copiesOf[claim.Volume()].Any(copy => copy.Owner.Split('/')[0] != claim.Namespace()
         || (copy.Id.Placement == claim.Spec.Placement && copy.Owner != ObjectKey.Of(claim).ToString()));
 
-    /// <summary>Why it is not served; null: it is.</summary>
-    public string? Against(PoolClaim claim) =>
-        !Guid.TryParseExact(claim.Volume(), "D", out _) ? $"it needs the label {Names.VolumeLabel}"
-        : IsAnothers(claim) ? "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead"
-        : LaterVolume(claim) is { } later ? PoolRules.Overtaken(later)
-        : _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) ? null
-        : PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null;
+    /// <summary>Why the claim is not served; null: it is.</summary>
+    public string? Against(PoolClaim claim) => claim switch
+    {
+        _ when !Guid.TryParseExact(claim.Volume(), "D", out _) => $"it needs the label {Names.VolumeLabel}",
+        _ when IsAnothers(claim) =>
+            "its volume belongs to other claims in this pool; restore a copy of a database from its archive instead",
+        _ when LaterVolume(claim) is { } later => PoolRules.Overtaken(later),
+        _ when _copiesOf.Contains(claim.Volume()) || OfSameCluster(claim).Any(other => other.Status?.QuotaBytes is not null) => null,
+        _ => PoolRules.AgainstNewcomer(view.Pool, claim.Namespace()) is { } why ? $"the pool {why}" : null,
+    };
 
     public static bool HasData(TenantStatus copy) => copy.Owner.Length > 0 && (copy.Phase == TenantPhase.Open || copy.UsedBytes > 0);
 

@@ -7,7 +7,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>Binds claims to nodes, and has the nodes follow them.</summary>
+/// <summary>Binds a pool's claims to nodes, and orders the nodes to create, resize or delete their copies.</summary>
 internal sealed class ClaimPlan(PoolDraft draft)
 {
     private readonly Placement _placement = new(draft.Members, draft.Pool.Spec.Overcommit);
@@ -21,7 +21,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
     {
         var unclaimed = new UnclaimedPlan(draft);
 
-        // What is promised counts before anything new is.
+        // Bound claims come first, so that their space is counted before a new claim gets any.
         foreach (var claim in draft.View.Claims.OrderBy(claim => (claim.Spec.Node is null, claim.CreationTimestamp())))
         {
             if (draft.View.Released.Contains(ObjectKey.Of(claim)))
@@ -39,7 +39,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
     private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
 
-    /// <summary>What its volume has on other nodes: a larger size that the pool cannot grant must not stop a repair or a drain.</summary>
+    /// <summary>Its volume's quota on other nodes. A larger size that cannot be granted must not stop a repair or a drain.</summary>
     private long LeastQuota(PoolClaim claim) => Math.Min(claim.Bytes(), draft.Admission.OfSameCluster(claim)
         .Where(other => other.Volume() == claim.Volume()).Min(other => other.Status?.QuotaBytes) ?? long.MaxValue);
 
@@ -123,7 +123,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
                 TenantPhase.Stopped => ClaimPhases.Stopped,
                 _ => ClaimPhases.Starting,
             },
-            Message = result?.Error ?? (tenant is { Message: [_, ..] said } ? said : shortage),
+            Message = result?.Error ?? (tenant is { Message: [_, ..] message } ? message : shortage),
             Run = result?.Run ?? old.Run,
             QuotaBytes = quota,
             PodAddress = node.Pod?.Status.PodIP,

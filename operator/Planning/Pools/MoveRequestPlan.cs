@@ -7,7 +7,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>Asks clusters to move copies, in the sequence of <see cref="MoveOrder"/>. A claim's status is the record of that.</summary>
+/// <summary>Asks clusters to move copies, in the sequence of <see cref="MoveOrder"/>. A claim's status records the request.</summary>
 internal sealed class MoveRequestPlan(PoolDraft draft)
 {
     private const string Balance = "another node of the pool has more room";
@@ -22,7 +22,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         var requests = candidates.Where(each => Continues(each, members))
             .ToDictionary(each => each, each => each.Successor?.Spec.Node ?? each.Claim.Status!.MoveTo!);
 
-        // Room is compared only while no node comes or goes, and no copy that has moved still counts twice.
+        // Free space is compared only while no node comes or goes, and no copy that has moved still counts twice.
         bool isCalm = draft.Members.Count == draft.Nodes.Count && draft.View.Released.Count == 0
             && !draft.Volumes.Any(volume => volume.Disks.Any(disks => disks.Leaving.Count > 0));
         var wanted = candidates.Where(each => each.Reason is not null || (isCalm && each.IsIdle))
@@ -40,7 +40,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
             draft.ClaimStatuses[claim] = status with { MoveTo = to, MoveReason = why };
         }
 
-        Tell(candidates, requests.Count);
+        ReportProgress(candidates, requests.Count);
     }
 
     /// <summary>A request ends with its reason, and gives way when the volume needs a repair first.</summary>
@@ -76,7 +76,7 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         }
         select new Candidate(volume, claim, draft.Claim(volume, disks.Successor), move, reason);
 
-    private void Tell(List<Candidate> candidates, int moving)
+    private void ReportProgress(List<Candidate> candidates, int moving)
     {
         if (moving > 0)
         {

@@ -10,7 +10,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The objects of a pool. The pool owns none, so no cascading deletion passes its finalizer.</summary>
+/// <summary>Builds the objects of a pool. None has the pool as its owner, so no cascading deletion bypasses its finalizer.</summary>
 internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 {
     /// <summary>On a pod: its image before any webhook has rewritten that.</summary>
@@ -105,7 +105,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         metadata.Labels[Names.PodLabel] = node.Name;
         metadata.Annotations[ImageAnnotation] = Image;
 
-        // kubectl drain refuses a pod without a controller. Not its volume: no pod starts again on one that is being deleted.
+        // kubectl drain refuses a pod without a controller. The claim cannot be it: no pod starts on one that is being deleted.
         metadata.OwnerReferences = [Owners.Reference(node.Service ?? Service(node)) with { BlockOwnerDeletion = null }];
         var apart = new V1PodAffinityTerm { TopologyKey = "kubernetes.io/hostname", LabelSelector = Pods };
         V1NodeSelectorRequirement[] zone =

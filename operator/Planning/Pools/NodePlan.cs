@@ -70,10 +70,10 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
             draft.Delete(node.Pod, "it has terminated");
         }
 
-        Tell(node);
+        ReportHealth(node);
     }
 
-    private void Tell(PoolNode node)
+    private void ReportHealth(PoolNode node)
     {
         string place = $"kubectl -n {draft.Pool.Namespace()}";
         if (node.LeavesBecause is not null)

@@ -6,7 +6,7 @@ using Redoubt.Orchestration.Pools;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>When a node may stop: for a new pod, by <see cref="NodeRoll"/>, or for an eviction.</summary>
+/// <summary>Decides when a pool node may stop: for a new pod, by <see cref="NodeRoll"/>, or for an eviction.</summary>
 internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
 {
     /// <summary>A copy that has just started believes itself complete until its writer's report says otherwise.</summary>

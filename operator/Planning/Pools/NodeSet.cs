@@ -5,12 +5,12 @@ using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>Which nodes a pool has, which of them leave, and which it lacks.</summary>
+/// <summary>Works out which nodes a pool has, which of them leave, and which must be added.</summary>
 internal sealed class NodeSet(PoolView view)
 {
     private StoragePoolSpec Spec => view.Pool.Spec;
 
-    /// <summary>Oldest first. Those that are new have no objects yet.</summary>
+    /// <summary>The pool's nodes, oldest first. New ones have no objects yet.</summary>
     /// <param name="isEnding">The pool is deleted, and nothing needs it.</param>
     /// <param name="mayAdd">Whether nodes that leave are replaced.</param>
     public List<PoolNode> Read(bool isEnding, bool mayAdd)
@@ -45,7 +45,7 @@ internal sealed class NodeSet(PoolView view)
         int In(string zone) => Staying().Count(node => node.Zone == zone);
     }
 
-    /// <summary>Whether a volume differs from the spec in what only another one can change.</summary>
+    /// <summary>Whether a disk differs from the spec in a way that only its replacement can fix.</summary>
     public bool IsOutdated(V1PersistentVolumeClaim disk)
     {
         bool canGrow = disk.IsBound()

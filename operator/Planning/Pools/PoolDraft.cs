@@ -8,7 +8,7 @@ using Redoubt.Orchestration.Pools;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The plan of a pool: the observation sorted by node, and what is to be done.</summary>
+/// <summary>The plan of a pool while it is being made: the observed state by node, and the steps and orders so far.</summary>
 internal sealed class PoolDraft
 {
     private readonly Dictionary<string, PoolNode> _nodes;
@@ -34,10 +34,10 @@ internal sealed class PoolDraft
     public StoragePool Pool => View.Pool;
     public NodeBuilder Builder { get; }
 
-    /// <summary>It is deleted, and holds nothing. Until then a deleted pool serves and repairs as before.</summary>
+    /// <summary>The pool is deleted and holds nothing. Until then a deleted pool serves and repairs as before.</summary>
     public bool IsEnding { get; }
 
-    /// <summary>It is deleted with its pods and volumes, as by its namespace, and clusters need them. No node can start.</summary>
+    /// <summary>The pool is deleted with its pods and disks, as by its namespace, and is still needed. No node can start.</summary>
     public bool IsCutOff { get; }
 
     public List<PoolNode> Nodes { get; }
@@ -50,7 +50,7 @@ internal sealed class PoolDraft
     /// <summary>The claims that count, by node.</summary>
     public ILookup<string, PoolClaim> ClaimsOn { get; }
 
-    /// <summary>The volumes of those.</summary>
+    /// <summary>The volumes of the claims that count.</summary>
     public List<PoolVolume> Volumes { get; }
 
     public List<PlanStep> Steps { get; } = [];
@@ -60,7 +60,7 @@ internal sealed class PoolDraft
     public List<Problem> Problems { get; } = [];
     public List<string> Activities { get; } = [];
 
-    /// <summary>Null while no cluster shares them.</summary>
+    /// <summary>The numbers of shared gateways; null while no cluster shares them.</summary>
     public (int Ready, int Outdated)? Gateways { get; set; }
 
     /// <summary>Null: the pool is about to vanish.</summary>

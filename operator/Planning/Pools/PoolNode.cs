@@ -23,7 +23,7 @@ internal sealed record PoolNode(string Name, string Zone)
     /// <summary>Kubernetes has lost its disk, or the machine to which that is bound.</summary>
     public bool IsStranded { get; init; }
 
-    /// <summary>By the kubelet's word or its own.</summary>
+    /// <summary>Its pod is ready, according to its kubelet or its own answer.</summary>
     public bool IsUp => Pod?.IsLiving() == true && (Answer is not null || Pod.IsReady());
 
     /// <summary>When its pod last became ready or ceased to be, UTC.</summary>

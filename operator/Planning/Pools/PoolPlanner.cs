@@ -4,7 +4,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The operator's judgement about a pool, free of input and output.</summary>
+/// <summary>Plans one storage pool, as a pure function without I/O.</summary>
 internal static class PoolPlanner
 {
     public static PoolDraft Plan(PoolView view)
@@ -35,7 +35,7 @@ internal static class PoolPlanner
         }
 
         draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
-        Surround(draft);
+        PlanSharedObjects(draft);
         new ClaimPlan(draft).Plan();
         new MoveRequestPlan(draft).Plan();
         if (PoolSecrets.Plan(draft) is { } id)
@@ -49,7 +49,7 @@ internal static class PoolPlanner
         return draft;
     }
 
-    private static void Surround(PoolDraft draft)
+    private static void PlanSharedObjects(PoolDraft draft)
     {
         var pool = draft.Pool;
         var inside = draft.View.Claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Namespace());

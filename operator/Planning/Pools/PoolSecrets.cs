@@ -7,7 +7,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>A pool's id and key, which last as long as its disks, and the certificates by which the operator manages its nodes.</summary>
+/// <summary>Maintains a pool's id and key, which last as long as its disks, and the certificates for managing its nodes.</summary>
 internal static class PoolSecrets
 {
     public const string Key = "key", Id = "id", ManagerCertificate = "manager.crt", ManagerKey = "manager.key";
@@ -71,13 +71,14 @@ internal static class PoolSecrets
         return null;
     }
 
-    /// <summary>No tenant depends on these, so they are replaced as a whole, and the authority's key is not kept.</summary>
+    /// <summary>No tenant depends on these certificates, so they are replaced as a whole, and the CA's key is not kept.</summary>
     private static void Certify(PoolDraft draft, string id)
     {
-        var (name, now, life) = (PoolNames.TlsSecret(draft.Pool.Name()), draft.View.Now, CertificateAuthority.AuthorityLifetime);
+        var (name, now) = (PoolNames.TlsSecret(draft.Pool.Name()), draft.View.Now);
+        var lifetime = CertificateAuthority.AuthorityLifetime;
         if (draft.View.Secrets.FirstOrDefault(secret => secret.Name() == name) is { } old)
         {
-            if (now - old.CreationTimestamp() > life / 2 || Text(old, Id) != id)
+            if (now - old.CreationTimestamp() > lifetime / 2 || Text(old, Id) != id)
             {
                 draft.Delete(old, "it is renewed");
             }
@@ -85,11 +86,11 @@ internal static class PoolSecrets
             return;
         }
 
-        var authority = CertificateAuthority.Create(draft.Pool.Name(), now, life);
+        var authority = CertificateAuthority.Create(draft.Pool.Name(), now, lifetime);
         using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
-        var node = signer.Issue(Names.Storage, id, serves: true, now, life * 0.9);
-        var manager = signer.Issue(Names.Compute, id, serves: false, now, life * 0.9);
-        var gateway = signer.IssueServerOnly(Names.Gateway, id, now, life * 0.9);
+        var node = signer.Issue(Names.Storage, id, serves: true, now, lifetime * 0.9);
+        var manager = signer.Issue(Names.Compute, id, serves: false, now, lifetime * 0.9);
+        var gateway = signer.IssueServerOnly(Names.Gateway, id, now, lifetime * 0.9);
         var values = new Dictionary<string, string>
         {
             [Id] = id,

@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>What a pool's status says.</summary>
+/// <summary>Builds the status of a pool from its finished plan.</summary>
 internal static class PoolStatusPlan
 {
     public const int ListedUnclaimed = 100;
@@ -17,7 +17,7 @@ internal static class PoolStatusPlan
     {
         var (pool, nodes) = (draft.Pool, draft.Nodes);
         var clusters = draft.ClaimsOn.SelectMany(claims => claims).Select(claim => claim.Cluster()).Distinct().ToList();
-        TellOfCopies(draft, clusters);
+        AddCopyProblems(draft, clusters);
         var staying = nodes.FindAll(node => node.LeavesBecause is null);
         var needed = staying.Select(node => node.Name).Union(draft.ClaimsOn.Select(claims => claims.Key)).ToList();
         int answering = needed.Count(draft.View.Answers.ContainsKey);
@@ -31,8 +31,13 @@ internal static class PoolStatusPlan
         var images = nodes.Where(node => node.IsUp).Select(node => node.Pod!.GetAnnotation(NodeBuilder.ImageAnnotation)).Distinct();
         return new StoragePoolStatus
         {
-            Phase = pool.DeletionTimestamp() is not null ? "Deleting" : isNew ? "Creating" : draft.Problems.Count > 0 ? "Degraded"
-                : shortfall is null ? "Ready" : "Changing",
+            Phase = pool switch
+            {
+                { Metadata.DeletionTimestamp: not null } => "Deleting",
+                _ when isNew => "Creating",
+                _ when draft.Problems.Count > 0 => "Degraded",
+                _ => shortfall is null ? "Ready" : "Changing",
+            },
             Message = shortfall?.Message ?? ready,
             NodesReady = $"{nodes.Count(node => node.Answer is not null)}/{nodes.Count}",
             GatewaysReady = draft.Gateways is { } gateways ? $"{gateways.Ready}/{pool.Spec.Gateway.Instances}" : null,
@@ -62,7 +67,7 @@ internal static class PoolStatusPlan
         all.OrderBy(copy => (copy.Empty, copy.Placement)).GroupBy(copy => copy.Volume).SelectMany(copies => copies.Index())
             .OrderBy(each => each.Index).Select(each => each.Item).Take(ListedUnclaimed);
 
-    private static void TellOfCopies(PoolDraft draft, List<ObjectKey> clusters)
+    private static void AddCopyProblems(PoolDraft draft, List<ObjectKey> clusters)
     {
         if (draft.Pool.DeletionTimestamp() is not null && clusters.Count > 0)
         {

@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <param name="Now">UTC.</param>
 internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateTime Now)
 {
-    /// <summary>Those of its nodes.</summary>
+    /// <summary>The pods of its nodes.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
     public IReadOnlyList<V1Pod> Gateways { get; init; } = [];

@@ -9,7 +9,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The objects of a pool's gateways: those of a cluster's, with the pool's names and identity.</summary>
+/// <summary>Builds a pool's shared gateways: the objects of a cluster's gateways, with the pool's names and identity.</summary>
 internal sealed class SharedGatewayBuilder
 {
     private readonly PoolDraft _draft;

@@ -7,7 +7,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The gateways of a pool. They run while a cluster shares them.</summary>
+/// <summary>Plans the shared gateways of a pool. They run while at least one cluster uses them.</summary>
 internal sealed class SharedGatewayPlan(PoolDraft draft)
 {
     private const int MissesOfSilence = 2;
@@ -42,7 +42,7 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
         // Clusters lead their clients to these names once a gateway is ready, so the names must be the pool's first.
         int outdated = services.All(wanted => Service(wanted.Name()) is not null) ? SetOf(builder, poolId).Plan([]) : 0;
         draft.Gateways = (_living.Except(silent).Count(pod => pod.IsReady()), outdated);
-        Tell(silent, draft.Gateways.Value.Ready);
+        ReportHealth(silent, draft.Gateways.Value.Ready);
     }
 
     public void Remove(string why)
@@ -70,7 +70,7 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
         },
     };
 
-    private void Tell(List<V1Pod> silent, int ready)
+    private void ReportHealth(List<V1Pod> silent, int ready)
     {
         draft.Problems.AddRange(silent.Select(pod => new Problem(
             "GatewayUnreachable", $"{pod.Name()} does not answer the operator, so it wakes no cluster: check node {pod.Spec.NodeName}")));

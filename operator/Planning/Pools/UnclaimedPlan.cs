@@ -7,8 +7,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>
-/// Copies that no claim names. Claims from a backup that is older than a move or a repair get them back. Whether such a copy counts is
-/// still decided by its volume's membership.
+/// Handles copies that no claim names. A claim from a backup that is older than a move or a repair gets its copy back. The volume's
+/// membership still decides whether that copy counts.
 /// </summary>
 internal sealed class UnclaimedPlan(PoolDraft draft)
 {
@@ -59,7 +59,7 @@ internal sealed class UnclaimedPlan(PoolDraft draft)
         return _left.Remove((node, copy));
     }
 
-    /// <summary>Lists the others, and deletes those that the spec names.</summary>
+    /// <summary>Lists the copies that are still unclaimed, and deletes those in <c>spec.discard</c>.</summary>
     public void Finish()
     {
         foreach (var (node, copy) in _left)

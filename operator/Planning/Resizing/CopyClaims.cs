@@ -4,7 +4,7 @@ using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
-/// <summary>The claim of a copy's disk, and how it differs from the spec in what only a move can change.</summary>
+/// <summary>Builds the claim of a copy's disk, and finds the differences from the spec that only a move can fix.</summary>
 internal static class CopyClaims
 {
     /// <summary>

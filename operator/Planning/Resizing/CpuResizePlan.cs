@@ -8,8 +8,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Resizing;
 
 /// <summary>
-/// Changes the CPU of the primary's and the replicas' pods in place (docs/decisions/0181). A pod whose hash differs from the spec's only
-/// by its CPU gets an interim hash, is resized, and gets the spec's hash once its kubelet has done it. Any other is replaced as before.
+/// Changes the CPU of the primary and the replicas in place (docs/decisions/0181). A pod whose hash differs from the spec's only by its CPU
+/// gets an interim hash, is resized, and then gets the spec's hash. Any other outdated pod is replaced.
 /// </summary>
 internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod wanted)
 {
@@ -96,7 +96,7 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
             return true;
         }
 
-        string? state = pod.Metadata.Annotation(ResizeAnnotation)?.Split(' ') is [var to, var said] && to == _hash ? said : null;
+        string? state = pod.Metadata.Annotation(ResizeAnnotation)?.Split(' ') is [var to, var value] && to == _hash ? value : null;
         if (state == GivenUp)
         {
             return false;
@@ -121,12 +121,14 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
         return true;
     }
 
-    private string? Obstacle(V1Pod pod, V1PodCondition? unfinished, DateTime began) =>
-        draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == Refusal.ResizeOf(pod.Name())) is { } refusal
-            ? refusal.Error.Message
-            : unfinished is { Reason: "Infeasible" } && !(unfinished.ObservedGeneration < pod.Metadata.Generation) ? unfinished.Message
-            : draft.Waits(began + Timeout - draft.Snapshot.Now) ? null
-            : unfinished?.Message ?? "its kubelet has not done it within a minute";
+    private string? Obstacle(V1Pod pod, V1PodCondition? unfinished, DateTime began) => unfinished switch
+    {
+        _ when draft.Snapshot.Refusals.FirstOrDefault(r => r.IsTold && r.Subject == Refusal.ResizeOf(pod.Name())) is { } refusal =>
+            refusal.Error.Message,
+        { Reason: "Infeasible" } when !(unfinished.ObservedGeneration < pod.Metadata.Generation) => unfinished.Message,
+        _ when draft.Waits(began + Timeout - draft.Snapshot.Now) => null,
+        _ => unfinished?.Message ?? "its kubelet has not done it within a minute",
+    };
 
     /// <summary>The API server rounds up to thousandths.</summary>
     private bool Matches(V1ResourceRequirements? resources)

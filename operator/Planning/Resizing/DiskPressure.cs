@@ -2,7 +2,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
-/// <summary>Whether a copy's volume should grow, by what its process reports.</summary>
+/// <summary>Decides from a copy's report whether its volume should grow.</summary>
 internal static class DiskPressure
 {
     private const int ForecastSeconds = 3600;
@@ -11,16 +11,20 @@ internal static class DiskPressure
     private const long LeastCause = 32 << 20;
 
     /// <summary>Why it should, in words that do not change with each report; null: it has enough free space, or does not say.</summary>
-    public static string? Of(PodReport? report) => report is not { IsReachable: true, Storage.Disk: { Total: > 0 } disk } ? null
-        : Available(disk, report) < disk.Total / 5 ? "has less than 20% free"
+    public static string? Of(PodReport? report) => report is not { IsReachable: true, Storage.Disk: { Total: > 0 } disk }
+        ? null
+        : Available(disk, report) switch
+        {
+            var free when free < disk.Total / 5 => "has less than 20% free",
 
-        // Small volumes shorten their history, and stop their branches, with more than 20% free.
-        : disk.Free < disk.LowBelow + (disk.LowBelow / 2) || disk.State is not (null or DiskStates.Ample) ? "is short of free space"
+            // Small volumes shorten their history, and stop their branches, with more than 20% free.
+            _ when disk.Free < disk.LowBelow + (disk.LowBelow / 2) || disk.State is not (null or DiskStates.Ample) =>
+                "is short of free space",
 
-        // A volume cannot shrink, and a fast load may end long before the hour.
-        : Available(disk, report) < disk.Total / 2 && Available(disk, report) < report.FillRate * ForecastSeconds
-            ? "would be full within an hour"
-        : null;
+            // A volume cannot shrink, and a fast load may end long before the hour.
+            var free when free < disk.Total / 2 && free < report.FillRate * ForecastSeconds => "would be full within an hour",
+            _ => null,
+        };
 
     /// <summary>What holds a twentieth of the volume without being data, as clauses to append; empty when nothing does.</summary>
     public static string Causes(PodReport? report)

@@ -3,10 +3,8 @@ using k8s.Models;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
-/// <summary>
-/// The four changes in 24 hours that Amazon EBS allows a volume (docs/decisions/0256). Its claim records when they were asked for.
-/// </summary>
-internal sealed class ResizeQuota
+/// <summary>Tracks, on a claim, the four resizes in 24 hours that Amazon EBS allows a volume (docs/decisions/0256).</summary>
+internal sealed class ResizeQuota(V1PersistentVolumeClaim claim, DateTime now)
 {
     /// <summary>On a claim: times in RFC 3339, separated by spaces.</summary>
     private const string Annotation = "redoubt.dev/resized-at-v1";
@@ -19,20 +17,14 @@ internal sealed class ResizeQuota
     /// <summary>Times are rounded up to it. A refused claim that differed in each plan would be tried again without a pause.</summary>
     private static readonly TimeSpan Precision = TimeSpan.FromMinutes(10);
 
-    private readonly DateTime _now;
-    private readonly List<DateTime> _times;
-
-    private ResizeQuota(V1PersistentVolumeClaim claim, DateTime now)
-    {
-        _now = now;
-        _times = [.. (claim.Metadata.Annotation(Annotation) ?? "").Split(' ').Select(Parse).Where(at => now - at < Window).Order()];
-    }
+    private readonly List<DateTime> _times =
+        [.. (claim.Metadata.Annotation(Annotation) ?? "").Split(' ').Select(Parse).Where(at => now - at < Window).Order()];
 
     /// <summary>How many changes are possible now.</summary>
     public int Left => Math.Max(0, Changes - _times.Count);
 
     /// <summary>When <see cref="Left"/> grows.</summary>
-    public DateTime RenewsAt => _times.TakeLast(Changes).FirstOrDefault(_now) + Window;
+    public DateTime RenewsAt => _times.TakeLast(Changes).FirstOrDefault(now) + Window;
 
     /// <returns>Null: the claim's provider has no such quota.</returns>
     public static ResizeQuota? Of(PlanDraft draft, V1PersistentVolumeClaim claim) =>
@@ -46,7 +38,7 @@ internal sealed class ResizeQuota
     /// </summary>
     public decimal Step(decimal size, double? bytesPerSecond)
     {
-        decimal needed = (decimal)((bytesPerSecond ?? 0) * (RenewsAt - _now).TotalSeconds);
+        decimal needed = (decimal)((bytesPerSecond ?? 0) * (RenewsAt - now).TotalSeconds);
         return Math.Max(LeastStep, _times.Count switch
         {
             0 => 0,
@@ -58,14 +50,14 @@ internal sealed class ResizeQuota
     /// <summary>Writes the record on a claim that is about to be applied.</summary>
     public void Record(V1PersistentVolumeClaim wanted, bool isChange)
     {
-        List<DateTime> times = isChange ? [.. _times, _now.AddTicks(Precision.Ticks - (_now.Ticks % Precision.Ticks))] : _times;
+        List<DateTime> times = isChange ? [.. _times, now.AddTicks(Precision.Ticks - (now.Ticks % Precision.Ticks))] : _times;
         if (times.Count > 0)
         {
             wanted.SetAnnotation(Annotation, string.Join(' ', times.Select(at => $"{at:s}Z")));
         }
     }
 
-    /// <summary>What is no time counts as long ago: EBS then enforces its quota alone.</summary>
+    /// <summary>An invalid time counts as long ago: EBS then enforces its quota alone.</summary>
     private static DateTime Parse(string text) =>
         DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var at) ? at : DateTime.MinValue;
 }

@@ -7,8 +7,8 @@ using Redoubt.Operator.Planning.Health;
 namespace Redoubt.Operator.Planning.Resizing;
 
 /// <summary>
-/// <c>spec.storage.autoGrow</c> (docs/decisions/0180). When one copy is short of space, all claims grow by one step. Each claim finishes
-/// one resize before it gets the next, and one that is stuck holds back no other.
+/// Implements <c>spec.storage.autoGrow</c> (docs/decisions/0180). When one copy is short of space, all claims grow by one step. Each claim
+/// finishes one resize before it gets the next, and one that is stuck holds back no other.
 /// </summary>
 internal sealed class VolumeGrowthPlan
 {
@@ -80,7 +80,7 @@ internal sealed class VolumeGrowthPlan
             from = claim.Capacity() >= wanted.Requested() ? null : FileSystemBytes(copy);
         }
 
-        quota?.Record(wanted, isChange: wanted.Requested() > Math.Max(claim.Requested(), claim.Capacity() ?? 0));
+        quota?.Record(wanted, isChange: wanted.Requested() > SizeOf(claim));
         if (from is not null)
         {
             wanted.Metadata.Annotations ??= new Dictionary<string, string>();
@@ -89,6 +89,8 @@ internal sealed class VolumeGrowthPlan
 
         return grows ? [new PlannedEvent(false, "VolumesGrowing", $"The volumes grow to {VolumeSizes.Text(_size)}, because {_why}")] : [];
     }
+
+    private static decimal SizeOf(V1PersistentVolumeClaim claim) => Math.Max(claim.Requested(), claim.Capacity() ?? 0);
 
     private static string? FileSystemBytes(CopyState copy) => copy.Report?.Storage?.Disk?.Total.ToString(CultureInfo.InvariantCulture);
 
@@ -105,11 +107,13 @@ internal sealed class VolumeGrowthPlan
     private void Decide()
     {
         var pressed = _copies.FindAll(c => DiskPressure.Of(c.Report) is not null);
-        if (pressed.Find(c => c.Claim!.Requested() >= _size && !IsResizing(c) && CanExpand(_draft, c.Claim!) && HasQuota(c)) is { } cause
-            && Math.Max(cause.Claim!.Requested(), cause.Claim!.Capacity() ?? 0) is var has && has < Limit)
+        var cause = pressed.Find(c => c.Claim!.Requested() >= _size && !IsResizing(c) && CanExpand(_draft, c.Claim!) && HasQuota(c));
+        if (cause is not null && SizeOf(cause.Claim!) < Limit)
         {
-            decimal least = ResizeQuota.Of(_draft, cause.Claim!)?.Step(has, cause.Report!.FillRate) ?? 0;
-            (_size, _why) = (Math.Min(VolumeSizes.Next(has, _grow.Step, least), Limit), Describe(cause));
+            decimal size = SizeOf(cause.Claim!);
+            decimal least = ResizeQuota.Of(_draft, cause.Claim!)?.Step(size, cause.Report!.FillRate) ?? 0;
+            _size = Math.Min(VolumeSizes.Next(size, _grow.Step, least), Limit);
+            _why = Describe(cause);
         }
 
         var resizing = _copies.FindAll(IsResizing);
@@ -176,7 +180,7 @@ internal sealed class VolumeGrowthPlan
         $"The volumes cannot grow, because StorageClass {claim.Spec.StorageClassName} does not allow expansion: "
         + "set allowVolumeExpansion: true on the class, or remove spec.storage.autoGrow");
 
-    private Problem? AtLimit() => _copies.Exists(c => !IsResizing(c) && Math.Max(c.Claim!.Requested(), c.Claim!.Capacity() ?? 0) >= Limit)
+    private Problem? AtLimit() => _copies.Exists(c => !IsResizing(c) && SizeOf(c.Claim!) >= Limit)
         ? new Problem(LimitReached, $"The volumes have reached their limit of {_grow.Limit}: raise spec.storage.autoGrow.limit")
         : null;
 }

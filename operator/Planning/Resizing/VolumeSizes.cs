@@ -3,9 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
-/// <summary>
-/// Sizes of volumes, in bytes. The claims are the record of how far they have grown: the spec is the user's, and a status can be lost.
-/// </summary>
+/// <summary>Volume sizes in bytes. The claims record their growth, since the spec is the user's and a status can be lost.</summary>
 internal static class VolumeSizes
 {
     private const string Storage = "storage";

@@ -5,9 +5,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Retention;
 
 /// <summary>
-/// Keeps what may outlive a cluster in line with <c>spec.deletionPolicy</c>. The builders cover the objects that are still applied.
-/// This also covers those that are not (of earlier volumes, of roles that are no longer declared), and a policy that changes just before
-/// the cluster is deleted.
+/// Keeps the objects that may outlive a cluster in line with <c>spec.deletionPolicy</c>. Unlike the builders, it also covers objects that
+/// are no longer applied (of earlier volumes or removed roles), and a policy that changes just before the deletion.
 /// </summary>
 internal static class RetentionPlan
 {

@@ -1,6 +1,6 @@
 namespace Redoubt.Operator.Planning.Sleep;
 
-/// <summary>What a gateway says when it is asked whether a client waits for a primary that has no pod.</summary>
+/// <summary>A gateway's answer to whether a client waits for a primary that has no pod.</summary>
 public enum GatewayAnswer
 {
     /// <summary>Nobody waits.</summary>

@@ -7,7 +7,7 @@ using Redoubt.Operator.Planning.Gateways;
 namespace Redoubt.Operator.Planning.Sleep;
 
 /// <summary>
-/// Deletes the pod of a primary that has slept for long, and tells when another is needed. The status names the pod before it is
+/// Deletes the pod of a primary that has slept for long, and decides when a new one is needed. The status names the pod before it is
 /// deleted, so that no operator takes its absence for a failure. A primary that wakes too late to stop the deletion drains as for any
 /// planned stop, and its clients' next message asks for a new pod.
 /// </summary>
@@ -20,21 +20,19 @@ internal static class ReleasePlan
         && draft.ComputePods.All(p => !p.IsLiving() && Names.Turn(draft.Name, p) <= draft.OldStatus.ComputeGeneration);
 
     /// <summary>Why a released primary needs a pod now; null: it does not.</summary>
-    public static string? ReasonToWake(PlanDraft draft)
+    public static string? ReasonToWake(PlanDraft draft) => draft.OldStatus.Sleep! switch
     {
-        var old = draft.OldStatus.Sleep!;
-        return draft.Restoring is not null ? null
-            : draft.Snapshot.Gateways.Values.Contains(GatewayAnswer.Wanted) || old.WakingSince is not null ? "a client needs it"
-            : SleepPlan.IsAskedToWake(draft) ? "that was requested"
-            : draft.Import.AwaitsAnswer ? "an import or export needs it"
-            : draft.UpgradeNeedsPrimary ? "a major upgrade needs it"
-            : old.ReleasedWith != Fingerprint(draft) ? "the spec or a password has changed"
+        _ when draft.Restoring is not null => null,
+        var old when draft.Snapshot.Gateways.Values.Contains(GatewayAnswer.Wanted) || old.WakingSince is not null => "a client needs it",
+        _ when SleepPlan.IsAskedToWake(draft) => "that was requested",
+        _ when draft.Import.AwaitsAnswer => "an import or export needs it",
+        _ when draft.UpgradeNeedsPrimary => "a major upgrade needs it",
+        var old when old.ReleasedWith != Fingerprint(draft) => "the spec or a password has changed",
 
-            // One silent gateway would wake all clusters of its pool, which takes it out of its Services instead.
-            : draft.Sharing.Pool is not null ? null
-            : SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there"
-            : null;
-    }
+        // One silent gateway would wake all clusters of its pool, which takes it out of its Services instead.
+        _ when draft.Sharing.Pool is not null => null,
+        _ => SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there" : null,
+    };
 
     /// <summary>Takes the next step towards the deletion of a pod that sleeps.</summary>
     /// <param name="status">With the time since when it sleeps.</param>
@@ -69,9 +67,9 @@ internal static class ReleasePlan
         // Without a pod, only the operator can wake it: it must be able to hear every gateway.
         draft.WatchesGateways = true;
         var ready = GatewayPlan.Ready(draft);
-        if ((ready.Count == 0 ? "no gateway is ready" : SilentGateway(draft) is { } silent ? $"{silent} does not answer" : null) is { } why)
+        if (ready.Count == 0 || SilentGateway(draft) is not null)
         {
-            return status with { PodKeptBy = why };
+            return status with { PodKeptBy = ready.Count == 0 ? "no gateway is ready" : $"{SilentGateway(draft)} does not answer" };
         }
 
         if (ready.Find(p => Answer(draft, p) == GatewayAnswer.Unlinked) is { } unlinked)

@@ -8,8 +8,8 @@ using Redoubt.Orchestration.Computes;
 namespace Redoubt.Operator.Planning.Sleep;
 
 /// <summary>
-/// The primary's agent decides when it sleeps, and the gateways wake it. This reports it, passes users' requests on, and wakes a primary
-/// that the operator needs.
+/// Reports the primary's sleep, passes on users' requests to sleep or wake, and wakes a primary that the operator needs. The agent decides
+/// by itself when to sleep, and the gateways wake it for clients.
 /// </summary>
 internal static class SleepPlan
 {
@@ -17,7 +17,7 @@ internal static class SleepPlan
     private static readonly TimeSpan LongWake = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan OrderAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs when the primary and the replicas are planned.</summary>
+    /// <summary>Call it after the primary and the replicas are planned.</summary>
     public static void Plan(PlanDraft draft)
     {
         var pod = Primary(draft);

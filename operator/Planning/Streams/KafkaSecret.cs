@@ -4,11 +4,11 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>A user's Secret that a stream's pod mounts.</summary>
-/// <param name="Field">The field that names it.</param>
-/// <param name="Files">What it must have.</param>
+/// <param name="Field">The spec field that names the Secret.</param>
+/// <param name="Files">The keys that the Secret must have.</param>
 public sealed record KafkaSecret(string Field, string Name, IReadOnlyList<KafkaSecretFile> Files)
 {
-    /// <summary>All that a spec names.</summary>
+    /// <summary>The Secrets that a spec names.</summary>
     public static IReadOnlyList<KafkaSecret> Of(ChangeStreamSpec spec)
     {
         var (tls, sasl) = (spec.Kafka?.Tls, spec.Kafka?.Sasl);

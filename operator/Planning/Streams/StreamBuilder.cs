@@ -14,8 +14,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>
-/// The pod of a change stream, and its reader's ConfigMap. The reader is a replica's container that takes orders on a socket. Neither
-/// container keeps state, so the kubelet may restart them in place.
+/// Builds the pod of a change stream, and its reader's ConfigMap. The reader is a replica's container that takes orders on a socket.
+/// Neither container keeps state, so the kubelet may restart them in place.
 /// </summary>
 internal sealed class StreamBuilder
 {
@@ -38,34 +38,22 @@ internal sealed class StreamBuilder
     private readonly StreamView _view;
     private readonly ChangeStream _stream;
 
-    /// <summary>The cluster as the builders of its computes are to see it for the reader.</summary>
+    /// <summary>A copy of the cluster, adjusted so that the compute builders produce the reader.</summary>
     private readonly DatabaseCluster _cluster;
 
-    /// <param name="view">Of a stream whose cluster exists.</param>
+    /// <param name="view">A stream whose cluster exists.</param>
     public StreamBuilder(StreamView view)
     {
-        (_view, _stream) = (view, view.Stream);
-        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(view.Cluster!.Spec));
-        (spec.Bootstrap, spec.Compute.Resources) = (new BootstrapSpec(), _stream.Spec.Reader.Resources ?? UsualResources());
-        if (_stream.Spec.Reader.CacheSize is { } size)
-        {
-            spec.Compute.CacheSize = size;
-        }
-
-        if (spec.Compute.PodTemplate is { } template)
-        {
-            // The rest may bring extensions that PostgreSQL needs. Sidecars serve clients.
-            var setup = template.InitContainers?.Where(c => c.RestartPolicy is null).ToList();
-            spec.Compute.PodTemplate = template with { Containers = null, InitContainers = setup };
-        }
-
-        var status = new DatabaseClusterStatus { StorageGeneration = view.Cluster.Status?.StorageGeneration };
-        _cluster = new DatabaseCluster { Metadata = view.Cluster.Metadata, Spec = spec, Status = status };
+        _view = view;
+        _stream = view.Stream;
+        _cluster = HistoryPodBuilder.WithoutClients(view.Cluster!);
+        _cluster.Spec.Compute.Resources = _stream.Spec.Reader.Resources ?? UsualResources();
+        _cluster.Spec.Compute.CacheSize = _stream.Spec.Reader.CacheSize ?? _cluster.Spec.Compute.CacheSize;
     }
 
     private bool Drops => _stream.Metadata.DeletionTimestamp is not null;
 
-    /// <summary>What the process is told. To drop its slot it needs no destination, whose Secrets or claim may be gone.</summary>
+    /// <summary>The process's definition. To drop its slot it needs no destination, whose Secrets or claim may be gone.</summary>
     public StreamDefinition Definition() => new()
     {
         Name = _stream.Name(),

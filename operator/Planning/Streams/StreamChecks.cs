@@ -7,7 +7,7 @@ using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
-/// <summary>What a stream needs before it gets a pod, as far as admission cannot tell.</summary>
+/// <summary>Checks what a stream needs before it gets a pod, beyond what the API server's admission can check.</summary>
 internal static class StreamChecks
 {
     /// <summary>Linux starts no program with a variable of more than 128 KiB.</summary>
@@ -17,10 +17,13 @@ internal static class StreamChecks
     public static Problem? AgainstCluster(StreamDraft draft)
     {
         string name = draft.Cluster.Name();
-        return draft.Cluster.IsStandby()
-                ? new Problem("StandbyCluster", $"{name} is a standby cluster, which cannot have a replication slot: promote it first")
-            : draft.Cluster.Status is not { VolumeId: not null } status || !PlanDraft.HadDatabase(status)
-                ? new Problem("NoDatabase", $"DatabaseCluster {name} has no database yet: see kubectl get dbc {name} -o wide")
+        if (draft.Cluster.IsStandby())
+        {
+            return new Problem("StandbyCluster", $"{name} is a standby cluster, which cannot have a replication slot: promote it first");
+        }
+
+        return draft.Cluster.Status is not { VolumeId: not null } status || !PlanDraft.HadDatabase(status)
+            ? new Problem("NoDatabase", $"DatabaseCluster {name} has no database yet: see kubectl get dbc {name} -o wide")
             : null;
     }
 
@@ -82,18 +85,20 @@ internal static class StreamChecks
         };
     }
 
-    private static Problem? Against(KafkaSecret wanted, V1Secret? found) =>
-        found is null ? new Problem("NoSecret", $"There is no Secret {wanted.Name} in this namespace: create it, or change {wanted.Field}")
+    private static Problem? Against(KafkaSecret wanted, V1Secret? found) => found switch
+    {
+        null => new Problem("NoSecret", $"There is no Secret {wanted.Name} in this namespace: create it, or change {wanted.Field}"),
 
         // A cluster's Secrets have the same keys, and the stream would show their passwords to the broker.
-        : found.Metadata.Label(Names.ManagedByLabel) == Names.ManagedBy ? new Problem(
-            "NoSecret", $"Secret {wanted.Name} belongs to a database and is not given to Kafka: name another in {wanted.Field}")
-        : wanted.Files.FirstOrDefault(file => BranchDraft.Text(found, file.Key) is null) is { } missing ? new Problem(
+        _ when found.Metadata.Label(Names.ManagedByLabel) == Names.ManagedBy => new Problem(
+            "NoSecret", $"Secret {wanted.Name} belongs to a database and is not given to Kafka: name another in {wanted.Field}"),
+        _ when wanted.Files.FirstOrDefault(file => BranchDraft.Text(found, file.Key) is null) is { } missing => new Problem(
             "NoSecret",
-            $"Secret {wanted.Name} has nothing under the key {missing.Key}, which {wanted.Field} needs: add it, or set {missing.Field}")
-        : null;
+            $"Secret {wanted.Name} has nothing under the key {missing.Key}, which {wanted.Field} needs: add it, or set {missing.Field}"),
+        _ => null,
+    };
 
-    /// <summary>A destination is the stream's that has written to it, otherwise the older one's.</summary>
+    /// <summary>A destination belongs to the stream that has written to it, otherwise to the older one.</summary>
     private static bool ComesFirst(ChangeStream one, ChangeStream other) => one.HasBegun() != other.HasBegun() ? one.HasBegun()
         : one.CreationTimestamp() != other.CreationTimestamp() ? one.CreationTimestamp() < other.CreationTimestamp()
         : string.CompareOrdinal(one.Name(), other.Name()) < 0;

@@ -16,7 +16,7 @@ internal sealed class StreamDraft(StreamView view)
 
     public ChangeStream Stream => view.Stream;
 
-    /// <summary>Only the parts that run while there is a cluster use it.</summary>
+    /// <summary>Valid only in the parts of the plan that run while the cluster exists.</summary>
     public DatabaseCluster Cluster => view.Cluster!;
 
     public bool IsDeleted => Stream.Metadata.DeletionTimestamp is not null;
@@ -25,7 +25,7 @@ internal sealed class StreamDraft(StreamView view)
 
     public List<PlanStep> Steps { get; } = [];
 
-    /// <summary>What the operator knows against the stream, the first that is found. It hides what the process says.</summary>
+    /// <summary>The first obstacle that the operator has found. It takes precedence over the process's report.</summary>
     public (string Phase, string Reason, string Message)? Obstacle { get; private set; }
 
     /// <summary>The pod that stays; null when there is none, or a new one is made.</summary>
@@ -35,7 +35,7 @@ internal sealed class StreamDraft(StreamView view)
     public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf)
         .Append(StreamIdentity.Known(view.Stream)?.PodGeneration ?? 0).Append(view.Report?.SupersededBy ?? 0).Max();
 
-    /// <summary>What the process in <see cref="Pod"/> says.</summary>
+    /// <summary>The report of the process in <see cref="Pod"/>.</summary>
     public ChangeStreamReport? Report => Pod is null ? null : view.Report;
 
     /// <summary>
@@ -61,7 +61,17 @@ internal sealed class StreamDraft(StreamView view)
     }
 
     /// <summary>What Kubernetes has against the node of a pod; null when nothing, or when nodes cannot be seen.</summary>
-    public string? NodeTrouble(V1Pod pod) => pod.Spec?.NodeName is not { Length: > 0 } name || view.Nodes.Count == 0 ? null
-        : view.Nodes.FirstOrDefault(n => n.Name() == name) is { } node ? node.IsReady() ? null : $"node {name} is not ready"
-        : view.Now - pod.CreationTimestamp() > NewNode ? $"node {name} is gone" : null;
+    public string? NodeTrouble(V1Pod pod)
+    {
+        if (pod.Spec?.NodeName is not { Length: > 0 } name || view.Nodes.Count == 0)
+        {
+            return null;
+        }
+
+        return view.Nodes.FirstOrDefault(n => n.Name() == name) switch
+        {
+            null => view.Now - pod.CreationTimestamp() > NewNode ? $"node {name} is gone" : null,
+            var node => node.IsReady() ? null : $"node {name} is not ready",
+        };
+    }
 }

@@ -8,7 +8,7 @@ using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
-/// <summary>What a cluster does differently for its change streams. One that never had any gets nothing of it.</summary>
+/// <summary>Plans the settings and objects that a cluster needs for its change streams. One that never had any gets none.</summary>
 internal static class StreamHostPlan
 {
     public const string WalLevel = "wal_level";
@@ -21,15 +21,16 @@ internal static class StreamHostPlan
         || ((!draft.Cluster.IsStandby() || draft.OldStatus.Peer is not null)
             && draft.Snapshot.Streams.Any(s => s.HasBegun() || !IsReplicaLevel(draft.Spec)));
 
-    /// <summary>Whether all that waits for a restart is what a stream or an import has left. It can wait.</summary>
+    /// <summary>Whether the pending parameters are all left over from a stream or an import, so that the restart can wait.</summary>
     public static bool IsOnlyLeftOver(PlanDraft draft, V1Pod pod, IReadOnlyList<string> pending)
     {
-        bool hadImport = Imports.ImportParts.IsMounted(pod), isLevelLeft = (draft.Snapshot.HadStreams || hadImport) && !NeedsLogical(draft);
+        bool hadImport = Imports.ImportParts.IsMounted(pod);
+        bool isLevelLeft = (draft.Snapshot.HadStreams || hadImport) && !NeedsLogical(draft);
         return !draft.Import.NeedsLogical && !pending.Any(ParameterText.Of(draft.Spec.Postgres).Good.ContainsKey)
             && pending.All(name => name == WalLevel ? isLevelLeft : hadImport && ImportParameters.Least(name) > 0);
     }
 
-    /// <summary>The ways of the streams' pods to storage, and to them. PostgreSQL and the gateways admit everybody.</summary>
+    /// <summary>Applies the streams' network policies and PodMonitor. PostgreSQL and the gateways admit everybody anyway.</summary>
     public static void Plan(PlanDraft draft)
     {
         if (!draft.Snapshot.HadStreams && draft.Snapshot.Streams.Count == 0)

@@ -5,8 +5,8 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>
-/// Names and labels of what the operator makes for a change stream. None of it has <see cref="Names.ClusterLabel"/>, so the cluster's
-/// Services, budgets, PodMonitor and plan never see it.
+/// Names and labels of a change stream's objects. None has <see cref="Names.ClusterLabel"/>, so the cluster's Services, budgets, PodMonitor
+/// and plan never see them.
 /// </summary>
 public static class StreamNames
 {
@@ -30,7 +30,6 @@ public static class StreamNames
     public static string Pod(string stream, long generation) =>
         string.Create(CultureInfo.InvariantCulture, $"{stream}-stream-{generation}");
 
-    /// <summary>The number that <see cref="Pod"/> was given.</summary>
     public static long GenerationOf(V1Pod pod) =>
         long.TryParse(pod.Name().AsSpan(pod.Name().LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out long number) ? number : 0;
 

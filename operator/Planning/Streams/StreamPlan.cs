@@ -2,8 +2,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Streams;
 
-/// <summary>What the planner of a change stream wants: first the steps, then the status.</summary>
-/// <param name="Steps">In order.</param>
+/// <summary>The plan of a change stream. The steps run first, in order; then the status is written.</summary>
 /// <param name="Status">Null: it stays as it is.</param>
 /// <param name="Events">To record once the status is written.</param>
 /// <param name="CheckAgainAfter">When to plan again though no object has changed; null: only on a change.</param>

@@ -2,7 +2,7 @@ using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
-/// <summary>The operator's judgement of one change stream, free of input and output (docs/decisions/0150).</summary>
+/// <summary>Plans one change stream, as a pure function without I/O (docs/decisions/0150).</summary>
 public static class StreamPlanner
 {
     public static StreamPlan Plan(StreamView view)
@@ -42,8 +42,8 @@ public static class StreamPlanner
     }
 
     /// <summary>
-    /// Only a pod makes a slot, and only on a primary. A namespace that is being deleted takes the cluster along. A slot that another
-    /// stream has adopted is that one's. A demoted cluster drops its slots when it is the primary again.
+    /// Whether a deleted stream may have a slot to drop. Only a pod creates one, and only on a primary; a demoted cluster drops its slots
+    /// when it is the primary again. There is none to drop if the namespace is being deleted, or another stream has adopted it.
     /// </summary>
     private static bool MayHaveSlot(StreamDraft draft) => draft.Generation > 0
         && (!draft.Cluster.IsStandby() || draft.Cluster.Status?.Peer is not null)

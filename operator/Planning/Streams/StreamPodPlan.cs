@@ -6,8 +6,8 @@ using Redoubt.Orchestration.Streams;
 namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>
-/// A stream has one pod. A pod that runs makes way only for one that can start. Kafka fences the old process, which then yields to the
-/// later generation, so a pod on a lost node is not waited for; a folder's lock may not hold across nodes, so there it is.
+/// Plans the one pod of a stream. A running pod is replaced only by one that can start. With Kafka, a pod on a lost node is not waited for,
+/// because Kafka fences it and it yields to the later generation. With a folder it is, as the lock may not hold across nodes.
 /// </summary>
 internal static class StreamPodPlan
 {
@@ -20,8 +20,8 @@ internal static class StreamPodPlan
     /// <summary>Attaching a volume and pulling an image take a while.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(2);
 
-    /// <summary>After a pod that has ended sooner, the next one waits, so that a node that refuses them is not flooded.</summary>
-    private static readonly TimeSpan ShortLife = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromSeconds(30);
+    /// <summary>After a pod that has run for less than a minute, the next one waits, so that a node is not flooded.</summary>
+    private static readonly TimeSpan ShortRun = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromSeconds(30);
 
     public static void Plan(StreamDraft draft)
     {
@@ -157,7 +157,7 @@ internal static class StreamPodPlan
                 + (string.IsNullOrEmpty(ended.Status.Message) ? "" : $": {ended.Status.Message.TrimEnd('.', ' ')}");
             var age = view.Now - ended.CreationTimestamp();
             _ = int.TryParse(ended.Metadata.Annotation(Names.AttemptAnnotation), CultureInfo.InvariantCulture, out int before);
-            attempt = age < ShortLife ? before + 1 : 0;
+            attempt = age < ShortRun ? before + 1 : 0;
             if (attempt > 1 && age < LongestPause)
             {
                 draft.Waiting("PodEnded", $"{how}; backing off before the next one");
@@ -178,7 +178,7 @@ internal static class StreamPodPlan
         draft.Starting($"Starting Pod {next.Name()}");
     }
 
-    /// <summary>Says what keeps a pod from working.</summary>
+    /// <summary>Reports what keeps a pod from working.</summary>
     private static void Observe(StreamDraft draft, V1Pod pod)
     {
         var view = draft.View;

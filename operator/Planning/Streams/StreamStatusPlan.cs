@@ -6,7 +6,7 @@ using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning.Streams;
 
-/// <summary>The status of a change stream and its events, from the plan so far and what its process says.</summary>
+/// <summary>Builds the status and the events of a change stream from the plan so far and its process's report.</summary>
 public static class StreamStatusPlan
 {
     /// <summary>An object has at most 1.5 MiB, and a database may have any number of tables.</summary>
@@ -23,14 +23,7 @@ public static class StreamStatusPlan
     public static bool Publishes(string? phase) => phase is StreamStates.Streaming or StreamStates.Snapshotting;
 
     /// <summary>Whether two statuses differ at most in figures, which may be written later.</summary>
-    public static bool SayTheSame(ChangeStreamStatus one, ChangeStreamStatus other)
-    {
-        return Facts(one).Equals(Facts(other));
-
-        static object Facts(ChangeStreamStatus s) => (
-            s.Phase, s.ObservedGeneration, s.Pod, s.PodGeneration, s.Position is null, s.TableCount, s.Slot,
-            string.Join(',', (s.Conditions ?? []).Select(c => $"{c.Status} {c.Reason}")));
-    }
+    public static bool SayTheSame(ChangeStreamStatus one, ChangeStreamStatus other) => Facts(one).Equals(Facts(other));
 
     internal static bool RepeatsLastReport(StreamDraft draft) =>
         draft.Pod is { } pod && draft.Old.Pod == pod.Name() && draft.View.Now - draft.View.SilentSince < Tolerance
@@ -125,6 +118,10 @@ public static class StreamStatusPlan
             yield return new PlannedEvent(slot.Status == "True", slot.Status == "True" ? slot.Type : "SlotRecovered", slot.Message);
         }
     }
+
+    private static object Facts(ChangeStreamStatus s) => (
+        s.Phase, s.ObservedGeneration, s.Pod, s.PodGeneration, s.Position is null, s.TableCount, s.Slot,
+        string.Join(',', (s.Conditions ?? []).Select(c => $"{c.Status} {c.Reason}")));
 
     private static V1Condition? Find(ChangeStreamStatus? status, string type) => status?.Conditions?.FirstOrDefault(c => c.Type == type);
 }

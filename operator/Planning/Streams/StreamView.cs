@@ -20,7 +20,7 @@ public sealed record StreamView
     /// <summary>The streams of its namespace.</summary>
     public IReadOnlyList<ChangeStream> Neighbours { get; init; } = [];
 
-    /// <summary>Those with its label, which an earlier stream of its name may have left.</summary>
+    /// <summary>The pods with the stream's label, including those that an earlier stream of its name has left.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
     public IReadOnlyList<V1Secret> ClusterSecrets { get; init; } = [];

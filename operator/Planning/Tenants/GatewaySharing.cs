@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>A cluster's use of its pool's gateways. It keeps those that it has until the wanted ones serve it.</summary>
+/// <summary>Routes a cluster through its pool's gateways. The present gateways stay in use until the wanted ones serve it.</summary>
 internal sealed class GatewaySharing(PlanDraft draft)
 {
     public ObjectKey? Wanted => draft.Cluster.WantedGateways();
@@ -18,7 +18,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
     public int Instances => draft.Snapshot.Pools.FirstOrDefault(pool => ObjectKey.Of(pool) == (Pool ?? Wanted))?.Spec.Gateway.Instances
         ?? Of(Pool).Count();
 
-    /// <summary>Makes the cluster's Services other names of the pool's, so Kubernetes alone follows the gateways' readiness.</summary>
+    /// <summary>Makes the cluster's Services aliases of the pool's, so Kubernetes alone follows the gateways' readiness.</summary>
     public void Route(ObjectKey pool)
     {
         Alias(Names.GatewayService(draft.Name), PoolNames.Gateways(pool.Name));
@@ -55,11 +55,11 @@ internal sealed class GatewaySharing(PlanDraft draft)
     }
 
     /// <summary>Adds why the wanted gateways do not serve it as asked. The loss of some of them is the pool's problem.</summary>
-    public void Tell(string reason, TimeSpan patience)
+    public void Tell(string reason, TimeSpan timeout)
     {
         var pool = (Wanted ?? Pool)!.Value;
         var pods = Of(pool).ToList();
-        string? problem = pods.Select(pod => pod.Served?.Problem).FirstOrDefault(said => said is not null);
+        string? problem = pods.Select(pod => pod.Served?.Problem).FirstOrDefault(reported => reported is not null);
         if (Wanted is null)
         {
             draft.Activities.Add($"Leaving the gateways of StoragePool {pool}");
@@ -68,7 +68,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
         {
             draft.Activities.Add($"Waiting for the gateways of StoragePool {pool}");
             bool isLate = pods.Count == 0 ? Pool == pool
-                : !pods.Exists(pod => pod.IsReady()) && !draft.Waits(pods.Max(p => p.CreationTimestamp()) + patience - draft.Snapshot.Now);
+                : !pods.Exists(pod => pod.IsReady()) && !draft.Waits(pods.Max(p => p.CreationTimestamp()) + timeout - draft.Snapshot.Now);
             problem ??= isLate ? $"none is ready; see kubectl describe dbpool {pool.Name} -n {pool.Namespace}" : null;
         }
 

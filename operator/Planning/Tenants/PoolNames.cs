@@ -4,7 +4,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>Names and labels of what the operator makes for a pool.</summary>
+/// <summary>Names and labels of a pool's objects.</summary>
 internal static class PoolNames
 {
     public const string Label = "redoubt.dev/pool", Role = "pool";
@@ -24,7 +24,7 @@ internal static class PoolNames
     public static int NumberOf(string node) =>
         int.TryParse(node.AsSpan(node.LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out int number) ? number : 0;
 
-    /// <summary>What a cluster has because some of its copies are in a pool.</summary>
+    /// <summary>The name of the objects that a cluster has for its copies in a pool.</summary>
     public static string Routes(string cluster) => cluster + "-pooled";
 
     /// <summary>The Service for clients of its shared gateways, and their policies.</summary>

@@ -4,13 +4,15 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>Whom a pool serves. A cluster asks beforehand, and the pool again for each claim. The answers follow the pool's name.</summary>
+/// <summary>Rules on whom a pool serves, checked for a cluster and again for each claim. Each answer follows the pool's name.</summary>
 internal static class PoolRules
 {
-    public static string? AgainstNewcomer(StoragePool pool, string ns) =>
-        pool.DeletionTimestamp() is not null ? "is being deleted: choose another pool"
-        : ns == pool.Namespace() || pool.Spec.Namespaces?.Contains(ns) == true ? null
-        : $"is not open to namespace {ns}: add that to its spec.namespaces";
+    public static string? AgainstNewcomer(StoragePool pool, string ns) => pool switch
+    {
+        _ when pool.DeletionTimestamp() is not null => "is being deleted: choose another pool",
+        _ when ns == pool.Namespace() || pool.Spec.Namespaces?.Contains(ns) == true => null,
+        _ => $"is not open to namespace {ns}: add that to its spec.namespaces",
+    };
 
     /// <summary>Why a pool serves no claim of a cluster whose objects have gone back in time.</summary>
     public static string Overtaken(string later) => $"its objects are older than its volume {later}, which may have later commits; "
