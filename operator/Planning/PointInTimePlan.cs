@@ -18,7 +18,7 @@ internal static class PointInTimePlan
     public const string Failed = PointInTimeReplicaStatus.FailedReason;
 
     /// <summary>A pod that has terminated is replaced only when it is this old.</summary>
-    private static readonly TimeSpan LeastAgeToReplace = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReplaceAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>Poll interval for a point in time that cannot be shown yet.</summary>
     private static readonly TimeSpan TimeCheck = TimeSpan.FromSeconds(5);
@@ -142,7 +142,7 @@ internal static class PointInTimePlan
         _ when PointOf(pod) != PointOf(wanted) => "its point has changed",
         _ when HasNoPoint(draft, pod) && ArchitecturePlan.IsMisplaced(pod, draft.Snapshot.Nodes, ArchitecturePlan.Needed(draft)) =>
             ArchitecturePlan.Misplaced,
-        _ when pod.IsTerminal() => draft.Waits(pod.CreationTimestamp() + LeastAgeToReplace - draft.Snapshot.Now) ? null : "it has terminated",
+        _ when pod.IsTerminal() => draft.Waits(pod.CreationTimestamp() + ReplaceAfter - draft.Snapshot.Now) ? null : "it has terminated",
         _ when draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod)) => draft.NodeTrouble(pod),
         _ when !PlanDraft.IsCurrent(pod, wanted) && (HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll)) =>
             "the pod spec has changed",

@@ -4,10 +4,10 @@ using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>An agent's <see cref="UpgradeReport"/> in the terms of a status.</summary>
+/// <summary>Converts an agent's <see cref="UpgradeReport"/> into status fields.</summary>
 internal static class UpgradeReports
 {
-    /// <summary>What the workflow does not expect: the new volume's pods must be scheduled, start and pass their probes.</summary>
+    /// <summary>Added to the predicted pause: the new volume's pods must be scheduled, start and pass their probes.</summary>
     private static readonly TimeSpan PodStarts = TimeSpan.FromSeconds(10);
 
     public static int ExpectedPauseSeconds(this UpgradeReport report) =>

@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// The next step of the test restores of one cluster. The status is written before the scratch cluster is created or deleted, and a
-/// scratch cluster is deleted whenever the status names no running test restore: an operator may die between any two writes.
+/// Plans the next step of one cluster's restore tests. An operator may die between any two writes. So the status is written before the
+/// scratch cluster is created or deleted, and a scratch cluster is deleted whenever the status names no running test.
 /// </summary>
 /// <param name="Status">The new <c>status.verify</c>; null: there is none.</param>
 public sealed record VerifyPlan(VerifyStatus? Status)
@@ -33,10 +33,12 @@ public sealed record VerifyPlan(VerifyStatus? Status)
     public static VerifyPlan Of(VerifyView view)
     {
         var scratch = view.Namesake is { } namesake && ScratchClusterBuilder.SourceOf(namesake) is not null ? namesake : null;
-        var plan = view.Source is not { Metadata.DeletionTimestamp: null, Spec.ObjectStore.Verify: not null } source
-            ? new VerifyPlan(Status: null)
-            : source.Status?.Verify is { StartTime: not null } running ? Continue(view, running, scratch)
-            : Schedule(view, source.Status?.Verify ?? new VerifyStatus(), scratch);
+        var plan = view.Source switch
+        {
+            not { Metadata.DeletionTimestamp: null, Spec.ObjectStore.Verify: not null } => new VerifyPlan(Status: null),
+            { Status.Verify: { StartTime: not null } running } => Continue(view, running, scratch),
+            var source => Schedule(view, source.Status?.Verify ?? new VerifyStatus(), scratch),
+        };
         return plan.Status?.StartTime is null && scratch is { Metadata.DeletionTimestamp: null } ? plan with { Delete = scratch } : plan;
     }
 
@@ -58,10 +60,12 @@ public sealed record VerifyPlan(VerifyStatus? Status)
             return new VerifyPlan(status);
         }
 
-        string? obstacle = source.Spec.Paused ? "spec.paused is true"
-            : source.Status?.Archive?.Lsn is null ? "the archive has nothing to restore yet"
-            : scratch is not null ? $"the last scratch cluster, {scratch.Metadata.Name}, is still being deleted"
-            : null;
+        string? obstacle = source switch
+        {
+            { Spec.Paused: true } => "spec.paused is true",
+            not { Status.Archive.Lsn: not null } => "the archive has nothing to restore yet",
+            _ => scratch is null ? null : $"the last scratch cluster, {scratch.Metadata.Name}, is still being deleted",
+        };
         return obstacle is not null
             ? new VerifyPlan(status with { Phase = VerifyPhases.Waiting, Message = $"A test restore is due, but {obstacle}" })
             : Start(view, status with { NextTime = null, StartTime = view.Now, ExpectedLsn = source.Status!.Archive!.Lsn });
@@ -90,14 +94,16 @@ public sealed record VerifyPlan(VerifyStatus? Status)
 
         // A scratch cluster would adopt the volumes and passwords that a user's cluster has left, and then delete them.
         var retained = view.Parts.FirstOrDefault(part => part.DeletionTimestamp is null && part.OwnerReferences is not { Count: > 0 });
-        string? failure =
-            view.Namesake is not null ? $"it needs the name {name}, which another DatabaseCluster has; give that one another name"
-            : retained is not null ? $"it needs the name {name}, and an earlier cluster of that name has left {retained.Name}; "
-                + $"see kubectl get pvc,poolclaim,secret -l {Names.ClusterLabel}={name}, and delete them if they are not needed"
-            : view.Refusal is { } refusal ? $"the API server refuses its scratch cluster: {refusal}"
-            : view.Now - status.StartTime >= BlockedTimeout ? $"its scratch cluster {name} could not be created in time"
-                + (view.Parts is [var part, ..] ? $", because {part.Name} of the last one is still there" : "")
-            : null;
+        string? failure = view switch
+        {
+            { Namesake: not null } => $"it needs the name {name}, which another DatabaseCluster has; give that one another name",
+            _ when retained is not null => $"it needs the name {name}, and an earlier cluster of that name has left {retained.Name}; "
+                + $"see kubectl get pvc,poolclaim,secret -l {Names.ClusterLabel}={name}, and delete them if they are not needed",
+            { Refusal: { } refusal } => $"the API server refuses its scratch cluster: {refusal}",
+            _ when view.Now - status.StartTime >= BlockedTimeout => $"its scratch cluster {name} could not be created in time"
+                + (view.Parts is [var part, ..] ? $", because {part.Name} of the last one is still there" : ""),
+            _ => null,
+        };
         return failure is not null
             ? Finish(view, status, null, failure)
             : new VerifyPlan(status with { Phase = VerifyPhases.Starting, Message = $"The scratch cluster {name} is being created" })
@@ -142,7 +148,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
         VerifyPlan Fail(string why) => Finish(view, status, restore, why);
     }
 
-    /// <param name="status">Of the running test restore.</param>
+    /// <param name="status">The status of the running test.</param>
     /// <param name="restore">Its recovery target; null: none was found.</param>
     /// <param name="failure">Why it failed; null: it succeeded.</param>
     private static VerifyPlan Finish(VerifyView view, VerifyStatus status, RestoreStatus? restore, string? failure)

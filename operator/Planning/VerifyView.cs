@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>What <see cref="VerifyPlan"/> decides from.</summary>
+/// <summary>The input of <see cref="VerifyPlan"/>.</summary>
 /// <param name="Source">The cluster whose archive is verified; null: it is gone.</param>
 /// <param name="Namesake">The cluster that has the scratch cluster's name, whoever made it; null: there is none.</param>
 /// <param name="Now">UTC, in whole seconds.</param>

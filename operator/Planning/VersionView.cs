@@ -6,14 +6,12 @@ using Redoubt.Operator.Planning.Builders;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// While the spec asks for another major version than the volume has, the builders see the volume's version and the images that last ran
-/// it. The spec's images are for the spec's version.
+/// Gives the builders a cluster with the major version of its volume. While the spec asks for another version, they see the volume's
+/// version and the images that last ran it, because the spec's images are for the spec's version.
 /// </summary>
 internal static class VersionView
 {
-    /// <summary>The cluster with the version of its current volume.</summary>
-    /// <param name="cluster">As it is in the API.</param>
-    /// <param name="claims">Those of its current volume.</param>
+    /// <summary>The cluster from the API, with the version of its current volume, whose claims are given.</summary>
     public static DatabaseCluster Of(DatabaseCluster cluster, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
 
         // Without a status no image is known for retained volumes, and RetainedVolumesPlan asks for their version.
@@ -72,6 +70,7 @@ internal static class VersionView
     private static string Repository(string image)
     {
         string name = image.Split('@')[0];
-        return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
+        int colon = name.LastIndexOf(':');
+        return colon > name.LastIndexOf('/') ? name[..colon] : name;
     }
 }

@@ -17,8 +17,7 @@ internal static class VolumeChange
                 + $"on {Plural.Of(nodes, "node")}: set spec.storage.antiAffinity to Preferred"
             : null;
 
-    /// <summary>Deletes the primary and the replicas.</summary>
-    /// <returns>Whether any of them still runs.</returns>
+    /// <summary>Deletes the primary and the replicas. Returns whether any of them still runs.</summary>
     public static bool StopComputes(PlanDraft draft, string what)
     {
         foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
@@ -51,7 +50,6 @@ internal static class VolumeChange
         return running.Count > 0;
     }
 
-    /// <summary>Id of the volume that the cluster gets next.</summary>
     public static string NextVolumeId(PlanDraft draft) => VolumeIdOf(draft, draft.StorageGeneration + 1);
 
     /// <summary>Id that this object gives to a volume that it makes.</summary>
@@ -66,13 +64,14 @@ internal static class VolumeChange
         return new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(seed)).AsSpan(0, 16)).ToString("D");
     }
 
-    /// <summary>From the write of this status on the cluster has another volume, which has no pod yet.</summary>
+    /// <summary>The status that switches the cluster to its next volume, which has no pod yet.</summary>
     public static DatabaseClusterStatus NextStatus(PlanDraft draft, RestoreStatus decided)
     {
         var status = KubernetesJson.Deserialize<DatabaseClusterStatus>(KubernetesJson.Serialize(draft.OldStatus));
         status.StorageGeneration = draft.StorageGeneration + 1;
         status.VolumeId = NextVolumeId(draft);
-        (status.Restore, status.Restoring) = (decided, null);
+        status.Restore = decided;
+        status.Restoring = null;
         status.Peer = decided.Follows == true ? status.Peer!.Rejoined(draft.VolumeId, status.VolumeId) : null;
         (status.Epoch, status.Vdl, status.Archive, status.History) = (null, null, null, null);
         (status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null);

@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Deletes a kept volume once an order names it, or each of its snapshots. Objects that are absent release nothing.</summary>
+/// <summary>Deletes a kept volume once an order names it, or each of its snapshots. A missing object is no such order.</summary>
 internal static class VolumeRemovalPlan
 {
     public static void Plan(PlanDraft draft, IReadOnlyList<DatabaseSnapshot> snapshots, List<DatabaseCluster> sources)
@@ -23,7 +23,7 @@ internal static class VolumeRemovalPlan
                 && !sources.Any(s => s.Status!.VolumeId == v.Id) && !draft.Snapshot.AwaitedVolumes.Contains(v.Id));
         foreach (var volume in unused)
         {
-            var told = new PlannedEvent(
+            var deleted = new PlannedEvent(
                 false, "EarlierVolumeDeleted",
                 $"Volume {volume.Id}, which the cluster had before an in-place restore or an upgrade, is deleted, "
                 + "because its snapshots were deleted");
@@ -32,7 +32,7 @@ internal static class VolumeRemovalPlan
                 const string Why = "no snapshot of its volume is left";
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Uid(), null, Why)
                 {
-                    Told = claim == volume.Claims[0] ? [told] : [],
+                    Told = claim == volume.Claims[0] ? [deleted] : [],
                 });
             }
         }

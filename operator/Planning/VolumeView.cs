@@ -6,10 +6,10 @@ using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>A cluster as the builders are to see it: with the groups, the major version and the generation of one of its volumes.</summary>
+/// <summary>Gives the builders a cluster with the protection groups, major version and generation of one of its volumes.</summary>
 internal static class VolumeView
 {
-    /// <summary>With its current volume. Claims tell which one that is when the status was lost with the cluster's object.</summary>
+    /// <summary>The view of the current volume. If the status was lost, the claims tell which volume that is.</summary>
     public static ClusterSnapshot Of(ClusterSnapshot snapshot)
     {
         var cluster = snapshot.Cluster;
@@ -17,7 +17,8 @@ internal static class VolumeView
             ?? (cluster.Status?.VolumeId is not null ? 1 : snapshot.Claims.Where(c => c.Metadata.Label(Names.ReservedLabel) is null)
                 .Select(c => Generation(cluster, c)).Append(1).Max());
         var claims = snapshot.Claims.Where(c => Generation(cluster, c) == generation).ToList();
-        if (VersionView.Of(cluster, claims, snapshot.Options) is var running && running != cluster)
+        var running = VersionView.Of(cluster, claims, snapshot.Options);
+        if (running != cluster)
         {
             snapshot = snapshot with { Cluster = running, WantedSpec = cluster.Spec };
             cluster = running;
@@ -53,12 +54,19 @@ internal static class VolumeView
         return snapshot with { Cluster = seen, SourceCluster = source };
     }
 
-    /// <summary>A cluster as it was with a volume that it had before; as it is when it has that one now, or has it no more.</summary>
+    /// <summary>The cluster with one of its volumes, present or earlier. A volume without claims counts as the present one.</summary>
     public static DatabaseCluster WithVolume(
-        DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
-        volumeId is null || ClaimOf(volumeId, claims) is not { } claim ? VersionView.Of(cluster, [], options)
-        : volumeId != cluster.Status?.VolumeId ? Earlier(cluster, volumeId, Generation(cluster, claim), claim, options)
-        : With(VersionView.Of(cluster, [claim], options), ClaimBuilder.GroupsOf(claim));
+        DatabaseCluster cluster, string? volumeId, IReadOnlyList<V1PersistentVolumeClaim> claims, OperatorOptions options)
+    {
+        if (volumeId is null || ClaimOf(volumeId, claims) is not { } claim)
+        {
+            return VersionView.Of(cluster, [], options);
+        }
+
+        return volumeId == cluster.Status?.VolumeId
+            ? With(VersionView.Of(cluster, [claim], options), ClaimBuilder.GroupsOf(claim))
+            : Earlier(cluster, volumeId, Generation(cluster, claim), claim, options);
+    }
 
     /// <summary>The cluster with a volume that it had before.</summary>
     public static DatabaseCluster Earlier(ClusterSnapshot snapshot, string volumeId, int? generation) =>

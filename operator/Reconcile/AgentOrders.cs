@@ -11,7 +11,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>Signs orders with the cluster's CA and sends them to agents. The monitor gets the answer, or hears of the failure.</summary>
+/// <summary>Signs orders with the cluster's CA, sends them to agents, and gives the monitor the answer or the failure.</summary>
 public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneMonitor monitor, Repeats repeats, ILogger log)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -55,7 +55,7 @@ public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneM
             var report = await http.GetFromJsonAsync($"http://{pod.Host()}:{Ports.ComputeHttp}/status", StatusJson.Compute, limit.Token);
             monitor.Ordered(pod, report);
 
-            // At the beginning of a wake it still says so, with no time.
+            // At the beginning of a wake the agent still reports Sleeping, but without a duration.
             return report is { State: ProcessStates.Sleeping, SleepingMs: > 0 };
         }
         catch (Exception e) when (e is HttpRequestException or JsonException
@@ -65,8 +65,7 @@ public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneM
         }
     }
 
-    /// <summary>Signs with a cluster's CA.</summary>
-    /// <exception cref="TlsFilesException">Its Secret is missing or damaged.</exception>
+    /// <summary>Signs with a cluster's CA. Throws <see cref="TlsFilesException"/> if its Secret is missing or damaged.</summary>
     public byte[] Sign(ObjectKey cluster, byte[] message)
     {
         var secret = caches.Secrets.Get(new ObjectKey(cluster.Namespace, Names.AuthoritySecret(cluster.Name)));

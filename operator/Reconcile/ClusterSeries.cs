@@ -6,7 +6,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>The metrics by which dashboards and alerts know what a cluster should have, and which pods no longer count.</summary>
+/// <summary>Publishes the metrics that tell dashboards and alerts what a cluster should have, and which pods do not count.</summary>
 public static class ClusterSeries
 {
     /// <summary>Replaces the cluster's series. A null status removes them.</summary>

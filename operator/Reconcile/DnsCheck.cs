@@ -9,8 +9,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Finds out whether DNS serves a name that only an EndpointSlice has, as that of a copy in a pool. kube-dns does not. It publishes such a
-/// name for the cluster that is about to enter a pool, and looks it up. One success holds for all clusters.
+/// Checks that DNS serves names that only an EndpointSlice has, as pooled copies need; kube-dns does not. It publishes a test name for the
+/// cluster that is about to enter a pool, and looks it up. One success holds for all clusters.
 /// </summary>
 /// <param name="lookUp">Null: the operator runs outside Kubernetes, and cannot tell.</param>
 public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, CancellationToken stop)
@@ -24,7 +24,7 @@ public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, 
     private readonly ConcurrentDictionary<ObjectKey, bool> _running = new(), _failed = new();
     private volatile bool _isProven;
 
-    /// <summary>Told with the cluster whose check has ended.</summary>
+    /// <summary>Raised with the cluster whose check has ended.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>The answer for <see cref="ClusterSnapshot.ResolvesPooledCopies"/>. Starts a check if one is due.</summary>
@@ -56,7 +56,8 @@ public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, 
             // The plan makes the Service meanwhile. This also paces a check that the API server refuses.
             await Task.Delay(Pause, time, stop);
             await api.ApplyAsync(slice, stop);
-            for (var end = time.GetUtcNow() + Timeout; !_isProven && time.GetUtcNow() < end;)
+            var end = time.GetUtcNow() + Timeout;
+            while (!_isProven && time.GetUtcNow() < end)
             {
                 await Task.Delay(Pause, time, stop);
                 await LookUpAsync($"{Host}.{Names.StorageService(key.Name)}.{key.Namespace}.svc");

@@ -2,7 +2,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>How fast a storage volume fills, from its reports of the last ten minutes.</summary>
+/// <summary>Estimates how fast a storage volume fills, from its reports of the last ten minutes.</summary>
 public sealed class FillRate
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
@@ -10,7 +10,7 @@ public sealed class FillRate
     private static readonly TimeSpan LongestWindow = TimeSpan.FromMinutes(10);
     private readonly List<(DateTimeOffset At, long Used)> _samples = [];
 
-    /// <summary>Null while little is known. It is that of the slower half of the window, so one merge or one load is no trend.</summary>
+    /// <summary>The rate in the slower half of the window, so that one merge or load is no trend; null while little is known.</summary>
     public double? BytesPerSecond { get; private set; }
 
     /// <summary>Takes a sample. History is left out of it, because it gives way to data.</summary>

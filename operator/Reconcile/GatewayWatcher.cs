@@ -10,8 +10,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Keeps a long poll open at each gateway of a cluster whose primary has no pod, or is about to lose it. A gateway answers it as soon
-/// as a client waits.
+/// Watches for clients of a cluster whose primary has no pod, or is about to lose it. It keeps a long poll open at each gateway, which
+/// answers as soon as a client waits.
 /// </summary>
 public sealed class GatewayWatcher(HttpClient http, TimeProvider time, CancellationToken stop)
 {
@@ -24,7 +24,7 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
 
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Name, string Uid, string Address), Poll>> _clusters = new();
 
-    /// <summary>Told with the cluster one of whose gateways says something new.</summary>
+    /// <summary>Raised with a cluster when the answer of one of its gateways changes.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Sets the pods of a cluster whose gateways are asked; none ends its polls. One thread at a time for a cluster.</summary>
@@ -64,7 +64,8 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
 
     private async Task RunAsync(ObjectKey cluster, string address, Poll poll)
     {
-        for (int failures = 0; poll.IsTracked && !stop.IsCancellationRequested;)
+        int failures = 0;
+        while (poll.IsTracked && !stop.IsCancellationRequested)
         {
             // The first answer must not take the whole wait: the deletion of the pod needs it.
             bool waits = failures == 0 && poll is { HasAnswer: true, Answer: GatewayAnswer.Idle or GatewayAnswer.Unlinked };
@@ -92,8 +93,12 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
             limit.CancelAfter(TimeSpan.FromSeconds(seconds) + Timeout);
             var report = await http.GetFromJsonAsync(seconds > 0 ? $"{address}?wait={seconds}" : address, StatusJson.Gateway, limit.Token);
-            return report?.Wanted?.Contains("") == true ? GatewayAnswer.Wanted
-                : report?.Primary is null ? GatewayAnswer.Unlinked : GatewayAnswer.Idle;
+            return report switch
+            {
+                { Wanted: { } wanted } when wanted.Contains("") => GatewayAnswer.Wanted,
+                { Primary: not null } => GatewayAnswer.Idle,
+                _ => GatewayAnswer.Unlinked,
+            };
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
             or OperationCanceledException or ObjectDisposedException)

@@ -15,9 +15,9 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Issues the configurations of every cluster's volumes (docs/decisions/0115). It calls storage only while a pod's status shows a disk
-/// that is no member or lacks the newest configuration, or the record is missing, lacks the page layout or does not say how far a disk
-/// has come. A loop of its own, so that slow storage delays no failover.
+/// Issues the membership configurations of all volumes (docs/decisions/0115), in its own loop, so that slow storage delays no failover. It
+/// calls storage only while a pod reports a disk that is no member or lacks the newest configuration, or while the record is missing, lacks
+/// the page layout or does not say how far a disk has come.
 /// </summary>
 public sealed class MembershipController(
     OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events,
@@ -27,7 +27,7 @@ public sealed class MembershipController(
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often the record follows disks that are written, and how often while a copy is down and cannot see them.</summary>
+    /// <summary>Poll intervals for recording the disks' progress: normally, and while a copy is down and cannot see it.</summary>
     private static readonly TimeSpan SettledPoll = TimeSpan.FromMinutes(1), DegradedPoll = TimeSpan.FromSeconds(5);
 
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
@@ -118,7 +118,7 @@ public sealed class MembershipController(
             running.Where(pod => pod.Name() == name && pod.Status.PodIP is [_, ..]).Select(StoragePods.EndpointOf).FirstOrDefault();
     }
 
-    /// <summary>Null: the pages stay where they are. So they do in a volume that the cluster has left.</summary>
+    /// <summary>The spec's page layout; null: the pages stay where they are, as they do in an earlier volume.</summary>
     private static PageLayout? WantedLayout(DatabaseCluster cluster, int generation, VolumeShape shape) =>
         cluster.Spec is { Paused: false, Storage: var spec } && generation == Names.StorageGeneration(cluster)
         && (shape.Groups == spec.Groups || spec.Groups > 1)

@@ -10,8 +10,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// The issuer's record of one volume, in a ConfigMap. It is read from the API server and never from a cache, and replaced only at the
-/// resource version that was read: of two operators that both believe they lead, one issues a generation.
+/// Stores the configuration issuer's record of one volume in a ConfigMap. It is never read from a cache, and is replaced only at the
+/// resource version that was read. So of two operators that both believe they lead, only one issues a generation.
 /// </summary>
 /// <param name="storageGeneration">Which of the cluster's volumes.</param>
 public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int storageGeneration, string volume) : IConfigurationStore
@@ -20,12 +20,12 @@ public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int s
     private readonly ObjectKey _name = new(cluster.Metadata.NamespaceProperty, Names.Membership(cluster.Metadata.Name, storageGeneration));
 
     public async Task<VolumeConfiguration?> ReadAsync(CancellationToken cancellation) =>
-        Decode(await api.GetAsync<V1ConfigMap>(_name, cancellation));
+        Decode(volume, await api.GetAsync<V1ConfigMap>(_name, cancellation));
 
     public async Task<bool> TryReplaceAsync(ulong generation, VolumeConfiguration configuration, CancellationToken cancellation)
     {
         var map = await api.GetAsync<V1ConfigMap>(_name, cancellation);
-        if ((Decode(map)?.Generation ?? 0) != generation)
+        if ((Decode(volume, map)?.Generation ?? 0) != generation)
         {
             return false;
         }
@@ -55,8 +55,6 @@ public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int s
             return false;
         }
     }
-
-    private VolumeConfiguration? Decode(V1ConfigMap? map) => Decode(volume, map);
 
     /// <summary>The record of a volume in a ConfigMap; null: it has none.</summary>
     /// <exception cref="InvalidDataException">It is damaged, or of a newer format.</exception>

@@ -8,9 +8,9 @@ using Redoubt.Operator.Planning.Tenants;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>What differs between the kinds for which the operator makes objects.</summary>
-/// <param name="Label">Has the owner's name on each of its objects.</param>
-/// <param name="Finalizer">The operator's, on the owner.</param>
+/// <summary>The label, finalizer and advice for each kind of resource that owns objects of the operator.</summary>
+/// <param name="Label">The label with the owner's name on each of its objects.</param>
+/// <param name="Finalizer">The operator's finalizer on the owner.</param>
 /// <param name="NameTaken">Ends the sentence about an object of somebody else's whose name the owner needs.</param>
 internal sealed record OwnerKind(string Label, string Finalizer, string NameTaken)
 {

@@ -7,7 +7,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>What the gateways of all pools have last said about their clusters.</summary>
+/// <summary>Caches the last answers of all pools' gateways about their clusters.</summary>
 internal sealed class SharedGateways
 {
     private readonly ObjectCaches _caches;
@@ -18,14 +18,15 @@ internal sealed class SharedGateways
         _caches = caches;
         caches.Pods.Changed += (old, now) =>
         {
-            if ((now ?? old)! is var pod && pod.Role() == Names.Gateway && ObjectCaches.PoolOf(pod) is { } pool)
+            var pod = (now ?? old)!;
+            if (pod.Role() == Names.Gateway && ObjectCaches.PoolOf(pod) is { } pool)
             {
                 Users(pool).ForEach(cluster => Changed?.Invoke(ObjectKey.Of(cluster)));
             }
         };
     }
 
-    /// <summary>Told with a cluster for which <see cref="Of"/> has changed.</summary>
+    /// <summary>Raised with a cluster for which <see cref="Of"/> has changed.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>The pools whose gateways a cluster has or asks for.</summary>
@@ -42,7 +43,7 @@ internal sealed class SharedGateways
            select new SharedGatewayPod(pod, pool, ObjectKey.Of(cluster), Served(pool, pod, cluster)),
     ];
 
-    /// <summary>Those that answer about the cluster on their status port.</summary>
+    /// <summary>The gateways that answer about the cluster on their status port.</summary>
     public IEnumerable<V1Pod> Serving(DatabaseCluster cluster) => Of(cluster).Where(pod => pod.Served?.Volume is not null);
 
     /// <summary>Null: it has never answered this operator.</summary>
@@ -52,15 +53,19 @@ internal sealed class SharedGateways
     /// <summary>Replaces the answers of a pool's gateways, which are by uid. One thread at a time for a pool.</summary>
     public void Set(ObjectKey pool, Dictionary<string, IReadOnlyDictionary<string, ServedTenant>> answers)
     {
-        var before = Users(pool).ConvertAll(cluster => (Cluster: cluster, Said: Said(cluster)));
+        var before = Users(pool).ConvertAll(cluster => (Cluster: cluster, States: States(cluster)));
         _answers[pool] = answers;
-        _ = answers.Count == 0 && _answers.TryRemove(pool, out _);
-        foreach (var (cluster, _) in before.Where(each => !each.Said.SequenceEqual(Said(each.Cluster))))
+        if (answers.Count == 0)
+        {
+            _answers.TryRemove(pool, out _);
+        }
+
+        foreach (var (cluster, _) in before.Where(each => !each.States.SequenceEqual(States(each.Cluster))))
         {
             Changed?.Invoke(ObjectKey.Of(cluster));
         }
 
-        List<ServedTenant?> Said(DatabaseCluster cluster) => Of(cluster).ConvertAll(pod => pod.Served);
+        List<ServedTenant?> States(DatabaseCluster cluster) => Of(cluster).ConvertAll(pod => pod.Served);
     }
 
     /// <summary>An operator that has just started repeats what was known.</summary>

@@ -9,7 +9,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>Reaches the storage pods of one volume. The operator shows the computes' certificate.</summary>
+/// <summary>Connects to the storage pods of one volume. The operator authenticates with the computes' certificate.</summary>
 internal static class StoragePods
 {
     public static string EndpointOf(V1Pod pod) => $"https://{pod.Host()}:{Ports.StorageGrpc}";

@@ -21,7 +21,6 @@ public sealed class VerifyController(
     private static readonly TimeSpan RunningPeriod = TimeSpan.FromSeconds(10);
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
-    /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel)
     {
         caches.Clusters.Changed += Enqueue;

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Runtime;
 
-/// <summary>The gateways and the sleep of each cluster. A cluster without gateways has no series.</summary>
+/// <summary>Publishes metrics of each cluster's gateways and sleep. A cluster without gateways has no series.</summary>
 public sealed class ClusterGatewayMetrics(IMetricFactory factory)
 {
     private static readonly string[] Labels = ["namespace", "name"];

@@ -14,7 +14,7 @@ public sealed class ClusterGauge(IMetricFactory factory, string name, string hel
     public void Replace(ObjectKey cluster, IEnumerable<(string[] Labels, bool Value)> series) =>
         Set(cluster, series.Select(each => (each.Labels, each.Value ? 1.0 : 0)));
 
-    /// <summary>The same for numbers.</summary>
+    /// <summary>Publishes a number for each of these label values, and removes the cluster's other series.</summary>
     public void Set(ObjectKey cluster, IEnumerable<(string[] Labels, double Value)> series)
     {
         lock (_gate)

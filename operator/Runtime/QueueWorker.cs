@@ -2,10 +2,9 @@ using Grpc.Core;
 
 namespace Redoubt.Operator.Runtime;
 
-/// <summary>Takes clusters from a queue and reconciles them. A failure backs off, and is logged now and then.</summary>
-/// <param name="repeats">Decides which failures are logged.</param>
-/// <param name="reconcile">Returns when to look again though nothing changes.</param>
-/// <param name="failed">Logs the cluster, the error, and how often it has occurred.</param>
+/// <summary>Takes keys from a queue and reconciles them. A failure is retried with backoff, and logged now and then.</summary>
+/// <param name="reconcile">Returns when to reconcile again even if nothing changes.</param>
+/// <param name="failed">Logs the key, the error, and how often it has occurred.</param>
 public sealed class QueueWorker(
     WorkQueue<ObjectKey> queue,
     Repeats repeats,

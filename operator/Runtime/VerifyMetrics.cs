@@ -11,7 +11,6 @@ public sealed class VerifyMetrics(IMetricFactory factory)
     public Gauge LastSuccess { get; } = Create(factory, "last_success_timestamp_seconds", "When a test restore last succeeded.");
     public Gauge Duration { get; } = Create(factory, "duration_seconds", "How long the last test restore took.");
 
-    /// <summary>All of the above.</summary>
     public IEnumerable<Gauge> Gauges => [Failed, Deadline, LastSuccess, Duration];
 
     /// <param name="status">Null removes its series.</param>

@@ -1,6 +1,6 @@
 namespace Redoubt.Orchestration;
 
-/// <summary>Where a workflow runs. After a kill, it observes what it has stored, and the plan goes on from there.</summary>
+/// <summary>Observes and acts for a workflow. After a crash it observes what it has stored, and the plan goes on from there.</summary>
 /// <typeparam name="TView">What the workflow decides from.</typeparam>
 /// <typeparam name="TStep">What it asks for, again and again until an observation shows the effect.</typeparam>
 internal interface IPlatform<TView, in TStep>

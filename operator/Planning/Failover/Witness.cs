@@ -20,10 +20,7 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
 
     private const int DefaultLeaseMs = 10_000;
 
-    /// <summary>
-    /// The pod has stopped answering clients, wherever it is. Its lease needs (copies - write quorum + 1) copies, and any such set includes
-    /// one that has not heard it.
-    /// </summary>
+    /// <summary>The pod answers no client now: its lease needs (copies - quorum + 1) copies, so one of the silent quorum.</summary>
     public bool HasLostLease => IsWriter && Silence >= Lease;
 
     public static Witness Of(PlanDraft draft, V1Pod pod)

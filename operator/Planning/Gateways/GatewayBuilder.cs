@@ -109,15 +109,11 @@ public static class GatewayBuilder
     /// <summary>Clients come from everywhere, and links only from the cluster's computes.</summary>
     public static V1NetworkPolicy Network(DatabaseCluster cluster, string operatorNamespace)
     {
+        var computes = new V1LabelSelector { MatchLabels = Names.ComputeSelector(cluster.Metadata.Name) };
         var policy = PolicyBuilder.Network(
             cluster, Names.Gateway, Selector(cluster), Ports.GatewayHttp, operatorNamespace,
             new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.Postgres)] });
-        var computes = new V1LabelSelector { MatchLabels = Names.ComputeSelector(cluster.Metadata.Name) };
-        policy.Spec.Ingress.Add(new V1NetworkPolicyIngressRule
-        {
-            FromProperty = [new V1NetworkPolicyPeer { PodSelector = computes }],
-            Ports = [PolicyBuilder.Port(Ports.GatewayLink)],
-        });
+        policy.Spec.Ingress.Add(PolicyBuilder.From(Ports.GatewayLink, new V1NetworkPolicyPeer { PodSelector = computes }));
         return policy;
     }
 

@@ -145,11 +145,10 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 
     /// <summary>Nodes of any pool are admitted, because a cluster may move between pools. Certificates decide what they may do.</summary>
     public V1NetworkPolicy Network(IEnumerable<string> namespaces) => Network(
-        Shared, PoolNames.Role, namespaces, (Ports.StorageGrpc, Ports.StorageHttp), new()
-        {
-            FromProperty = [new() { NamespaceSelector = new(), PodSelector = PoolNames.In(Names.RoleLabel, [PoolNames.Role]) }],
-            Ports = [PolicyBuilder.Port(Ports.StorageGrpc)],
-        });
+        Shared, PoolNames.Role, namespaces, (Ports.StorageGrpc, Ports.StorageHttp),
+        PolicyBuilder.From(
+            Ports.StorageGrpc,
+            new V1NetworkPolicyPeer { NamespaceSelector = new(), PodSelector = PoolNames.In(Names.RoleLabel, [PoolNames.Role]) }));
 
     /// <summary>Admits the operator to both ports, and the clusters' pods to the one with TLS.</summary>
     public V1NetworkPolicy Network(
@@ -159,20 +158,9 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         V1NetworkPolicyPeer[] prometheus = pool.Spec.Monitoring.PodMonitor ? [new() { NamespaceSelector = new() }] : [];
         V1NetworkPolicyPeer[] callers =
             [manager, new() { NamespaceSelector = users, PodSelector = PoolNames.In(Names.ManagedByLabel, [Names.ManagedBy]) }];
-        return new()
-        {
-            Metadata = Metadata(name, role: role),
-            Spec = new()
-            {
-                PodSelector = PoolNames.Selector(pool.Name(), role),
-                PolicyTypes = ["Ingress"],
-                Ingress =
-                [
-                    new() { FromProperty = callers, Ports = [PolicyBuilder.Port(ports.Tls)] },
-                    new() { FromProperty = [manager, .. prometheus], Ports = [PolicyBuilder.Port(ports.Http)] }, more,
-                ],
-            },
-        };
+        return PolicyBuilder.Ingress(
+            Metadata(name, role: role), PoolNames.Selector(pool.Name(), role),
+            PolicyBuilder.From(ports.Tls, callers), PolicyBuilder.From(ports.Http, [manager, .. prometheus]), more);
     }
 
     public PodMonitor Monitor()

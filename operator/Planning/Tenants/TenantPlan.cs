@@ -10,10 +10,10 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>Whether a cluster may use the pool that it asks for, and in which zones.</summary>
+/// <summary>Decides whether a cluster may use the pool that it asks for, and in which zones its copies go.</summary>
 internal sealed class TenantPlan(PlanDraft draft)
 {
-    /// <summary>Reasons: the pool does not take the cluster; it does not serve one of its copies as asked.</summary>
+    /// <summary>Problem reasons: the pool does not admit the cluster, or does not serve one of its copies as asked.</summary>
     public const string Refused = "PoolRefused", Unserved = "PoolCopyFailing";
 
     private const string AwaitsDns = "waits for a check of the DNS server";
@@ -23,7 +23,7 @@ internal sealed class TenantPlan(PlanDraft draft)
     /// <summary>Where new disks go. A pool that refuses the cluster does not keep a lost copy from getting a dedicated one.</summary>
     public ObjectKey? Target => Obstacle is null || IsInside ? Wanted : null;
 
-    /// <summary>Null: it has no pool to go to. Copy 0 archives, so the first zone differs between clusters.</summary>
+    /// <summary>The wanted pool's zones; null: no pool. Copy 0 archives, so the first zone differs between clusters.</summary>
     public IReadOnlyList<string>? Zones => Pool?.Status?.Zones switch
     {
         null => null,
@@ -62,7 +62,7 @@ internal sealed class TenantPlan(PlanDraft draft)
         int Inside(string zone) => draft.Copies.Count(other => other.Claim.InPool() == Wanted && other.Zone == zone);
     }
 
-    /// <summary>Whether its pool would start a tenant with the present spec. One that serves does not stop otherwise.</summary>
+    /// <summary>Whether the pool would restart a tenant with the present spec. If not, a serving tenant is left running.</summary>
     public bool WouldRestart(TenantPod pod) => Find(pod.Stored!.Pool()) is { } pool && AgainstStores(pool) is null;
 
     /// <summary>The quota to ask for. It is not lowered so far that the copy would be short of space.</summary>

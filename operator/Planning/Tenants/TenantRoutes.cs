@@ -7,7 +7,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>Lets a cluster's processes, and Prometheus, find its copies in a pool under the names that storage pods would have.</summary>
+/// <summary>Lets a cluster's processes and Prometheus find its pooled copies under the names that storage pods would have.</summary>
 internal static class TenantRoutes
 {
     public static void Plan(PlanDraft draft)
@@ -29,7 +29,7 @@ internal static class TenantRoutes
         }
         else
         {
-            // One from a backup may lead to the copies of another cluster.
+            // An EndpointSlice from a backup may lead to the copies of another cluster.
             draft.Steps.Add(new PlanStep.Delete(ResourceType.EndpointSlices, draft.Key(name), null, null, "no node serves a copy"));
         }
 
@@ -74,7 +74,7 @@ internal static class TenantRoutes
         ]);
     }
 
-    /// <summary>Its tenants call the storage pods that it still has, and those of the cluster whose pages it copies.</summary>
+    /// <summary>Admits the pool's nodes to the cluster's remaining storage pods, and to those of the cluster that it copies.</summary>
     private static V1NetworkPolicy Network(PlanDraft draft, string name, List<PoolClaim> claims)
     {
         var pods = PoolNames.In(Names.ClusterLabel, [draft.Name, draft.OldStatus.Restore?.Cluster ?? draft.Name]);

@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Tenants;
 
-/// <summary>Turns the steps about a <see cref="PooledClaim"/> or a <see cref="TenantPod"/> into steps about its PoolClaim.</summary>
+/// <summary>Translates steps on a <see cref="PooledClaim"/> or a <see cref="TenantPod"/> into steps on its PoolClaim.</summary>
 internal sealed class TenantSteps(Func<ObjectKey, V1PersistentVolumeClaim?> claimOf, Func<ObjectKey, V1Pod?> podOf)
 {
     private readonly HashSet<ObjectKey> _stopped = [];

@@ -10,7 +10,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Upgrades;
 
-/// <summary>The pod whose agent upgrades a temporary branch, with its certificate, its budget and its NetworkPolicy.</summary>
+/// <summary>Plans the job of a major upgrade: a pod that upgrades a temporary branch, with its Secret, budget and policy.</summary>
 internal static class UpgradeJob
 {
     /// <summary>Not <c>http</c>, so that the PodMonitor does not take it for a primary.</summary>
@@ -25,17 +25,17 @@ internal static class UpgradeJob
     public static V1Pod? Pod(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(
         p => p.Role() == Names.Upgrade && !p.IsTerminating() && p.Metadata.Label(Names.VolumeLabel) == draft.Upgrade?.BranchVolumeId);
 
-    /// <summary>What its agent says, or how the pod has ended; null until it answers.</summary>
+    /// <summary>The job's report, or a failure if its pod has ended or is lost; null until it answers.</summary>
     public static UpgradeReport? Report(PlanDraft draft, V1Pod pod)
     {
-        var said = draft.ReportOf(pod)?.Compute;
+        var compute = draft.ReportOf(pod)?.Compute;
 
         // A branch inherits the report of the cluster's last upgrade.
-        said = said?.Upgrade is { Stage: UpgradeStages.Done } done && done.To != draft.Upgrade!.To ? null : said;
-        string? failure = pod.IsTerminal() ? Endings.OfUpgrade(pod, said)
+        compute = compute?.Upgrade is { Stage: UpgradeStages.Done } done && done.To != draft.Upgrade!.To ? null : compute;
+        string? failure = pod.IsTerminal() ? Endings.OfUpgrade(pod, compute)
             : draft.NodeTrouble(pod) is { } trouble && !draft.Answers(pod) ? $"its pod is lost: {trouble}"
             : null;
-        return failure is null || said?.Upgrade?.Stage == UpgradeStages.Failed ? said?.Upgrade
+        return failure is null || compute?.Upgrade?.Stage == UpgradeStages.Failed ? compute?.Upgrade
             : new UpgradeReport { Stage = UpgradeStages.Failed, Failure = failure };
     }
 
@@ -76,23 +76,10 @@ internal static class UpgradeJob
     }
 
     /// <summary>Only the operator reaches the job. Storage admits it as any pod of the cluster.</summary>
-    private static V1NetworkPolicy Policy(PlanDraft draft) => new()
-    {
-        Metadata = Owners.Owned(draft.Cluster, $"{draft.Name}.{Names.Upgrade}", Names.Upgrade),
-        Spec = new V1NetworkPolicySpec
-        {
-            PodSelector = new V1LabelSelector { MatchLabels = Names.Selector(draft.Name, Names.Upgrade) },
-            PolicyTypes = ["Ingress"],
-            Ingress =
-            [
-                new V1NetworkPolicyIngressRule
-                {
-                    FromProperty = [PolicyBuilder.Operator(draft.Snapshot.Options.Namespace)],
-                    Ports = [PolicyBuilder.Port(Ports.ComputeHttp)],
-                },
-            ],
-        },
-    };
+    private static V1NetworkPolicy Policy(PlanDraft draft) => PolicyBuilder.Ingress(
+        Owners.Owned(draft.Cluster, $"{draft.Name}.{Names.Upgrade}", Names.Upgrade),
+        new V1LabelSelector { MatchLabels = Names.Selector(draft.Name, Names.Upgrade) },
+        PolicyBuilder.From(Ports.ComputeHttp, PolicyBuilder.Operator(draft.Snapshot.Options.Namespace)));
 
     /// <summary>An evicted job would begin anew, while clients may be waiting for it.</summary>
     private static V1PodDisruptionBudget Budget(PlanDraft draft) => new()

@@ -14,7 +14,7 @@ using Step = Redoubt.Orchestration.Upgrades.MajorUpgrade.Step;
 
 namespace Redoubt.Operator.Planning.Upgrades;
 
-/// <summary><see cref="MajorUpgrade"/> on Kubernetes (docs/decisions/0201). Each phase is in the status before its steps begin.</summary>
+/// <summary>Runs the steps of <see cref="MajorUpgrade"/> (docs/decisions/0201). Each phase is recorded before it begins.</summary>
 internal sealed class UpgradePlan(PlanDraft draft)
 {
     /// <summary>On the DatabaseSnapshot of a pause: the attempt's branch. One without it may lack the last commits.</summary>
@@ -63,7 +63,8 @@ internal sealed class UpgradePlan(PlanDraft draft)
     /// <returns>Null when the cluster goes on serving. Otherwise the whole plan, in which no compute starts.</returns>
     public ClusterPlan? Plan()
     {
-        var (view, plan) = (Observe(), (ClusterPlan?)null);
+        var view = Observe();
+        ClusterPlan? plan = null;
         if (Status.Phase == UpgradePhases.Switched)
         {
             UpgradeSwitch.Settle(draft);
@@ -82,7 +83,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             VolumeReserve.Release(draft, keepsClaims: recorded == UpgradePhases.Pausing);
         }
 
-        Tell();
+        ReportProblems();
         if (plan is not null || recorded != UpgradePhases.Pausing)
         {
             return plan;
@@ -162,12 +163,16 @@ internal sealed class UpgradePlan(PlanDraft draft)
 
     private bool Succeeded(StorageCall call) => ResultOf(call) is { Error: null };
 
-    private string? Obstacle() =>
-        ((StorageCall[])[Creation, Pinning]).Select(ResultOf)
-            .FirstOrDefault(r => r is { Error: not null, IsOpen: false, IsTransient: false }) is { } refused
-            ? $"storage refuses its temporary branch: {refused.Error}"
-        : Namesake is not null && Kept is null ? $"somebody else has created DatabaseSnapshot {Status.Snapshot}"
-        : null;
+    private string? Obstacle()
+    {
+        StorageCall[] calls = [Creation, Pinning];
+        if (calls.Select(ResultOf).FirstOrDefault(r => r is { Error: not null, IsOpen: false, IsTransient: false }) is { } refused)
+        {
+            return $"storage refuses its temporary branch: {refused.Error}";
+        }
+
+        return Namesake is not null && Kept is null ? $"somebody else has created DatabaseSnapshot {Status.Snapshot}" : null;
+    }
 
     private ClusterPlan? Do(Step step, MajorUpgrade.View view)
     {
@@ -383,7 +388,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
         }
     }
 
-    private void Tell()
+    private void ReportProblems()
     {
         if (Status is { Phase: UpgradePhases.Abandoning or UpgradePhases.Failed, Request: { } request } && request == Request)
         {
@@ -409,7 +414,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
     private string SnapshotName() =>
         UpgradeTerms.FreeName($"{draft.Name}-{UpgradeTerms.SnapshotBefore(Wanted)}", draft.Snapshot.Snapshots!.Select(s => s.Name()));
 
-    /// <summary>The same for each plan of one observation, and for no two branches.</summary>
+    /// <summary>A volume id that is the same for every plan of one observation, and differs between branches.</summary>
     private string NewId()
     {
         string seed = $"{draft.Cluster.Uid()} {draft.Cluster.Generation()} {draft.Snapshot.Now.Ticks} {draft.OldStatus.Upgrade?.Phase}";

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning.Upgrades;
 
-/// <summary>The write that gives a cluster its upgraded volume, and the end of the old volume's storage.</summary>
+/// <summary>Switches a cluster to its upgraded volume, in one write of the status, and then retires the old storage.</summary>
 internal static class UpgradeSwitch
 {
     /// <param name="kept">The old version's last state.</param>
@@ -54,7 +54,7 @@ internal static class UpgradeSwitch
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }
 
-    /// <summary>The old storage runs while the phase is <see cref="UpgradePhases.Switched"/>.</summary>
+    /// <summary>Completes the upgrade. The old storage runs while the phase is <see cref="UpgradePhases.Switched"/>.</summary>
     public static void Settle(PlanDraft draft)
     {
         if (draft.Restore is { Copied: false })

@@ -9,15 +9,15 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Upgrades;
 
 /// <summary>
-/// Makes the new volume's claims before the pause, so that no quota, provisioner or scheduler strands a cluster that has switched. Most
-/// classes provision only for a pod, so each claim gets a placeholder with the resources and the placement of its storage pod.
+/// Reserves the new volume's claims before the pause, so that no quota, provisioner or scheduler strands a cluster that has switched. Most
+/// classes provision only for a pod, so each claim gets a placeholder pod with its storage pod's resources and placement.
 /// </summary>
 internal static class VolumeReserve
 {
     private const decimal Headroom = 1.25m, Mebibyte = 1 << 20;
     private const string CheckAnnotation = "redoubt.dev/checks-claim";
 
-    /// <summary>Exit status of a check.</summary>
+    /// <summary>Exit status of a check that has found data on the disk.</summary>
     private const int HasData = 3;
 
     private static readonly TimeSpan CheckTime = TimeSpan.FromMinutes(2);
@@ -48,9 +48,9 @@ internal static class VolumeReserve
             if (next.Tenancy.PoolOf(copy) is not null)
             {
                 running += copy.Claim?.Capacity() is null ? 0 : 1;
-                if (copy.Claim is PooledClaim { Stored.Status.Message: { } said })
+                if (copy.Claim is PooledClaim { Stored.Status.Message: { } refusal })
                 {
-                    draft.Problems.Add(new Problem(TenantPlan.Unserved, $"{copy.Name} cannot be reserved: {said}"));
+                    draft.Problems.Add(new Problem(TenantPlan.Unserved, $"{copy.Name} cannot be reserved: {refusal}"));
                 }
 
                 continue;
@@ -95,10 +95,9 @@ internal static class VolumeReserve
     }
 
     /// <summary>
-    /// A label from a backup may be older than the switch. So a claim goes only when the old copies rule that out, and a pod has found its
-    /// disk empty. A pool makes that check for its own claims, and one that was never bound has no disk.
+    /// Deletes the reserved claims, and returns whether a check is under way. A label from a backup may predate the switch, so a claim goes
+    /// only when the old copies rule that out and a pod has found its disk empty. A pool checks its own, and an unbound one has no disk.
     /// </summary>
-    /// <returns>Whether a check is under way.</returns>
     public static bool DeleteClaims(PlanDraft draft)
     {
         bool isChecking = false;

@@ -10,8 +10,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile.Adoption;
 
 /// <summary>
-/// Clusters that still lack pages of a snapshot, and have not got their status back. Their record names the snapshot, and before that
-/// their claims and their ConfigMap, which Velero restores ahead of custom resources.
+/// Finds clusters that still lack pages of a snapshot and have not got their status back. Their record names the snapshot. Before it
+/// exists, their claims and their ConfigMap do, which Velero restores ahead of custom resources.
 /// </summary>
 internal static class AbsentReaders
 {

@@ -5,11 +5,11 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Adoption;
 
-/// <summary>Writes a <see cref="VolumeLedger"/>.</summary>
+/// <summary>Writes the annotations of a <see cref="VolumeLedger"/> to its claims.</summary>
 internal static class LedgerWriter
 {
     /// <summary>Sets annotations on each claim that differs; null removes one.</summary>
-    /// <returns>Tells whether the caches show all of it.</returns>
+    /// <returns>A function that tells whether the caches show all of the writes.</returns>
     public static async Task<Func<ObjectCaches, bool>> WriteAsync(
         this VolumeLedger volume, KubeApi api, IReadOnlyDictionary<string, string?> annotations, CancellationToken cancel)
     {

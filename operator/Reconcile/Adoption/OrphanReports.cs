@@ -36,7 +36,7 @@ internal sealed class OrphanReports
 
     public void Forget(ObjectKey cluster) => _clusters.TryRemove(cluster, out _);
 
-    /// <summary>One thread at a time for a cluster.</summary>
+    /// <summary>Adds the condition and its event to a plan. One thread at a time for a cluster.</summary>
     public ClusterPlan AddTo(ClusterPlan plan, ClusterSnapshot seen, bool knowsStreams)
     {
         var cluster = seen.Cluster;

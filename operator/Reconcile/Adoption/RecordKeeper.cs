@@ -15,9 +15,8 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
     private const string Subject = "annotation " + RecordAnnotation.Key;
     private readonly Refusals _refusals = new(time);
 
-    /// <param name="value">As the cache has it.</param>
-    /// <param name="planned">Whose next plan waits until the cache shows the write.</param>
-    /// <returns>The object as it is now.</returns>
+    /// <summary>Takes the object from the cache, and returns it as it is after the write.</summary>
+    /// <param name="planned">The object whose next plan waits until the cache shows the write.</param>
     /// <exception cref="KubeApiException">An object without data has not got its record, on which its plan depends.</exception>
     public async Task<T> KeepAsync<T>(T value, Informer<T> cache, ObjectKey planned, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>

@@ -5,7 +5,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>
-/// What each cluster's storage last said of its branches. The answer to a call wins over a list that was asked for before it came, so a
+/// Caches the branches in each cluster's storage. The answer to a call overrides a list that was requested before that answer came, so a
 /// new branch never looks lost.
 /// </summary>
 public sealed class BranchCatalogs
@@ -13,7 +13,7 @@ public sealed class BranchCatalogs
     private readonly ConcurrentDictionary<ObjectKey, Catalog> _clusters = new();
     private long _clock;
 
-    /// <summary>Take it before asking for a list.</summary>
+    /// <summary>A logical timestamp. Take it before requesting a list.</summary>
     public long Stamp() => Interlocked.Increment(ref _clock);
 
     /// <summary>The branches of a name; null until the storage of that root has been listed.</summary>
@@ -42,7 +42,7 @@ public sealed class BranchCatalogs
         }
     }
 
-    /// <summary>Takes a list. One thread at a time for a cluster.</summary>
+    /// <summary>Stores a list that was requested at the stamp <paramref name="asked"/>. One thread at a time for a cluster.</summary>
     /// <returns>The names whose branches have changed; null after the first list.</returns>
     public IReadOnlySet<string>? Replace(ObjectKey cluster, string root, IEnumerable<Branch> branches, long asked)
     {

@@ -25,7 +25,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
     private readonly ConcurrentDictionary<ObjectKey, bool> _listed = new();
     private readonly ObjectCaches _caches = services.Caches;
 
-    /// <summary>Told with a branch of which storage says something new.</summary>
+    /// <summary>Raised with a branch whose state in storage has changed.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Lists a cluster's branches soon.</summary>

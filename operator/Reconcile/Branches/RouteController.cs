@@ -26,7 +26,8 @@ internal sealed class RouteController(OperatorServices services, RouteKeeper rou
         };
         _caches.Pods.Changed += (old, now) =>
         {
-            if ((now ?? old)! is var pod && pod.Role() == Names.Gateway && pod.Metadata.Label(Names.ClusterLabel) is { } cluster)
+            var pod = (now ?? old)!;
+            if (pod.Role() == Names.Gateway && pod.Metadata.Label(Names.ClusterLabel) is { } cluster)
             {
                 _queue.Add(new ObjectKey(pod.Metadata.NamespaceProperty, cluster));
             }

@@ -17,7 +17,7 @@ public sealed class RouteKeeper(
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Uid, string Host), Poll>> _clusters = new();
     private readonly Repeats _repeats = new(time);
 
-    /// <summary>Told with a branch that has become wanted or routed, or is no longer.</summary>
+    /// <summary>Raised with a branch that has become wanted or routed, or is no longer.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Sets the routes of a cluster and its pods; no pods end its polls. One thread at a time for a cluster.</summary>
@@ -60,7 +60,7 @@ public sealed class RouteKeeper(
 
         if (!isSame)
         {
-            Tell(cluster, list.Volumes.Keys);
+            RaiseChanged(cluster, list.Volumes.Keys);
         }
     }
 
@@ -75,7 +75,7 @@ public sealed class RouteKeeper(
     private Dictionary<(string Uid, string Host), Poll>.ValueCollection Polls(ObjectKey cluster) =>
         (_clusters.GetValueOrDefault(cluster) ?? []).Values;
 
-    private void Tell(ObjectKey cluster, IEnumerable<string> branches)
+    private void RaiseChanged(ObjectKey cluster, IEnumerable<string> branches)
     {
         foreach (string branch in branches)
         {
@@ -99,7 +99,7 @@ public sealed class RouteKeeper(
                 Log.RoutesFailed(log, cluster, pod.Name(), problem, times);
             }
 
-            Tell(cluster, branches);
+            RaiseChanged(cluster, branches);
         };
         return poll;
     }

@@ -7,8 +7,7 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>Makes the calls that plans ask for, and keeps each branch's last result. A repeated call backs off.</summary>
-/// <param name="catalogs">Gets their results.</param>
-/// <param name="refresh">Has a cluster's branches listed again.</param>
+/// <param name="refresh">Requests a new list of a cluster's branches.</param>
 internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalogs, Action<ObjectKey> refresh, TimeProvider time)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);

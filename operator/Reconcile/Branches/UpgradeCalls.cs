@@ -17,7 +17,7 @@ public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, Canc
     private readonly ConcurrentDictionary<ObjectKey, ConcurrentDictionary<string, CallResult>> _results = new();
     private readonly ConcurrentDictionary<ObjectKey, bool> _running = new();
 
-    /// <summary>Told with the cluster whose call has ended.</summary>
+    /// <summary>Raised with the cluster whose call has ended.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>How each call last ended, by its subject.</summary>
@@ -40,7 +40,8 @@ public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, Canc
         try
         {
             // A plan that was made while the call ran asks for it once more.
-            if (results.GetValueOrDefault(call.Call.Subject) is var last && last is not { Error: null })
+            var last = results.GetValueOrDefault(call.Call.Subject);
+            if (last is not { Error: null })
             {
                 await Task.Delay(last is null ? TimeSpan.Zero : RetryAfter, time, stop);
                 results[call.Call.Subject] = await storage.CallAsync(call.Host, call.Call, stop);
@@ -52,7 +53,7 @@ public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, Canc
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Ordered.
+            // The operator is stopping.
         }
         finally
         {

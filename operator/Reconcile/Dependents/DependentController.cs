@@ -8,8 +8,8 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile.Dependents;
 
 /// <summary>
-/// The loop of a kind whose objects depend on a cluster. It runs apart from the clusters' loop, which must also work where the kind is
-/// not installed.
+/// The controller loop of a kind that depends on a cluster: branches and change streams. It runs apart from the clusters' loop, which must
+/// also work where the kind is not installed.
 /// </summary>
 internal abstract class DependentController<T>
     where T : class, IKubernetesObject<V1ObjectMeta>, new()

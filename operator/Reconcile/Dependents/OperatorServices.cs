@@ -5,7 +5,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Dependents;
 
-/// <summary>What the loops of branches and streams take from the operator.</summary>
+/// <summary>The operator's shared services, for the controllers of branches and change streams.</summary>
 /// <param name="Caches">Filled, except for branches and streams.</param>
 /// <param name="Clusters">Has the reports of the clusters' pods.</param>
 internal sealed record OperatorServices(

@@ -16,7 +16,6 @@ internal sealed class GatewayCalls(SharedGateways known, GatewayOrders orders)
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
     private (string? Version, TlsCredentials? Credentials) _manager;
 
-    /// <inheritdoc cref="PoolView.Misses"/>
     public Dictionary<string, int> Misses { get; private set; } = [];
 
     /// <returns>Whether a gateway that answers still lacks an order.</returns>
@@ -31,18 +30,19 @@ internal sealed class GatewayCalls(SharedGateways known, GatewayOrders orders)
         var (pool, pods) = (ObjectKey.Of(view.Pool), view.Gateways.Where(p => p.Status is { Phase: "Running", PodIP: [_, ..] }).ToList());
         var (tenants, problems) = await orders.ListAsync(view.Sharers, cancel);
         var answers = await Task.WhenAll(pods.Select(pod => AskAsync(pod, ListFor(tenants, known.Answer(pool, pod)), cancel)));
-        (Dictionary<string, IReadOnlyDictionary<string, ServedTenant>> said, Dictionary<string, int> misses) = ([], []);
+        Dictionary<string, IReadOnlyDictionary<string, ServedTenant>> servedByPod = [];
+        Dictionary<string, int> misses = [];
         foreach (var (pod, answer) in pods.Zip(answers))
         {
             misses[pod.Name()] = answer is null ? Misses.GetValueOrDefault(pod.Name()) + 1 : 0;
             if ((answer is null ? known.Answer(pool, pod) : With(answer, problems)) is { } served)
             {
-                said[pod.Uid()] = served;
+                servedByPod[pod.Uid()] = served;
             }
         }
 
         Misses = misses;
-        known.Set(pool, said);
+        known.Set(pool, servedByPod);
         return answers.Any(answer => answer is not null && tenants.Exists(tenant => Lacks(answer.Tenants, tenant)));
     }
 
@@ -51,8 +51,9 @@ internal sealed class GatewayCalls(SharedGateways known, GatewayOrders orders)
 
     private static TenantList ListFor(List<ListedTenant> tenants, IReadOnlyDictionary<string, ServedTenant>? served)
     {
-        int room = TenantList.MaxCarried;
-        return new TenantList(tenants.ConvertAll(tenant => Lacks(served, tenant) && room-- > 0 ? tenant : tenant with { Order = null }));
+        int ordersLeft = TenantList.MaxCarried;
+        return new TenantList(
+            tenants.ConvertAll(tenant => Lacks(served, tenant) && ordersLeft-- > 0 ? tenant : tenant with { Order = null }));
     }
 
     private static Dictionary<string, ServedTenant> With(TenantListAnswer answer, Dictionary<string, string> problems)

@@ -11,7 +11,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
-/// <summary>Reads what a cluster's own gateways would mount, for those of its pool.</summary>
+/// <summary>Builds the orders for a pool's gateways from the files that each cluster's own gateways would mount.</summary>
 internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
 {
     private const int MaxPemBytes = 32 << 10;
@@ -20,7 +20,9 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
     public async Task<(List<ListedTenant> Tenants, Dictionary<string, string> Problems)> ListAsync(
         IEnumerable<DatabaseCluster> clusters, CancellationToken cancel)
     {
-        (List<ListedTenant> tenants, Dictionary<string, string> problems, HashSet<string> volumes) = ([], [], []);
+        List<ListedTenant> tenants = [];
+        Dictionary<string, string> problems = [];
+        HashSet<string> volumes = [];
         files.Expire();
         foreach (var cluster in clusters)
         {
@@ -60,8 +62,11 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
             : PoolSecrets.Text(Cached(issued), TlsIdentity.CertificateFile) is null ? null : issued;
         var (sleep, kept) = (SharedGatewayPod.SleepOf(cluster), Cached(PoolNames.Logins(cluster.Name())));
         byte[]? logins = null;
-        _ = sleep is not null && kept?.GetAnnotation(SharedGatewayPod.SleepAnnotation) == sleep
-            && kept.Data?.TryGetValue(SharedGatewayPod.LoginsKey, out logins) == true;
+        if (sleep is not null && kept?.GetAnnotation(SharedGatewayPod.SleepAnnotation) == sleep)
+        {
+            kept.Data?.TryGetValue(SharedGatewayPod.LoginsKey, out logins);
+        }
+
         var order = new GatewayOrder(
             await PemAsync(own, TlsIdentity.AuthoritiesFile), await PairAsync(own, Names.Gateway), await PairAsync(own, "server"), logins)
         {

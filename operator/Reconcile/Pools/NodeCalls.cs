@@ -11,7 +11,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
-/// <summary>Asks the nodes of one pool, and sends each order that its node is not known to have.</summary>
+/// <summary>Queries the nodes of one pool, and sends each order that its node is not known to have.</summary>
 internal sealed class NodeCalls(OrderWriter writer) : IDisposable
 {
     /// <summary>A node finishes an order that takes longer, and the next pass sees that.</summary>
@@ -20,7 +20,6 @@ internal sealed class NodeCalls(OrderWriter writer) : IDisposable
     private readonly ConcurrentDictionary<string, (TenantOrder? Accepted, OrderResult Result)> _sent = new();
     private (string For, StorageClient Channels)? _client;
 
-    /// <inheritdoc cref="PoolView.Orders"/>
     public Dictionary<string, OrderResult> Results => _sent.ToDictionary(each => each.Key, each => each.Value.Result);
 
     public async Task<Dictionary<string, NodeStatus>> AskAsync(IEnumerable<V1Pod> pods, V1Secret? certificates, CancellationToken cancel)

@@ -13,7 +13,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
-/// <summary>Does for a tenant what a kubelet does for a pod: reads the files that its run names from its namespace.</summary>
+/// <summary>Builds a tenant's order. Like a kubelet for a pod, it reads the files that the run names from its namespace.</summary>
 internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider time)
 {
     /// <summary>Users' Secrets are not watched.</summary>

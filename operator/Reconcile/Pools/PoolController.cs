@@ -9,7 +9,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
-/// <summary>Brings each pool and its claims a step further: observe, plan, do, tell (docs/decisions/0282).</summary>
+/// <summary>Reconciles each pool and its claims: observes, plans, acts, and writes the statuses (docs/decisions/0282).</summary>
 internal sealed partial class PoolController(
     KubeApi api, ObjectCaches caches, PoolObserver observer, AgentOrders agents, EventRecorder events, PoolMetrics metrics,
     TimeProvider time, ILogger log)
@@ -24,7 +24,6 @@ internal sealed partial class PoolController(
     private readonly Refusals _refusals = new(time);
     private readonly ConcurrentDictionary<ObjectKey, (NodeCalls Nodes, GatewayCalls Gateways)> _calls = new();
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         await Task.WhenAll(caches.Pools.Synced, caches.PoolClaims.Synced).WaitAsync(cancel)
@@ -90,13 +89,13 @@ internal sealed partial class PoolController(
         }
 
         bool hasOrdered = await calls.SendAsync(plan, cancel);
-        await TellAsync(plan, cancel);
+        await WriteStatusesAsync(plan, cancel);
         PoolSeries.Publish(metrics, key, plan);
         bool isStarting = plan.ClaimStatuses.Values.Any(status => status is { Phase: ClaimPhases.Starting, Message: null });
         return hasOrdered || await owesOrders ? Soon : isStarting ? Busy : Quiet;
     }
 
-    private async Task TellAsync(PoolDraft plan, CancellationToken cancel)
+    private async Task WriteStatusesAsync(PoolDraft plan, CancellationToken cancel)
     {
         var pool = plan.Pool;
         var changed = plan.ClaimStatuses.Select(each => (each.Key, Value: each.Value with { ClaimUid = each.Key.Uid() }))
@@ -122,7 +121,7 @@ internal sealed partial class PoolController(
         }
     }
 
-    /// <summary>If the pool comes back, it lists their copies as unclaimed.</summary>
+    /// <summary>Releases the deleted claims of a pool that is gone. If it comes back, it lists their copies as unclaimed.</summary>
     private async Task ReleaseWithoutPoolAsync(ObjectKey key, CancellationToken cancel)
     {
         var held = await observer.ReleasedAsync(caches.PoolClaims.OwnedBy(key).Where(c => c.HasFinalizer(PoolNames.Finalizer)), cancel);

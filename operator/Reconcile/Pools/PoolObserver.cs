@@ -8,7 +8,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile.Pools;
 
-/// <summary>Reads what Kubernetes and the clusters' processes say about a pool.</summary>
+/// <summary>Gathers what the plan of a pool depends on, from Kubernetes and the clusters' processes.</summary>
 internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, TimeProvider time)
 {
     public bool IsForeign(StoragePool pool) => options.ExcludeNamespaces.Contains(pool.Namespace())

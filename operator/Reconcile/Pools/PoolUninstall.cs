@@ -12,8 +12,8 @@ namespace Redoubt.Operator.Reconcile.Pools;
 /// <summary>The part of <see cref="Uninstall"/> that is about pools.</summary>
 internal static class PoolUninstall
 {
-    /// <summary>Names each pool, or with a claim that keeps the operator off, removes the finalizers that only it would.</summary>
-    /// <returns>How many there are.</returns>
+    /// <summary>Reports each pool. With <paramref name="forced"/>, claims it instead and removes the operator's finalizers.</summary>
+    /// <returns>The number of pools.</returns>
     public static async Task<int> RunAsync(
         KubeApi api, string? watched, string? selector, IReadOnlyCollection<string> excluded, OperatorClaim? forced, TextWriter errors)
     {

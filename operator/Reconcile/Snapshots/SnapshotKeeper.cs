@@ -14,8 +14,8 @@ using Redoubt.Protocol;
 namespace Redoubt.Operator.Reconcile.Snapshots;
 
 /// <summary>
-/// Compares the snapshots in a cluster's volumes with the objects: it adopts or takes what is asked for, deletes what an order names, and
-/// reports the rest as orphans.
+/// Reconciles the snapshots in a cluster's volumes with the DatabaseSnapshots. It adopts or takes those that are asked for, deletes those
+/// that an order names, and reports the rest as orphans.
 /// </summary>
 internal sealed class SnapshotKeeper(
     KubeApi api, ObjectCaches caches, ISnapshotStorage storage, Expectations expectations, EventRecorder events,
@@ -54,10 +54,13 @@ internal sealed class SnapshotKeeper(
             List<(VolumeLedger Volume, StoredSnapshot Snapshot)> stored =
                 [.. volumes.SelectMany(v => (v.Id == cluster.Status.VolumeId ? present : v.Snapshots ?? []).Select(s => (v, s)))];
             var held = objects.Select(s => s.Status?.Pin).ToHashSet();
-            for (; missing.Count > 0; missing.RemoveAt(0))
+            while (missing.Count > 0)
             {
                 var adoption = SnapshotAdoption.Of(missing[0], cluster, volumes, stored, objects, now);
                 held.Add(await FillAsync(cluster, missing[0], adoption, now, cancel));
+
+                // Removed only now: if storage fails, the catch block reports that on all that are left.
+                missing.RemoveAt(0);
             }
 
             foreach (var (made, name) in objects.Join(stored, s => s.Status?.Pin, s => s.Snapshot.Pin, (s, t) => (s, t.Snapshot.Name)))

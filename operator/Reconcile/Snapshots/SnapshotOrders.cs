@@ -14,7 +14,7 @@ namespace Redoubt.Operator.Reconcile.Snapshots;
 /// </summary>
 internal sealed class SnapshotOrders(KubeApi api, ObjectCaches caches, Expectations expectations)
 {
-    /// <summary>Then the object goes though its order is refused, and leaves an orphan.</summary>
+    /// <summary>After this timeout the finalizer is removed even if the order was not recorded, which leaves an orphan.</summary>
     private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>Adds the finalizer, or writes the order and removes it.</summary>
@@ -32,7 +32,10 @@ internal sealed class SnapshotOrders(KubeApi api, ObjectCaches caches, Expectati
         var key = new ObjectKey(view.Namespace, view.ClusterName);
         try
         {
-            await (snapshot.DeletionTimestamp() is null ? Task.CompletedTask : OrderAsync(key, snapshot, view.Cluster, cancel));
+            if (snapshot.DeletionTimestamp() is not null)
+            {
+                await OrderAsync(key, snapshot, view.Cluster, cancel);
+            }
         }
         catch (KubeApiException) when (snapshot.DeletionTimestamp() + DeletionLimit <= view.Now)
         {

@@ -9,7 +9,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Api;
 
-/// <summary>The plugin's requests in one namespace. Each ends by the deadline, and fails with an <see cref="ApiException"/>.</summary>
+/// <summary>Sends the plugin's API requests in one namespace. Each ends by the deadline or throws <see cref="ApiException"/>.</summary>
 internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline)
 {
     private const string Group = DatabaseCluster.Group;
@@ -43,28 +43,31 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<string> BranchVolumeAsync(string cluster, string name)
     {
         var branch = await BranchAsync(name);
-        return branch.Spec.Cluster != cluster
-            ? throw new CliException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}", "name that cluster.")
-            : branch.Status?.VolumeId ?? throw new CliException(
-                $"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"})", "see kubectl get dbb.");
+        if (branch.Spec.Cluster != cluster)
+        {
+            throw new CliException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}", "name that cluster.");
+        }
+
+        return branch.Status?.VolumeId ?? throw new CliException(
+            $"Branch {name} has no data ({branch.Status?.Message ?? "not created yet"})", "see kubectl get dbb.");
     }
 
-    public async Task<IReadOnlyList<DatabaseSnapshot>> SnapshotsAsync() =>
-        [.. (await ListAsync(DatabaseSnapshot.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseSnapshot>(item!.ToJsonString()))];
+    public Task<IReadOnlyList<DatabaseSnapshot>> SnapshotsAsync() => AllAsync<DatabaseSnapshot>(DatabaseSnapshot.Plural);
 
-    public async Task<IReadOnlyList<DatabaseBranch>> BranchesAsync() =>
-        [.. (await ListAsync(DatabaseBranch.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseBranch>(item!.ToJsonString()))];
+    public Task<IReadOnlyList<DatabaseBranch>> BranchesAsync() => AllAsync<DatabaseBranch>(DatabaseBranch.Plural);
 
     /// <summary>The branches of a cluster; none where the kind is not installed, or the user may not list it.</summary>
     public Task<IReadOnlyList<DatabaseBranch>> VisibleBranchesAsync(string cluster) =>
         VisibleAsync(BranchesAsync(), b => b.Spec.Cluster == cluster);
 
-    public async Task<IReadOnlyList<ChangeStream>> StreamsAsync() =>
-        [.. (await ListAsync(ChangeStream.Plural)).Select(item => KubernetesJson.Deserialize<ChangeStream>(item!.ToJsonString()))];
+    public Task<IReadOnlyList<ChangeStream>> StreamsAsync() => AllAsync<ChangeStream>(ChangeStream.Plural);
 
     /// <summary>The same as <see cref="VisibleBranchesAsync"/> for change streams.</summary>
     public Task<IReadOnlyList<ChangeStream>> VisibleStreamsAsync(string cluster) =>
         VisibleAsync(StreamsAsync(), s => s.Spec.Cluster == cluster);
+
+    private async Task<IReadOnlyList<T>> AllAsync<T>(string plural) =>
+        [.. (await ListAsync(plural)).Select(item => KubernetesJson.Deserialize<T>(item!.ToJsonString()))];
 
     private static async Task<IReadOnlyList<T>> VisibleAsync<T>(Task<IReadOnlyList<T>> all, Func<T, bool> isWanted)
     {
@@ -84,7 +87,6 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
             new V1Patch(patch.ToJsonString(), V1Patch.PatchType.MergePatch), Group, Version, ns, plural, name,
             fieldManager: FieldManager, cancellationToken: t));
 
-    /// <inheritdoc cref="PatchAsync(string, string, JsonObject)"/>
     public Task PatchBranchAsync(string name, JsonObject patch) => PatchAsync(DatabaseBranch.Plural, name, patch);
 
     /// <summary>Deletes this object, and no later one of its name.</summary>
@@ -135,18 +137,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public Task DeletePodAsync(string name) => SendAsync(t => client.CoreV1.DeleteNamespacedPodAsync(name, ns, cancellationToken: t));
 
-    /// <returns>Null when there is no such pod.</returns>
-    public async Task<V1Pod?> FindPodAsync(string name)
-    {
-        try
-        {
-            return await SendAsync(t => client.CoreV1.ReadNamespacedPodAsync(name, ns, cancellationToken: t));
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    public Task<V1Pod?> FindPodAsync(string name) => FindAsync(t => client.CoreV1.ReadNamespacedPodAsync(name, ns, cancellationToken: t));
 
     public async Task<IList<V1Pod>> PodsAsync(string cluster) =>
         (await SendAsync(t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
@@ -166,13 +157,8 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     }
 
     /// <summary>The same as <see cref="VisibleBranchesAsync"/> for PoolClaims.</summary>
-    public Task<IReadOnlyList<PoolClaim>> VisiblePoolClaimsAsync(string cluster)
-    {
-        return VisibleAsync(AllAsync(), claim => claim.GetLabel("redoubt.dev/cluster") == cluster);
-
-        async Task<IReadOnlyList<PoolClaim>> AllAsync() =>
-            [.. (await ListAsync(PoolClaim.Plural)).Select(item => KubernetesJson.Deserialize<PoolClaim>(item!.ToJsonString()))];
-    }
+    public Task<IReadOnlyList<PoolClaim>> VisiblePoolClaimsAsync(string cluster) =>
+        VisibleAsync(AllAsync<PoolClaim>(PoolClaim.Plural), claim => claim.GetLabel("redoubt.dev/cluster") == cluster);
 
     public async Task<IList<Corev1Event>> EventsAsync(string cluster) => (await SendAsync(t => client.CoreV1.ListNamespacedEventAsync(
         ns, fieldSelector: $"involvedObject.kind={DatabaseCluster.KindName},involvedObject.name={cluster}", cancellationToken: t))).Items;
@@ -184,12 +170,15 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     /// <returns>Null when there is no such object.</returns>
     public async Task<T?> FindAsync<T>(string plural, string name)
+        where T : class => !ObjectName.IsValid(name) ? null : await FindAsync(
+            t => client.CustomObjects.GetNamespacedCustomObjectAsync<T>(Group, Version, ns, plural, name, cancellationToken: t));
+
+    private async Task<T?> FindAsync<T>(Func<CancellationToken, Task<T>> request)
         where T : class
     {
         try
         {
-            return !ObjectName.IsValid(name) ? null : await SendAsync(
-                t => client.CustomObjects.GetNamespacedCustomObjectAsync<T>(Group, Version, ns, plural, name, cancellationToken: t));
+            return await SendAsync(request);
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -209,8 +198,8 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
             body = null;
         }
 
-        string said = body?["message"]?.ToString() ?? $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}";
-        string cause = $"The API server refused: {said.ReplaceLineEndings(" ").Trim().TrimEnd('.')}";
+        string message = body?["message"]?.ToString() ?? $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}";
+        string cause = $"The API server refused: {message.ReplaceLineEndings(" ").Trim().TrimEnd('.')}";
         return body?["reason"]?.ToString() switch
         {
             _ when response.StatusCode == HttpStatusCode.Unauthorized =>

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Kubectl.Api;
 
-/// <summary>What the verbs read from a cluster's status.</summary>
+/// <summary>Extension methods that read a cluster's status for the verbs.</summary>
 internal static class ClusterState
 {
     public static V1Condition? Condition(this DatabaseCluster cluster, string type) =>
@@ -25,7 +25,7 @@ internal static class ClusterState
             ? cluster.Condition(ConditionTypes.Progressing)!.Message
             : cluster.Status?.Message ?? "The operator has not reported on it yet";
 
-    /// <summary>Says which subscriptions a copy holds back, if any.</summary>
+    /// <summary>Prints which subscriptions a copy of a cluster holds back, if any.</summary>
     public static void PrintHeld(this DatabaseCluster cluster)
     {
         if (cluster.Condition(ConditionTypes.SubscriptionsHeld) is { } held)
@@ -34,7 +34,6 @@ internal static class ClusterState
         }
     }
 
-    /// <exception cref="CliException">It has none.</exception>
     public static void RequireGateway(this DatabaseCluster cluster)
     {
         if (cluster.Spec.GatewayInForce() is null)
@@ -45,7 +44,6 @@ internal static class ClusterState
         }
     }
 
-    /// <exception cref="CliException">The operator would ignore a request.</exception>
     public static void RequireNotPaused(this DatabaseCluster cluster)
     {
         if (cluster.Spec.Paused)

@@ -9,7 +9,6 @@ namespace Redoubt.Kubectl.Api;
 /// <summary>Makes a client for the context that kubectl would use: kubectl itself merges the files and chooses it.</summary>
 internal static class Kubeconfig
 {
-    /// <exception cref="CliException">There is no usable context.</exception>
     public static async Task<(Kubernetes Client, string Namespace)> ConnectAsync(KubectlProgram kubectl, Deadline deadline)
     {
         var view = await kubectl.CaptureAsync(["config", "view", "--minify", "--flatten", "--raw", "--output=json"], deadline);
@@ -23,7 +22,7 @@ internal static class Kubeconfig
             }
 
             string why = isEmpty ? "No Kubernetes context is selected" : $"The kubeconfig cannot be used ({view.LastError})";
-            throw new CliException($"{why}", "set KUBECONFIG, or pass --kubeconfig or --context.");
+            throw new CliException(why, "set KUBECONFIG, or pass --kubeconfig or --context.");
         }
 
         try

@@ -19,7 +19,6 @@ internal sealed class KubernetesCall : Call
     private Kubernetes? _client;
     private ClusterApi? _api;
 
-    /// <exception cref="CliException">A common option has a wrong value.</exception>
     public KubernetesCall(ParseResult parsed, Signals signals)
         : base(parsed, signals.Token)
     {
@@ -41,7 +40,7 @@ internal sealed class KubernetesCall : Call
         Advice.Selected = Kubectl;
     }
 
-    /// <summary>Null when the line names no cluster.</summary>
+    /// <summary>Null when the command line names no cluster.</summary>
     public string? ClusterName => Last("--name");
 
     public Signals Signals { get; }
@@ -61,7 +60,7 @@ internal sealed class KubernetesCall : Call
         return _api;
     }
 
-    /// <summary>The cluster that the line names, or else the given one, or else the only one of the namespace.</summary>
+    /// <summary>The cluster that the command line names, or else the implied one, or else the namespace's only one.</summary>
     public async Task<DatabaseCluster> ClusterAsync(string? implied = null)
     {
         var api = await ApiAsync();
@@ -80,7 +79,6 @@ internal sealed class KubernetesCall : Call
         return (await ClusterAsync(found?.Spec.Cluster), found);
     }
 
-    /// <exception cref="CliException">There is none, or the line names another cluster.</exception>
     public async Task<DatabaseBranch> BranchAsync(string name)
     {
         var branch = await (await ApiAsync()).BranchAsync(name);
@@ -95,7 +93,6 @@ internal sealed class KubernetesCall : Call
         return [.. objects.Where(item => cluster is null || clusterOf(item) == cluster)];
     }
 
-    /// <exception cref="CliException">The line names another cluster than the object's.</exception>
     public void RequireCluster(string name, string cluster)
     {
         if (ClusterName is { } given && given != cluster)

@@ -7,7 +7,6 @@ internal static partial class ObjectName
 {
     public static bool IsValid(string name) => name.Length <= 253 && Subdomain().IsMatch(name);
 
-    /// <exception cref="CliException">The name is invalid.</exception>
     public static string Checked(string name, string kind) => IsValid(name)
         ? name
         : throw CliException.Usage($"'{name}' is not a valid name for a {kind}", "use lower-case letters, digits and '-'.");

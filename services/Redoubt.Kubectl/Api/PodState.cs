@@ -2,10 +2,10 @@ using k8s.Models;
 
 namespace Redoubt.Kubectl.Api;
 
-/// <summary>What the verbs read from a cluster's pods.</summary>
+/// <summary>Extension methods that read a cluster's pods for the verbs.</summary>
 internal static class PodState
 {
-    /// <summary>Values of <see cref="Role"/>. That of storage is also the name of its container.</summary>
+    /// <summary>Values of <see cref="Role"/>. A storage pod's role is also the name of its container.</summary>
     public const string Storage = "storage", Primary = "compute", Replica = "replica", Gateway = "gateway";
 
     public static string? Role(this V1Pod pod) => pod.GetLabel("redoubt.dev/role");

@@ -9,10 +9,10 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
-/// <summary>The pod of one command, made from what the operator has published. Disposing deletes it.</summary>
+/// <summary>The pod of one history command, created from the operator's template. Disposing deletes it.</summary>
 internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsyncDisposable
 {
-    /// <summary>Where the command runs.</summary>
+    /// <summary>The container in which the command runs.</summary>
     public const string Container = "compute";
 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
@@ -27,9 +27,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
     /// <summary>The branch in which the command writes, and whose superuser's password the pod then gets.</summary>
     public string? Branch { get; init; }
 
-    /// <summary>Creates it, and waits until it runs.</summary>
-    /// <param name="sizes">Requests and limits that replace the operator's, by resource.</param>
-    /// <param name="deadline">When to give up.</param>
+    /// <summary>Creates the pod with <paramref name="sizes"/> as its requests and limits, and waits until it runs.</summary>
     public async Task StartAsync(IReadOnlyDictionary<string, ResourceQuantity> sizes, Deadline deadline)
     {
         var pod = await TemplateAsync();
@@ -56,7 +54,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         {
             _mayExist = false;
             bool isSize = e.Message.Contains("quota", StringComparison.Ordinal) || e.Message.Contains(" per ", StringComparison.Ordinal);
-            throw isSize ? new CliException($"{e.Message.TrimEnd('.')}", "make room, or set --cpu, --memory or --disk.") : e;
+            throw isSize ? new CliException(e.Message.TrimEnd('.'), "make room, or set --cpu, --memory or --disk.") : e;
         }
 
         var wait = new Wait(deadline, $"pod {Name} to start", "Nothing is changed.") { Progress = Console.Error };
@@ -70,17 +68,18 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
 
     public async Task<bool> IsRunningAsync(Deadline deadline) => Ending(await api.Until(deadline).FindPodAsync(Name)) is null;
 
-    /// <summary>A session whose script runs.</summary>
-    /// <param name="kubectl">Connects it.</param>
-    /// <param name="mode"><see cref="CommandSession.Run"/> or <see cref="CommandSession.Keep"/>.</param>
-    /// <param name="deadline">When to give up.</param>
+    /// <summary>Opens a session, in the mode <see cref="CommandSession.Run"/> or <see cref="CommandSession.Keep"/>.</summary>
     public async Task<CommandSession> OpenAsync(KubectlProgram kubectl, string mode, Deadline deadline)
     {
         var session = new CommandSession(kubectl, Name, Container, mode);
         try
         {
-            return await session.BeginAsync(deadline.Token) is not { } said ? session
-                : throw new CliException($"{await EndingAsync() ?? $"kubectl exec in pod {Name} failed: {said}"}.");
+            if (await session.BeginAsync(deadline.Token) is { } error)
+            {
+                throw new CliException($"{await EndingAsync() ?? $"kubectl exec in pod {Name} failed: {error}"}.");
+            }
+
+            return session;
         }
         catch (Exception e)
         {
@@ -129,7 +128,10 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         using var limit = new Deadline(CleanupLimit, CancellationToken.None);
         try
         {
-            await (_mayExist ? api.Until(limit).DeletePodAsync(Name) : Task.CompletedTask);
+            if (_mayExist)
+            {
+                await api.Until(limit).DeletePodAsync(Name);
+            }
         }
         catch (ApiException)
         {
@@ -137,13 +139,15 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         }
     }
 
-    /// <summary>Empty while it starts as usual.</summary>
-    private static string Obstacle(V1Pod? pod) =>
-        pod!.Status.Conditions?.FirstOrDefault(c => c is { Type: "PodScheduled", Status: "False" }) is { } unscheduled
-            ? $"Pod {pod.Name()} cannot be scheduled: {unscheduled.Message}"
-            : States(pod).Select(s => s.State?.Waiting).FirstOrDefault(w => w?.Message is not null) is { } waiting
-                ? $"Pod {pod.Name()} waits ({waiting.Reason}): {waiting.Message}"
-                : "";
+    /// <summary>What keeps the pod from starting; empty while it starts as usual.</summary>
+    private static string Obstacle(V1Pod? pod) => pod switch
+    {
+        _ when pod!.Status.Conditions?.FirstOrDefault(c => c is { Type: "PodScheduled", Status: "False" }) is { } unscheduled =>
+            $"Pod {pod.Name()} cannot be scheduled: {unscheduled.Message}",
+        _ when States(pod).Select(s => s.State?.Waiting).FirstOrDefault(w => w?.Message is not null) is { } waiting =>
+            $"Pod {pod.Name()} waits ({waiting.Reason}): {waiting.Message}",
+        _ => "",
+    };
 
     private static IEnumerable<V1ContainerStatus> States(V1Pod pod) =>
         (pod.Status.InitContainerStatuses ?? []).Concat(pod.Status.ContainerStatuses ?? []);
@@ -155,7 +159,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
             ? KubernetesJson.Deserialize<V1Pod>(json)
             : throw new CliException($"The operator of {cluster.Name()} is of a release without this command", "upgrade Redoubt's chart.");
 
-        // A paused cluster's is not kept up to date.
+        // The template of a paused cluster is not kept up to date.
         return pod.GetLabel("redoubt.dev/volume") == cluster.Status?.VolumeId
             ? pod
             : throw new CliException($"{cluster.Name()} is switching to another volume", "try again when it is ready.");
@@ -170,13 +174,17 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
 
         var own = pod.Status.ContainerStatuses?.FirstOrDefault(s => s.Name == Container)?.State?.Terminated;
         var failed = own ?? States(pod).Select(s => s.State?.Terminated).FirstOrDefault(t => t is { ExitCode: not 0 });
-        return own is null && pod.Status.Phase is not ("Failed" or "Succeeded") ? null
-            : own?.ExitCode == HistoryPod.ImageTooOld
-                ? $"{cluster.Name()} runs an image of a release without this command; remove or update spec.images.compute, and try "
-                    + "again when its primary runs the new one"
-            : pod.Status is { Reason: "Evicted", Message: { } why }
-                ? $"Pod {Name} was evicted ({why.Trim().TrimEnd('.')}); try again, with a larger --disk or --memory if it lacked that"
-            : failed?.Reason == "OOMKilled" ? $"Pod {Name} ran out of memory; try again with a larger --memory"
-            : $"Pod {Name} has ended ({(pod.Status.Message ?? failed?.Message ?? $"exit status {failed?.ExitCode}").Trim().TrimEnd('.')})";
+        return pod.Status switch
+        {
+            { Phase: not ("Failed" or "Succeeded") } when own is null => null,
+            _ when own?.ExitCode == HistoryPod.ImageTooOld =>
+                $"{cluster.Name()} runs an image of a release without this command; remove or update spec.images.compute, and try "
+                + "again when its primary runs the new one",
+            { Reason: "Evicted", Message: { } why } =>
+                $"Pod {Name} was evicted ({why.Trim().TrimEnd('.')}); try again, with a larger --disk or --memory if it lacked that",
+            _ when failed?.Reason == "OOMKilled" => $"Pod {Name} ran out of memory; try again with a larger --memory",
+            _ => $"Pod {Name} has ended "
+                + $"({(pod.Status.Message ?? failed?.Message ?? $"exit status {failed?.ExitCode}").Trim().TrimEnd('.')})",
+        };
     }
 }

@@ -9,8 +9,8 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// One <c>kubectl exec</c> of <c>images/history.sh</c>. kubectl's exit status is not believed: the result is whole only if both outputs
-/// end in the script's mark. The request goes through standard input, because the arguments are in the API server's audit log.
+/// One <c>kubectl exec</c> of <c>images/history.sh</c>. kubectl's exit status is not trusted: the result is complete only if both outputs
+/// end in the script's mark. The request goes through standard input, because arguments appear in the API server's audit log.
 /// </summary>
 internal sealed class CommandSession : IDisposable
 {
@@ -38,22 +38,18 @@ internal sealed class CommandSession : IDisposable
     /// <returns>Null when it runs; otherwise why not, in kubectl's words.</returns>
     public async Task<string?> BeginAsync(CancellationToken cancellation)
     {
-        using var said = new MemoryStream();
-        if (await _notes.CopyToMarkAsync(said, cancellation) is not null)
+        using var errorText = new MemoryStream();
+        if (await _notes.CopyToMarkAsync(errorText, cancellation) is not null)
         {
             return null;
         }
 
         await _kubectl.WaitForExitAsync(cancellation);
-        return new ProcessOutput(_kubectl.ExitCode, "", Encoding.UTF8.GetString(said.ToArray())).LastError;
+        return new ProcessOutput(_kubectl.ExitCode, "", Encoding.UTF8.GetString(errorText.ToArray())).LastError;
     }
 
-    /// <summary>Runs the command, and passes its outputs on.</summary>
-    /// <param name="request">What to do.</param>
-    /// <param name="output">Gets its standard output.</param>
-    /// <param name="errors">Gets its standard error.</param>
+    /// <summary>Runs the command, and passes its outputs on. Cancelling only gives up; disposing stops the command.</summary>
     /// <param name="keepPresent">For <c>--replace</c>: takes a snapshot when the command asks, and returns the sentence about it.</param>
-    /// <param name="cancellation">Gives up. The command stops when the session is disposed.</param>
     /// <returns>Its exit status; null when the connection has ended first.</returns>
     public async Task<int?> RunAsync(
         HistoryRequest request, Stream output, Stream errors, Func<Task<string>>? keepPresent, CancellationToken cancellation)

@@ -10,7 +10,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
-/// <summary>Runs a history command in a pod of its own. Names of objects are resolved here, because it knows only storage's.</summary>
+/// <summary>Runs a history command in its own pod. Object names are resolved here, because the pod knows only storage's.</summary>
 internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCluster cluster)
 {
     private const string Command = HistoryPod.Command;
@@ -22,7 +22,6 @@ internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCl
     private string Place => Advice.Place(api.Namespace);
 
     /// <param name="request">As the user has written it.</param>
-    /// <param name="sizes">See <see cref="CommandPod.StartAsync"/>.</param>
     /// <param name="into">Null: this program's standard output and standard error.</param>
     /// <returns>The command's exit status.</returns>
     public async Task<int> RunAsync(
@@ -73,7 +72,6 @@ internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCl
     public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, ClusterApi api) =>
         request with { Command = Command, ClusterArguments = $"--cluster {cluster} {Advice.Place(api.Namespace)}" };
 
-    /// <exception cref="CliException">The cluster cannot answer the request.</exception>
     public static void CheckCluster(DatabaseCluster cluster, HistoryRequest request)
     {
         string name = cluster.Name();
@@ -126,7 +124,7 @@ internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCl
         return problem is null ? new HistoryPoint { Snapshot = snapshot!.StoredName() } : throw new CliException($"{problem}.");
     }
 
-    /// <summary>As an object, so that the user sees the snapshot, and can restore or delete it.</summary>
+    /// <summary>Takes a snapshot as a DatabaseSnapshot, so that the user sees it, and can restore or delete it.</summary>
     private async Task<string> KeepPresentAsync()
     {
         string name = string.Create(

@@ -7,8 +7,8 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// A <see cref="CommandPod"/> for many commands that only read. The first one starts it, and one that finds it gone starts
-/// another. An open session keeps it, so it ends by itself when the plugin is killed. Disposing deletes it.
+/// Keeps one <see cref="CommandPod"/> for many read-only commands. The first command starts it, and one that finds it gone starts another.
+/// An open session keeps it alive, so it ends by itself when the plugin is killed. Disposing deletes it.
 /// </summary>
 internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
     : IAsyncDisposable
@@ -17,7 +17,7 @@ internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, 
 
     private readonly SemaphoreSlim _gate = new(1);
 
-    /// <summary>It outlives the command that has begun it: the user may come back to the page.</summary>
+    /// <summary>The pod's start. It outlives the command that began it, because the user may come back to the page.</summary>
     private Task _start = Task.CompletedTask;
     private CommandPod? _pod;
     private CommandSession? _keeper;
@@ -43,9 +43,8 @@ internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, 
             : throw new CliException($"{await pod.CauseAsync(status)}.");
     }
 
-    /// <summary>The pod, once it runs.</summary>
-    /// <param name="cluster">As it is now.</param>
-    /// <param name="deadline">For the look at a pod that has been started. A start has its own.</param>
+    /// <summary>Returns the pod once it runs.</summary>
+    /// <param name="deadline">Limits the check of a pod that has been started. A start has its own deadline.</param>
     /// <param name="cancellation">Gives up waiting; the start goes on.</param>
     public async Task<CommandPod> RunningAsync(DatabaseCluster cluster, Deadline deadline, CancellationToken cancellation)
     {

@@ -3,8 +3,8 @@ using System.Text;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// An output of the pod's command, between whose bytes stand marks: a zero byte, a token, a space, some words and a line end. The token is
-/// random, so no row can hold it.
+/// Splits an output of the pod's command at its marks. A mark is a zero byte, a token, a space, some words and a line end. The token is
+/// random, so no row can contain it.
 /// </summary>
 internal sealed class MarkedStream(Stream source, string token)
 {
@@ -22,7 +22,8 @@ internal sealed class MarkedStream(Stream source, string token)
             await target.WriteAsync(_buffer.AsMemory(0, plain), cancellation);
             await target.FlushAsync(cancellation);
             Drop(plain);
-            if (Array.IndexOf(_buffer, (byte)'\n', 0, _length) is var end and >= 0)
+            int end = Array.IndexOf(_buffer, (byte)'\n', 0, _length);
+            if (end >= 0)
             {
                 string words = Encoding.UTF8.GetString(_buffer, _prefix.Length, end - _prefix.Length);
                 Drop(end + 1);
@@ -40,10 +41,17 @@ internal sealed class MarkedStream(Stream source, string token)
     }
 
     /// <summary>How many bytes come before a mark, or before what may turn out to be one.</summary>
-    private int PlainLength(ReadOnlySpan<byte> bytes) =>
-        bytes.IndexOf(_prefix) is var mark and >= 0 ? mark
-        : bytes.LastIndexOf((byte)0) is var zero and >= 0 && _prefix.AsSpan().StartsWith(bytes[zero..]) ? zero
-        : bytes.Length;
+    private int PlainLength(ReadOnlySpan<byte> bytes)
+    {
+        int mark = bytes.IndexOf(_prefix);
+        if (mark >= 0)
+        {
+            return mark;
+        }
+
+        int zero = bytes.LastIndexOf((byte)0);
+        return zero >= 0 && _prefix.AsSpan().StartsWith(bytes[zero..]) ? zero : bytes.Length;
+    }
 
     private void Drop(int count)
     {

@@ -15,17 +15,13 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, Kep
 {
     private const string StorageProgram = "/redoubt/Redoubt.Storage", ComputeProgram = "/redoubt/agent.sh";
 
-    /// <param name="cluster">The cluster.</param>
-    /// <param name="branch">One of its branches; null: the cluster itself.</param>
-    /// <param name="query">Its volume is filled in here.</param>
-    /// <param name="deadline">When to give up.</param>
-    /// <exception cref="CliException">No pod has answered.</exception>
+    /// <summary>Reads the load of a branch, or with null of the cluster itself. The query's volume is filled in here.</summary>
     public async Task<LoadReport> ReadAsync(DatabaseCluster cluster, string? branch, LoadQuery query, Deadline deadline)
     {
         var api = clusterApi.Until(deadline);
         string name = cluster.Name(), advice = $"see {Advice.Of($"status {name}", api.Namespace)}";
         string volume = branch is not null ? await api.BranchVolumeAsync(name, branch)
-            : cluster.Status?.VolumeId ?? throw new CliException($"{name} has no database yet; {advice}");
+            : cluster.Status?.VolumeId ?? throw new CliException($"{name} has no database yet", advice);
         var pods = Candidates(cluster, await api.PodsAsync(name)).Select(pod => new Place(pod, PodState.Storage, StorageProgram)).ToList();
         bool usesOwnPod = pods is [] && cluster.Status?.StoragePool is not null;
         try
@@ -44,10 +40,10 @@ internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, Kep
         }
         catch (LoadUnavailableException e)
         {
-            throw new CliException(
-                e.Message.Contains("pods/exec", StringComparison.Ordinal)
-                    ? $"The load history is read inside a pod; ask for the rights get and create on pods/exec in {api.Namespace}."
-                    : $"The load history of {name} cannot be read ({e.Message}); {advice}");
+            throw e.Message.Contains("pods/exec", StringComparison.Ordinal)
+                ? new CliException(
+                    "The load history is read inside a pod", $"ask for the rights get and create on pods/exec in {api.Namespace}.")
+                : new CliException($"The load history of {name} cannot be read ({e.Message})", advice);
         }
         catch (OperationCanceledException) when (deadline.HasPassed)
         {

@@ -19,7 +19,7 @@ internal sealed partial class PodSizes
 
     public Option[] All => [.. _sizes.Values];
 
-    /// <summary>Those that are given, by resource.</summary>
+    /// <summary>The sizes that the command line gives, by resource.</summary>
     public Dictionary<string, ResourceQuantity> Read(Call call) =>
         _sizes.Where(s => call.Has(s.Value)).ToDictionary(s => s.Key, s => Quantity(s.Value, call.Value(s.Value)!));
 
@@ -27,8 +27,8 @@ internal sealed partial class PodSizes
         (option.HelpName == "CPU" ? Cpu() : Size()).Match(text) is { Success: true } match && text.Any(c => c is >= '1' and <= '9')
             ? new ResourceQuantity(match.Value.TrimEnd('B'))
             : throw CliException.Usage(
-                $"{option.Name}: {UserText.Quote(text)} is not a quantity; write for example "
-                + (option.HelpName == "CPU" ? "500m." : "2Gi."));
+                $"{option.Name}: {UserText.Quote(text)} is not a quantity",
+                $"write for example {(option.HelpName == "CPU" ? "500m" : "2Gi")}.");
 
     [GeneratedRegex(@"^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)\z")]
     private static partial Regex Cpu();

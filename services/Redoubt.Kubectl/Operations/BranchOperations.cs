@@ -8,7 +8,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Operations;
 
-/// <summary>Writes a DatabaseBranch, and waits until the operator has done what it says.</summary>
+/// <summary>Creates, resets, deletes and detaches branches. Each call writes the object and waits for the operator.</summary>
 internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 {
     private static readonly TimeSpan WithdrawalLimit = TimeSpan.FromSeconds(10);
@@ -62,7 +62,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         await AwaitBackupAsync(name, isOn);
     }
 
-    /// <summary>A script takes the place of the branch's; without one, that stays.</summary>
+    /// <summary>A given script replaces the branch's; with null, the branch keeps its script.</summary>
     public async Task ResetAsync(DatabaseBranch branch, BranchScriptSpec? script)
     {
         string name = branch.Name();
@@ -84,14 +84,17 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             wait, name, b => b.Status?.Reset == id ? IsReady(b) || IsRefused(b) : b.Spec.Reset != id || IsRefused(b));
         if (branch.Status?.Reset != id)
         {
-            throw new CliException(branch.Spec.Reset == id
-                ? $"{name} is not reset: {branch.Status!.Message!.TrimEnd('.')}. {await wait.Aftermath()}"
-                : $"Somebody else has changed spec.reset of {name}; see kubectl get dbb {name} -o wide");
+            throw branch.Spec.Reset == id
+                ? new CliException($"{name} is not reset: {branch.Status!.Message!.TrimEnd('.')}. {await wait.Aftermath()}")
+                : new CliException($"Somebody else has changed spec.reset of {name}", $"see kubectl get dbb {name} -o wide");
         }
 
-        Console.WriteLine(IsReady(branch)
-            ? $"{name} is reset, as {branch.Spec.Parent ?? branch.Spec.Cluster} was at {branch.Status.Lsn}"
-            : throw new CliException($"{name} is reset, and not ready: {branch.Status.Message}"));
+        if (!IsReady(branch))
+        {
+            throw new CliException($"{name} is reset, and not ready: {branch.Status.Message}");
+        }
+
+        Console.WriteLine($"{name} is reset, as {branch.Spec.Parent ?? branch.Spec.Cluster} was at {branch.Status.Lsn}");
     }
 
     public async Task DeleteAsync(DatabaseBranch branch)
@@ -207,21 +210,21 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
             () => api.BranchAsync(name), isDone,
             b => b.Status?.ObservedGeneration == b.Generation() ? Progress(b) : "Waiting for the operator");
 
-    /// <summary>A reset that took effect later would discard data when nobody expects it any more.</summary>
+    /// <summary>Withdraws a reset, which would otherwise discard data later, when nobody expects it any more.</summary>
     private async Task<string> WithdrawAsync(string name, string id)
     {
         using var limit = new Deadline(WithdrawalLimit, CancellationToken.None);
-        var patient = api.Until(limit);
+        var limited = api.Until(limit);
         try
         {
-            var branch = await patient.BranchAsync(name);
+            var branch = await limited.BranchAsync(name);
             if (branch.Spec.Reset != id || branch.Status?.Reset == id || (branch.Status?.Next is not null && !IsRefused(branch)))
             {
                 return $"The operator continues; see kubectl get dbb {name} -o wide";
             }
 
             var version = new JsonObject { ["resourceVersion"] = branch.ResourceVersion() };
-            await patient.PatchBranchAsync(name, new JsonObject { ["metadata"] = version, ["spec"] = new JsonObject { ["reset"] = null } });
+            await limited.PatchBranchAsync(name, new JsonObject { ["metadata"] = version, ["spec"] = new JsonObject { ["reset"] = null } });
             return "The request is withdrawn.";
         }
         catch (CliException)

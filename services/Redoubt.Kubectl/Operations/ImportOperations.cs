@@ -13,10 +13,7 @@ using Redoubt.Postgres.Libpq;
 namespace Redoubt.Kubectl.Operations;
 
 /// <summary>Writes <c>spec.bootstrap.import</c> or <c>spec.export</c>, and waits for the answer in <c>status.import</c>.</summary>
-/// <param name="api">The API.</param>
 /// <param name="cluster">As it was read. One without a UID is still to be created.</param>
-/// <param name="deadline">When to give up.</param>
-/// <param name="isExport">Which of the two fields.</param>
 internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, Deadline deadline, bool isExport)
 {
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
@@ -24,7 +21,6 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     public string Cluster => _name;
 
-    /// <exception cref="CliException">There is none.</exception>
     public ImportStatus Status => cluster.Status?.Import ?? throw CliException.NotFound(
         $"{_name} has no import or export under way", $"begin one with {Advice.Of($"import start {_name} --from URI")}");
 
@@ -49,7 +45,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Follow, "the copy to begin", Continues);
         if (status.Phase == ImportPhases.Refused)
         {
-            // Or the operator would try again, and begin when nobody expects it.
+            // Otherwise the operator would retry, and begin the import when nobody expects it.
             await RemoveAsync(spec);
             if (status.IsPhysical)
             {
@@ -62,7 +58,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     public async Task<ImportVerification> VerifyAsync()
     {
-        _ = Present();
+        _ = RequireSpec();
         await PatchAsync(api, new JsonObject { ["verifyRequest"] = _request });
         var found = await new Wait(deadline, "the verification", Continues).ForAsync(
             () => api.ClusterAsync(_name),
@@ -73,7 +69,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     public async Task<ImportStatus> CutOverAsync(ImportGoal goal, bool reverse, string? address, IList<string>? skip)
     {
-        var spec = Present();
+        var spec = RequireSpec();
         if (Status.Against(goal, reverse) is { } why)
         {
             throw new CliException(why);
@@ -100,7 +96,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     public async Task<ImportStatus> CancelAsync()
     {
-        var spec = Present();
+        var spec = RequireSpec();
         await PatchAsync(api, new JsonObject { ["goal"] = nameof(ImportGoal.Cancel), ["request"] = _request });
         string field = isExport ? "spec.export" : "spec.bootstrap.import";
         var status = await AwaitAsync(ImportGoal.Cancel, "the cancel", () => Task.FromResult(
@@ -112,7 +108,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
     private static IList<string>? Union(IList<string>? before, IList<string>? more) =>
         more is null ? before : [.. (before ?? []).Union(more)];
 
-    /// <summary>The certificates and the key are on this machine, so the Secret takes them along.</summary>
+    /// <summary>The Secret's entries: the URI, and the certificates and key that it names on this machine.</summary>
     private static Dictionary<string, byte[]> EntriesOf(Conninfo uri)
     {
         try
@@ -135,16 +131,16 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
     private Task<string> Continues() => Task.FromResult($"The operator continues; {SeeStatus}");
 
-    private CliException TakenOver() => new($"Somebody else has changed the request; {SeeStatus}");
+    private CliException TakenOver() => new("Somebody else has changed the request", SeeStatus);
 
-    private ImportSpec Present()
+    private ImportSpec RequireSpec()
     {
         cluster.RequireNotPaused();
         return Status.VolumeId == cluster.Status!.VolumeId && SpecOf(cluster) is { } spec && spec.IsSubjectOf(Status, isExport) ? spec
-            : throw new CliException($"The {Status.Title()} has ended or is being cancelled", $"{SeeStatus}");
+            : throw new CliException($"The {Status.Title()} has ended or is being cancelled", SeeStatus);
     }
 
-    /// <summary>Named after the server, so that no agent sees an order beside the URI of another one.</summary>
+    /// <summary>The Secret is named after the server, so that no agent sees an order beside another server's URI.</summary>
     private string SecretFor(string server) =>
         $"{_name}-import-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(server)))[..8]}";
 
@@ -164,11 +160,14 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
 
         if (cluster.Status?.Import is { IsSettled: false } open)
         {
-            // The same start again gives the Secret a new password, and resumes what has failed.
-            spec = SpecOf(cluster) is { Goal: null or nameof(ImportGoal.Follow) } same && same.SecretName == spec.SecretName
-                && spec.Goal is null && spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) != false
-                ? same with { Request = _request, Address = spec.Address ?? same.Address, Skip = Union(same.Skip, spec.Skip) }
-                : throw new CliException($"{_name} has an unfinished {open.Title()}", "finish or cancel it first.");
+            // Repeating the same start gives the Secret a new password, and resumes what has failed.
+            if (SpecOf(cluster) is not { Goal: null or nameof(ImportGoal.Follow) } same || same.SecretName != spec.SecretName
+                || spec.Goal is not null || spec.Databases?.ToHashSet().SetEquals(same.Databases ?? []) == false)
+            {
+                throw new CliException($"{_name} has an unfinished {open.Title()}", "finish or cancel it first.");
+            }
+
+            spec = same with { Request = _request, Address = spec.Address ?? same.Address, Skip = Union(same.Skip, spec.Skip) };
         }
         else if (!isExport && cluster is { Status.Import.IsCutOver: true } or not { Spec.Bootstrap: { Restore: null, Snapshot: null } })
         {
@@ -224,7 +223,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             : throw new CliException("The CRD of DatabaseCluster has no import or export", "upgrade the operator first.");
     }
 
-    /// <summary>A user who may not read the Secret can still name it.</summary>
+    /// <summary>Checks that a Secret has the URI. A user who may not read the Secret can still name it.</summary>
     private async Task<string> CheckedAsync(string secret)
     {
         try

@@ -12,7 +12,7 @@ namespace Redoubt.Kubectl.Operations;
 /// <summary>Takes a cluster back to an earlier state through <c>spec.restoreTo</c>. The operator first snapshots the present.</summary>
 internal static class InPlaceRestore
 {
-    /// <summary>The operator retries forever; a request that is still failing after so long is withdrawn.</summary>
+    /// <summary>The operator retries forever, so the plugin withdraws a request that is still failing after this time.</summary>
     private static readonly TimeSpan RetryLimit = TimeSpan.FromMinutes(1);
 
     public static async Task RunAsync(ClusterApi api, DatabaseCluster cluster, RestoreTarget target, Deadline deadline)
@@ -37,9 +37,11 @@ internal static class InPlaceRestore
         cluster = await wait.ForClusterAsync(api, name, c => IsMet(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || IsFailing(c));
         if (!IsMet(cluster))
         {
-            throw new CliException(IsAsked(cluster)
-                ? $"{name} is not restored: {cluster.Progress().TrimEnd('.')}. {await wait.Aftermath()}"
-                : $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore; see {Advice.Of($"status {name}")}");
+            throw IsAsked(cluster)
+                ? new CliException($"{name} is not restored: {cluster.Progress().TrimEnd('.')}. {await wait.Aftermath()}")
+                : new CliException(
+                    $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore",
+                    $"see {Advice.Of($"status {name}")}");
         }
 
         var restore = cluster.Status!.Restore!;

@@ -13,7 +13,7 @@ namespace Redoubt.Kubectl.Operations;
 /// <summary>Creates a cluster from a snapshot or the archive of another. The source and its archive are only read.</summary>
 internal static class NewClusterRestore
 {
-    /// <summary>After so long, a commit is either archived or reported as archive lag.</summary>
+    /// <summary>After this time, a commit is either archived or reported as archive lag.</summary>
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
 
     public static async Task RunAsync(
@@ -101,7 +101,8 @@ internal static class NewClusterRestore
     private static DatabaseClusterSpec SpecOf(DatabaseCluster source, BootstrapSpec bootstrap)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
-        (bootstrap.InitDb, spec.Bootstrap) = (spec.Bootstrap.InitDb, bootstrap);
+        bootstrap.InitDb = spec.Bootstrap.InitDb;
+        spec.Bootstrap = bootstrap;
         spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
@@ -137,8 +138,9 @@ internal static class NewClusterRestore
 
         if (backup.Lsn is null)
         {
-            throw new CliException($"Nothing of {name} is known to be restorable: its backup is {backup.State}"
-                + $"{(backup.Message is { } why ? $" ({why})" : "")}; see kubectl get dbb {name} -o wide");
+            string why = backup.Message is { } message ? $" ({message})" : "";
+            throw new CliException(
+                $"Nothing of {name} is known to be restorable: its backup is {backup.State}{why}", $"see kubectl get dbb {name} -o wide");
         }
 
         var store = KubernetesJson.Deserialize<ObjectStoreSpec>(KubernetesJson.Serialize(own));
@@ -157,7 +159,8 @@ internal static class NewClusterRestore
         if (await api.ClaimsAsync(name) is [.., var last])
         {
             throw new CliException(
-                $"The volumes of an earlier cluster {name} are still there; choose another name for --as, or delete them: "
+                $"The volumes of an earlier cluster {name} are still there",
+                "choose another name for --as, or delete them: "
                 + $"kubectl delete {(last is PoolClaim ? "pvc,poolclaim" : "pvc")} -n {api.Namespace} -l {ClusterApi.Selector(name)}");
         }
     }

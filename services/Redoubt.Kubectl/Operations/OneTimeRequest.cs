@@ -6,11 +6,10 @@ using Redoubt.Kubectl.Api;
 
 namespace Redoubt.Kubectl.Operations;
 
-/// <summary>An annotation of a cluster with gateways, each new value of which the operator acts on once.</summary>
+/// <summary>Sends a request to a cluster with gateways as an annotation. The operator acts once on each new value.</summary>
 internal static class OneTimeRequest
 {
     /// <returns>The new value.</returns>
-    /// <exception cref="CliException">The operator would not act on it.</exception>
     public static async Task<string> SendAsync(ClusterApi api, DatabaseCluster cluster, string annotation)
     {
         cluster.RequireGateway();

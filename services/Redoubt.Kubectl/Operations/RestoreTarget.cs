@@ -41,15 +41,15 @@ internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? T
 
     /// <summary>The error for a time or an LSN of a cluster without an archive.</summary>
     public static CliException NoArchive(string cluster) =>
-        new($"{cluster} has no archive (spec.objectStore), so only its snapshots can be restored; write --snapshot SNAPSHOT.");
+        new($"{cluster} has no archive (spec.objectStore), so only its snapshots can be restored", "write --snapshot SNAPSHOT.");
 
-    public override string ToString() =>
-        Snapshot is not null ? $"snapshot {Snapshot}"
-        : Time is { } time ? PointInTime.Format(time)
-        : Lsn is not null ? $"LSN {Lsn}"
-        : "the end of the archive";
+    public override string ToString() => this switch
+    {
+        { Snapshot: not null } => $"snapshot {Snapshot}",
+        { Time: { } time } => PointInTime.Format(time),
+        _ => Lsn is null ? "the end of the archive" : $"LSN {Lsn}",
+    };
 
-    /// <exception cref="CliException">It is no time, or has not come.</exception>
     public static DateTimeOffset ParseTime(string text, DateTimeOffset now)
     {
         try

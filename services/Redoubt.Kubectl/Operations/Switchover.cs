@@ -13,10 +13,8 @@ internal static class Switchover
 {
     private const string Annotation = "redoubt.dev/primary";
 
-    /// <param name="api">The API.</param>
     /// <param name="cluster">A cluster that is no standby cluster.</param>
     /// <param name="asked">The replica's pod; null: the ready one with the least lag.</param>
-    /// <param name="deadline">When to give up.</param>
     public static async Task RunAsync(ClusterApi api, DatabaseCluster cluster, string? asked, Deadline deadline)
     {
         string name = cluster.Name();
@@ -31,9 +29,9 @@ internal static class Switchover
         string target = Choose(cluster, asked);
         string direct = cluster.Spec.GatewayInForce() is null ? "" : "direct ";
         Console.WriteLine($"Switching {name} over from {old} to {target}; {direct}connections drop once");
-        await api.PatchAsync(name, Request(target));
+        await api.PatchAsync(name, OneTimeRequest.Patch(Annotation, target));
         var wait = new Wait(deadline, $"{target} to become the primary", () => Wait.WithdrawAsync(
-            api, name, c => c.Status?.Primary != target && c.GetAnnotation(Annotation) == target, Request(null)));
+            api, name, c => c.Status?.Primary != target && c.GetAnnotation(Annotation) == target, OneTimeRequest.Patch(Annotation, null)));
         cluster = await wait.ForClusterAsync(api, name, c => c.Status?.Primary != old && c.Is(ConditionTypes.Ready));
         if (cluster.Status!.Primary != target)
         {
@@ -49,9 +47,9 @@ internal static class Switchover
         var replicas = cluster.Status?.ReplicaPods ?? [];
         if (replicas.Count == 0)
         {
-            throw new CliException($"{name} has no replica that could take over; " + (cluster.Spec.Replicas == 0
+            throw new CliException($"{name} has no replica that could take over", cluster.Spec.Replicas == 0
                 ? $"add one: kubectl scale dbc {name} --replicas 1"
-                : $"wait until {Advice.Of($"status {name}")} shows one."));
+                : $"wait until {Advice.Of($"status {name}")} shows one.");
         }
 
         string known = string.Join(", ", replicas.Select(r => $"{r.Name} ({r.State})"));
@@ -68,7 +66,4 @@ internal static class Switchover
         return best?.Name
             ?? throw new CliException($"{name} has no ready replica: {known}", "wait, or name one with switchover --to.");
     }
-
-    private static JsonObject Request(string? pod) =>
-        new() { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = pod } } };
 }

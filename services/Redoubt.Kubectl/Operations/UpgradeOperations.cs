@@ -30,8 +30,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         }
     }
 
-    /// <param name="version">The new version.</param>
-    /// <param name="image">Its image, for a cluster that has one of its own.</param>
+    /// <param name="image">The new version's image, for a cluster that has one of its own.</param>
     /// <param name="force">Whether every finding is accepted.</param>
     public async Task<DatabaseCluster> UpgradeAsync(int version, string? image, bool force)
     {

@@ -7,10 +7,7 @@ using Redoubt.Kubectl.Api;
 
 namespace Redoubt.Kubectl.Operations;
 
-/// <summary>The fields of a cluster's spec that change together with its major version.</summary>
-/// <param name="Version"><c>spec.postgres.version</c>.</param>
-/// <param name="PostgresImage"><c>spec.postgres.image</c>.</param>
-/// <param name="ComputeImage"><c>spec.images.compute</c>.</param>
+/// <summary>The fields that change together: <c>spec.postgres.version</c>, <c>.image</c> and <c>spec.images.compute</c>.</summary>
 internal sealed record VersionChoice(int Version, string? PostgresImage, string? ComputeImage)
 {
     public static VersionChoice Of(DatabaseClusterSpec spec) => new(spec.Postgres.Version, spec.Postgres.Image, spec.Images.Compute);
@@ -21,36 +18,31 @@ internal sealed record VersionChoice(int Version, string? PostgresImage, string?
             version, status.LastGoodAgentImage is null ? null : status.LastGoodComputeImage,
             cluster.Spec.Images.Compute is null ? null : status.LastGoodAgentImage ?? status.LastGoodComputeImage);
 
-    /// <summary>That of a branch's data.</summary>
+    /// <summary>The version and images of a branch's data.</summary>
     public static VersionChoice Of(DatabaseCluster cluster, DatabaseBranch branch) =>
         branch.Status is not { PostgresVersion: { } version } status ? Running(cluster)
             : new(version, status.PostgresImage, status.PostgresImage is null ? null : Running(cluster).ComputeImage);
 
-    /// <summary>That of a snapshot's data, which the claims of an earlier volume tell.</summary>
-    /// <param name="api">The API.</param>
-    /// <param name="cluster">The cluster.</param>
-    /// <param name="snapshot">Null: the data is the current volume's.</param>
+    /// <summary>The version and images of a snapshot's data, or with null of the current volume's.</summary>
     public static async Task<VersionChoice> OfAsync(ClusterApi api, DatabaseCluster cluster, string? snapshot)
     {
-        var rollback = cluster.Status?.Upgrade?.Rollback;
-        int? version = snapshot is null ? null : snapshot == rollback?.Snapshot ? rollback.Version
-            : (await api.FindSnapshotAsync(snapshot))?.Status?.VolumeId is { } volume && volume != cluster.Status?.VolumeId
-                ? await VersionAsync(api, cluster, volume)
-                : null;
+        int? version = snapshot is null ? null : await SnapshotVersionAsync(api, cluster, snapshot);
         return At(cluster, version) ?? throw new CliException(
-            $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that; write the manifest yourself, "
-            + "with spec.postgres.version and the image.");
+            $"{snapshot} is of PostgreSQL {version}, and no image of {cluster.Name()} is known for that",
+            "write the manifest yourself, with spec.postgres.version and the image.");
     }
 
-    /// <summary>That of a version which the cluster has had; null: it has an image of its own, and none is known for that one.</summary>
+    /// <summary>The choice for a version that the cluster has had; null: it uses its own images, and none is known for that.</summary>
     public static VersionChoice? At(DatabaseCluster cluster, int? version)
     {
         var (running, rollback) = (Running(cluster), cluster.Status?.Upgrade?.Rollback);
-        return version is null || version == running.Version ? running
-            : version == rollback?.Version ? new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage)
-            : version == cluster.Spec.Postgres.Version ? Of(cluster.Spec)
-            : running is { PostgresImage: null, ComputeImage: null } ? running with { Version = version.Value }
-            : null;
+        return version switch
+        {
+            _ when version is null || version == running.Version => running,
+            _ when version == rollback?.Version => new(rollback.Version, rollback.PostgresImage, rollback.ComputeImage),
+            _ when version == cluster.Spec.Postgres.Version => Of(cluster.Spec),
+            _ => running is { PostgresImage: null, ComputeImage: null } ? running with { Version = version.Value } : null,
+        };
     }
 
     public void ApplyTo(DatabaseClusterSpec spec) =>
@@ -62,6 +54,18 @@ internal sealed record VersionChoice(int Version, string? PostgresImage, string?
         ["postgres"] = new JsonObject { ["version"] = Version, ["image"] = PostgresImage },
         ["images"] = new JsonObject { ["compute"] = ComputeImage },
     };
+
+    /// <summary>Null for a snapshot of the current volume. The version of an earlier volume is on its claims.</summary>
+    private static async Task<int?> SnapshotVersionAsync(ClusterApi api, DatabaseCluster cluster, string snapshot)
+    {
+        if (cluster.Status?.Upgrade?.Rollback is { } rollback && snapshot == rollback.Snapshot)
+        {
+            return rollback.Version;
+        }
+
+        string? volume = (await api.FindSnapshotAsync(snapshot))?.Status?.VolumeId;
+        return volume is not null && volume != cluster.Status?.VolumeId ? await VersionAsync(api, cluster, volume) : null;
+    }
 
     /// <returns>Null when the user may not list claims. The operator then says which version to write.</returns>
     private static async Task<int?> VersionAsync(ClusterApi api, DatabaseCluster cluster, string volume)

@@ -7,7 +7,6 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.Operations;
 
 /// <summary>Polls an object until the operator is done, and prints its progress. It outlasts an outage of the API server.</summary>
-/// <param name="Deadline">When to give up.</param>
 /// <param name="Awaited">Completes "waiting for".</param>
 /// <param name="Aftermath">Cleans up after a timeout or a signal, and says in a sentence what became of the request.</param>
 internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>> Aftermath)
@@ -23,12 +22,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
     /// <summary>Where progress is printed. An empty text is not.</summary>
     public TextWriter Progress { get; init; } = Console.Out;
 
-    /// <summary>
-    /// Takes back a request that the operator has not begun, so that it does not take effect when nobody expects it any more.
-    /// It has a deadline of its own.
-    /// </summary>
-    /// <param name="api">The API.</param>
-    /// <param name="name">The cluster.</param>
+    /// <summary>Withdraws a request that the operator has not begun, so that it cannot take effect later. Has its own deadline.</summary>
     /// <param name="isPending">Whether the request is still in the cluster's object, and not begun.</param>
     /// <param name="removal">The merge patch that removes it.</param>
     /// <returns>What became of the request, as a sentence.</returns>
@@ -72,7 +66,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
         {
             while (true)
             {
-                string said;
+                string message;
                 try
                 {
                     var value = await read();
@@ -81,21 +75,21 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
                         return value;
                     }
 
-                    said = progress(value);
+                    message = progress(value);
                 }
                 catch (ApiException e) when (e.IsTransient)
                 {
                     Deadline.Token.ThrowIfCancellationRequested();
-                    said = e.Message;
+                    message = e.Message;
                 }
 
                 // "Ready" before the operator has seen the request would read like success.
-                if (said != last && said is not ("Ready" or ""))
+                if (message != last && message is not ("Ready" or ""))
                 {
-                    await Progress.WriteLineAsync(said);
+                    await Progress.WriteLineAsync(message);
                 }
 
-                last = said == "" ? null : said;
+                last = message == "" ? null : message;
                 await Task.Delay(Interval, Deadline.Token);
             }
         }

@@ -7,15 +7,14 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.Shell;
 
 /// <summary>
-/// Reads a line as kubectl's users write it: options stand anywhere, and the cluster is an argument. The tree has the verb first,
-/// and the cluster in <c>--name</c>.
+/// Translates a command line from kubectl's style, where options stand anywhere and the cluster is an argument, into the command tree's,
+/// where the verb comes first and the cluster is in <c>--name</c>.
 /// </summary>
 internal static class ClusterArgument
 {
     public static bool IsTakenBy(Command command) =>
         command is Verb { NamesCluster: true, Subcommands.Count: 0 } && command.Words() is [not "list"] or ["import", _];
 
-    /// <exception cref="CliException">A word would be misread.</exception>
     public static string[] Translate(CommandProgram plugin, string[] line)
     {
         var (words, options) = Split(plugin, line);

@@ -1,6 +1,6 @@
 namespace Redoubt.Kubectl.Shell;
 
-/// <summary>Lines of the local command line that the plugin spells otherwise, or leaves to kubectl.</summary>
+/// <summary>Handles commands of the local <c>redoubt</c> tool that the plugin spells differently, or leaves to kubectl.</summary>
 internal static class LocalSpelling
 {
     public static string[] Translate(string[] line)

@@ -2,10 +2,10 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Kubectl.Tools;
 
-/// <summary>Commands that the plugin suggests. Copied into the same shell, each means the Kubernetes and namespace of this run.</summary>
+/// <summary>Formats the commands that the plugin suggests, with the context and namespace of this run.</summary>
 internal static class Advice
 {
-    /// <summary>As the user has selected them.</summary>
+    /// <summary>The context and namespace that the user has selected.</summary>
     public static KubectlProgram Selected { get; set; } = new(null, null, null, null);
 
     public static string Of(string words) => $"kubectl redoubt {words} {Place(Selected.Namespace)}".TrimEnd();

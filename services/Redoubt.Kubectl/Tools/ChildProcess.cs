@@ -10,13 +10,12 @@ internal static class ChildProcess
     private const int Sigterm = 15;
 
     /// <summary>The path of a program as a shell finds it; .NET alone would look in the current directory first.</summary>
-    /// <exception cref="CliException">It is not installed.</exception>
     public static string Locate(string program, string remedy) =>
         (program.Contains('/') ? [program] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(
             folder => Path.Combine(folder, program)))
         .Where(path => File.Exists(path) && (File.GetUnixFileMode(path) & UnixFileMode.UserExecute) != 0)
         .Select(path => Path.GetFullPath(path)).FirstOrDefault()
-        ?? throw new CliException($"{program} is not installed", $"{remedy}");
+        ?? throw new CliException($"{program} is not installed", remedy);
 
     public static Process Start(ProcessStartInfo start)
     {
@@ -52,8 +51,7 @@ internal static class ChildProcess
         }
     }
 
-    /// <summary>Gives a program the terminal until it ends.</summary>
-    /// <returns>Its exit status.</returns>
+    /// <summary>Gives a program the terminal until it ends, and returns its exit status.</summary>
     public static async Task<int> RunAsync(ProcessStartInfo start, Signals signals)
     {
         signals.IgnoresInterrupt = true;

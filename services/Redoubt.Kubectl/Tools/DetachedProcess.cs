@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Redoubt.Kubectl.Tools;
 
 /// <summary>
-/// Runs a program in a session of its own, where Ctrl-C does not reach it, until our end of a pipe closes, also by our death.
-/// .NET cannot call setsid between fork and exec, so a second instance of the plugin does it and hosts the program.
+/// Runs a program in its own session, where Ctrl-C does not reach it, until this process closes a pipe or dies. .NET cannot call setsid
+/// between fork and exec, so a second instance of the plugin calls it and hosts the program.
 /// </summary>
 internal static class DetachedProcess
 {

@@ -1,6 +1,6 @@
 namespace Redoubt.Kubectl.Tools;
 
-/// <summary>What a program that has ended wrote.</summary>
+/// <summary>The exit status and the output of a program that has ended.</summary>
 internal sealed record ProcessOutput(int ExitCode, string Output, string Errors)
 {
     /// <summary>The last line on stderr, without a full stop.</summary>

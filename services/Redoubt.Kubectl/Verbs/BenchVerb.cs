@@ -8,7 +8,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary><c>kubectl redoubt bench</c>.</summary>
+/// <summary><c>kubectl redoubt bench</c>: runs pgbench in a temporary database, through a port-forward.</summary>
 internal static class BenchVerb
 {
     private const string Remedy = "install it: apt-get install postgresql, or brew install libpq";
@@ -60,7 +60,12 @@ internal static class BenchVerb
 
             var loaded = await ChildProcess.CaptureAsync(
                 tunnel.Client(pgbench, ["--initialize", "--quiet", "--scale=10"], database), "pgbench --initialize", deadline);
-            Console.WriteLine(loaded.ExitCode == 0 ? loaded.LastError : throw new CliException(loaded.LastError, loaded.ExitCode));
+            if (loaded.ExitCode != 0)
+            {
+                throw new CliException(loaded.LastError, loaded.ExitCode);
+            }
+
+            Console.WriteLine(loaded.LastError);
             string[] arguments = ["--client=8", "--jobs=2", "--time=30", "--progress=5", .. passed];
             return await ChildProcess.RunAsync(tunnel.Client(pgbench, arguments, database), call.Signals);
         }

@@ -94,8 +94,8 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
         {
             { State: ProcessStates.Ready, Service: { } service } => service,
             { } other => throw new CliException(
-                $"Point-in-time replica {entry} is {other.State}{(other.Message is { } why ? $" ({why})" : "")}; "
-                + $"see {Advice.Of($"status {cluster.Name()}")}"),
+                $"Point-in-time replica {entry} is {other.State}{(other.Message is { } why ? $" ({why})" : "")}",
+                $"see {Advice.Of($"status {cluster.Name()}")}"),
             null => throw new CliException(
                 $"{cluster.Name()} has no point-in-time replica {entry}", "add it to spec.pointInTimeReplicas."),
         };

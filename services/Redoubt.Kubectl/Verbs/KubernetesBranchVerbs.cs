@@ -12,7 +12,7 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary>Turns the options of a branch into a DatabaseBranch. A result's document is that resource.</summary>
 internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall>
 {
-    /// <summary>As the CRD has them.</summary>
+    /// <summary>The limits of the CRD.</summary>
     private const int LongestName = 40, LongestScript = 131_072;
 
     public KubernetesBranchVerbs()
@@ -116,7 +116,7 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
         _ => new BranchScriptSpec { Sql = sql, Database = database },
     };
 
-    /// <summary>What is neither an LSN nor a time is a snapshot's name.</summary>
+    /// <summary>Parses <c>--at</c>. A text that is neither an LSN nor a time is a snapshot's name.</summary>
     private static RestoreTarget Point(string? text, DateTimeOffset now)
     {
         if (text is null || RestoreTarget.IsLsn(text))

@@ -63,7 +63,7 @@ internal sealed class KubernetesImportVerbs : ImportVerbs<KubernetesCall>
             : Cancelled(status, operations.Cluster);
     }
 
-    /// <summary>Of the import or export that the cluster has.</summary>
+    /// <summary>The operations on the import or export that the cluster has now.</summary>
     private static async Task<ImportOperations> PresentAsync(KubernetesCall call)
     {
         var cluster = await call.ClusterAsync();

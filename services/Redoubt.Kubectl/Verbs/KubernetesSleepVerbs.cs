@@ -12,8 +12,8 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>sleep</c>, <c>wake</c> and <c>restart-gateways</c>. Each writes an annotation that the operator acts on once.</summary>
 internal sealed class KubernetesSleepVerbs : SleepVerbs<KubernetesCall>
 {
-    /// <summary>The agent tries for ten seconds; the rest is for PostgreSQL's shutdown and for the status.</summary>
-    private static readonly TimeSpan Lapse = TimeSpan.FromSeconds(30);
+    /// <summary>How long to wait for the sleep: the agent tries for ten seconds, then PostgreSQL stops and the status follows.</summary>
+    private static readonly TimeSpan SleepTimeout = TimeSpan.FromSeconds(30);
 
     public KubernetesSleepVerbs()
     {
@@ -45,7 +45,7 @@ internal sealed class KubernetesSleepVerbs : SleepVerbs<KubernetesCall>
         cluster = await wait.ForClusterAsync(api, name, c =>
         {
             reason = c.Status?.Sleep?.KeptAwakeBy ?? reason;
-            return c.Status?.Sleep?.Since is not null || clock.Elapsed > Lapse;
+            return c.Status?.Sleep?.Since is not null || clock.Elapsed > SleepTimeout;
         });
         if (cluster.Status?.Sleep?.Since is null)
         {
@@ -74,7 +74,8 @@ internal sealed class KubernetesSleepVerbs : SleepVerbs<KubernetesCall>
         if (cluster.GatewayPool() is var (ns, pool))
         {
             throw new CliException(
-                $"{name} shares its gateways; to replace them for all their clusters: "
+                $"{name} shares its gateways",
+                "to replace them for all their clusters: "
                 + $"kubectl annotate dbpool {pool} -n {ns} --overwrite {GatewayStatus.RestartAnnotation}=\"$(date +%s)\"");
         }
 

@@ -17,7 +17,6 @@ internal sealed class KubernetesStreamVerbs : StreamVerbs<KubernetesCall>
     public KubernetesStreamVerbs() =>
         Find("stream").Explain("A stream is a ChangeStream object: create, change and delete it with kubectl.");
 
-    /// <summary>A table of streams.</summary>
     public static string Format(IEnumerable<ChangeStream> streams) => Table.Format(
         ["STREAM", "CLUSTER", "STATUS", "TABLES", "POSITION", "LAG SECONDS", "LAG BYTES"],
         streams.Select(s => new[]

@@ -22,12 +22,9 @@ internal sealed class KubernetesUpgradeVerbs : UpgradeVerbs<KubernetesCall>
     protected override async Task<Report> UpgradeAsync(KubernetesCall call, int version, string? branch, bool force)
     {
         var operations = await OperationsAsync(call);
-        if (branch is not null)
-        {
-            return new Report(await operations.RehearseAsync(version, call.Value(_image), branch));
-        }
-
-        return new Report(await operations.UpgradeAsync(version, call.Value(_image), force));
+        return branch is null
+            ? new Report(await operations.UpgradeAsync(version, call.Value(_image), force))
+            : new Report(await operations.RehearseAsync(version, call.Value(_image), branch));
     }
 
     protected override async Task<int> RollBackAsync(KubernetesCall call, bool force)

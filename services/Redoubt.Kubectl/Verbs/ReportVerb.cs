@@ -8,7 +8,7 @@ using Redoubt.Kubectl.Api;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary><c>kubectl redoubt report</c>.</summary>
+/// <summary><c>kubectl redoubt report</c>: packs a cluster's objects, events and logs for a bug report.</summary>
 internal static class ReportVerb
 {
     private static readonly string[] Kinds =

@@ -10,7 +10,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.Kubectl.Web;
 
-/// <summary>A DatabaseCluster for the console. The requests of one call go out together, so that it takes one round trip.</summary>
+/// <summary>Reads a DatabaseCluster for the web console. The requests of one call go out together, in one round trip.</summary>
 internal sealed class KubernetesSource(KubernetesCall call, ClusterApi api, string name, KeptPod history) : IConsoleSource
 {
     private readonly NodeZones _zones = new(api, call.Cancellation);

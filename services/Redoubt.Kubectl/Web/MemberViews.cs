@@ -7,8 +7,8 @@ using Redoubt.WebConsole.Model;
 namespace Redoubt.Kubectl.Web;
 
 /// <summary>
-/// A cluster's pods as the console shows them. The status lags by seconds, and stands still while no operator runs, so a pod that is not
-/// well overrules it.
+/// Builds the web console's view of a cluster's pods. The status lags by seconds, and stands still while no operator runs, so an unhealthy
+/// pod overrides it.
 /// </summary>
 internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IReadOnlyDictionary<string, string?> zones)
 {
@@ -26,7 +26,7 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
         .. OfRole(PodState.Gateway).Select(pod => Member(pod.Name(), ProcessRoles.Gateway, ProcessStates.Ready)), .. Storage(),
     ];
 
-    /// <summary>What the pod itself tells; null: it serves.</summary>
+    /// <summary>The state that the pod itself shows; null: it serves.</summary>
     private static (string State, string? Message)? Trouble(V1Pod? pod)
     {
         if (pod is null)
@@ -63,11 +63,13 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
             .ThenBy(p => p.Name() != _status.Primary).FirstOrDefault();
         string name = pod?.Name() ?? _status.Primary ?? _status.Sleep?.ReleasedPod ?? $"{cluster.Name()}-compute";
         var member = Member(name, ProcessRoles.Primary, ProcessStates.Ready) with { LagMs = _status.Follow?.LagSeconds * 1000 };
-        return _status.Sleep?.Since is not null && (_status.Sleep.ReleasedPod is not null || member.State == ProcessStates.Ready)
-            ? member with { State = ProcessStates.Sleeping, Message = null }
-            : pod is null && (_status.Epoch is null || _status.Sleep?.WakingSince is not null)
-                ? member with { State = ProcessStates.Starting }
-            : member;
+        if (_status.Sleep?.Since is not null && (_status.Sleep.ReleasedPod is not null || member.State == ProcessStates.Ready))
+        {
+            return member with { State = ProcessStates.Sleeping, Message = null };
+        }
+
+        bool isStarting = pod is null && (_status.Epoch is null || _status.Sleep?.WakingSince is not null);
+        return isStarting ? member with { State = ProcessStates.Starting } : member;
     }
 
     private IEnumerable<MemberView> Replicas()

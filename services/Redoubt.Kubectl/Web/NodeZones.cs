@@ -6,8 +6,8 @@ using Redoubt.Kubectl.Api;
 namespace Redoubt.Kubectl.Web;
 
 /// <summary>
-/// The zones of the nodes that a cluster's pods are on. Few users may read nodes, so the status and the pods are asked first, and each
-/// other node only once.
+/// Finds the zones of the nodes that a cluster's pods are on. Few users may read nodes, so the status and the pods are used first, and each
+/// remaining node is requested only once.
 /// </summary>
 internal sealed class NodeZones(ClusterApi api, CancellationToken end)
 {
@@ -19,9 +19,9 @@ internal sealed class NodeZones(ClusterApi api, CancellationToken end)
     public async Task<IReadOnlyDictionary<string, string?>> OfAsync(DatabaseCluster cluster, IList<V1Pod> pods)
     {
         string key = cluster.Spec.Storage.TopologyKey;
-        var told = (cluster.Status?.Segments ?? []).Select(segment => (segment.Node, segment.Zone))
+        var known = (cluster.Status?.Segments ?? []).Select(segment => (segment.Node, segment.Zone))
             .Concat(pods.Select(pod => ((string?)pod.Spec.NodeName, (string?)pod.GetLabel(key))));
-        foreach (var (node, zone) in told)
+        foreach (var (node, zone) in known)
         {
             if (node is not null && zone is not null)
             {

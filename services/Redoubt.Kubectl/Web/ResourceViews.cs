@@ -10,7 +10,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.Kubectl.Web;
 
-/// <summary>The custom resources as the console shows them.</summary>
+/// <summary>Converts the custom resources into the web console's views.</summary>
 internal static class ResourceViews
 {
     private const string NotReported = "The operator has not reported on it yet.";
@@ -21,7 +21,7 @@ internal static class ResourceViews
     /// <summary>Two renewals, and some difference between the clocks.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(12);
 
-    /// <summary>They are there only while they have something to say.</summary>
+    /// <summary>Conditions that are present only while they warn of something.</summary>
     private static readonly string[] WarningConditions =
     [
         ConditionTypes.StorageRolledBack, ConditionTypes.CollationMismatch, ConditionTypes.FeaturesDisabled,
@@ -46,6 +46,7 @@ internal static class ResourceViews
         int quorum = VolumeShape.ForCopies(cluster.Spec.Storage.Copies).WriteQuorum;
         var (phase, message) = PhaseOf(status, members, quorum);
         var attended = Time(cluster.GetAnnotation(OperatorAnnotation)?.Split(' ')[^1]);
+        string? window = cluster.Spec.History?.Window ?? status.History?.Window;
         return new ClusterView
         {
             Phase = phase,
@@ -73,9 +74,7 @@ internal static class ResourceViews
                 Problem = cluster.Condition(ConditionTypes.Archiving)?.Reason == "Beginning" ? null
                     : Unmet(cluster, ConditionTypes.Archiving),
             },
-            History = (cluster.Spec.History?.Window ?? status.History?.Window) is var window && window is HistorySpec.Off
-                ? null
-                : HistoryWindowView.Of(window, status.History),
+            History = window is HistorySpec.Off ? null : HistoryWindowView.Of(window, status.History),
             Warnings = [.. warnings.OfType<string>()],
             Activities = [.. activities.OfType<string>().Where(activity => activity != status.Message)],
         };
@@ -141,7 +140,8 @@ internal static class ResourceViews
                 $"The primary {primary.Name} does not serve ({primary.State})",
             _ => null,
         };
-        return outage is null ? (status.Phase!, status.Message) : new ClusterHealth { Outage = outage, IsNew = status.Phase is null }.Judge();
+        return outage is null ? (status.Phase!, status.Message)
+            : new ClusterHealth { Outage = outage, IsNew = status.Phase is null }.Judge();
     }
 
     private static StreamView Of(ChangeStream stream, DatabaseCluster cluster) => new()

@@ -6,10 +6,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Orchestration.Branches;
 
-/// <summary>What storage says of a branch's backup, as users are shown it.</summary>
+/// <summary>Converts storage's report of a branch's backup into the status that users see.</summary>
 internal static class BackupStatus
 {
-    /// <param name="branch">From storage.</param>
     /// <param name="archive">The URL of the cluster's archive; null: it has none.</param>
     /// <returns>Null: the branch is not backed up.</returns>
     public static BranchBackupStatus? Of(Branch branch, string? archive)

@@ -4,8 +4,8 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Orchestration.Branches;
 
 /// <summary>
-/// Creates or resets a branch: the new volume's id is recorded, then its scripts, and then storage is asked. So a volume is never made
-/// twice, and never without the scripts that mask its data.
+/// The workflow that creates or resets a branch: it records the new volume's id, then its scripts, and then asks storage. So a volume is
+/// never created twice, and never without the scripts that mask its data.
 /// </summary>
 internal static class BranchCreation
 {
@@ -26,6 +26,6 @@ internal static class BranchCreation
 
     /// <param name="IsWanted">False once storage has the volume.</param>
     /// <param name="IsRecorded">The new volume has its id.</param>
-    /// <param name="Result">Of the last call for that id; null: there was none.</param>
+    /// <param name="Result">The result of the last call for that id; null: there was none.</param>
     public sealed record View(bool IsWanted, bool IsRecorded, bool HasScripts, CallResult? Result);
 }

@@ -3,8 +3,8 @@ using Redoubt.Control.Status;
 namespace Redoubt.Orchestration.Branches;
 
 /// <summary>
-/// A branch has a compute from when a client waits for it until it has slept for a while. No compute is replaced for its own sake: whatever
-/// ends one, the next starts when a client waits again, and its epoch fences the old.
+/// Decides when a branch has a compute: from when a client waits until it has slept for a while. A compute that ends is not replaced at
+/// once. The next one starts when a client waits again, and its epoch fences the old one.
 /// </summary>
 internal static class BranchDemand
 {

@@ -1,7 +1,7 @@
 namespace Redoubt.Orchestration.Branches;
 
 /// <summary>
-/// Gives a new cluster a branch's last state: the scripts run, clients are turned away, the compute ends, and a snapshot is taken. The
+/// The workflow that turns a branch into a cluster: the scripts run, clients are refused, the compute stops, and a snapshot is taken. The
 /// branch stays closed while that cluster exists, so no commit is left behind in it.
 /// </summary>
 internal static class Detach

@@ -8,8 +8,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Orchestration.Branches;
 
 /// <summary>
-/// Gives one gateway its cluster's routes, and hears which of them clients wait for: one long poll, however many branches there are. A
-/// gateway that has restarted shows no list, and gets it again.
+/// Sends one gateway its cluster's routes, and learns for which branches clients wait. It uses one long poll, however many branches there
+/// are. A gateway that has restarted reports no list, and gets it again.
 /// </summary>
 /// <param name="address">URL of its status port.</param>
 /// <param name="sign">Signs with the cluster's CA; null: TLS is off.</param>
@@ -25,10 +25,10 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
     private volatile string? _problem;
     private volatile bool _isSending;
 
-    /// <summary>After every answer or failure, with the branches that have become wanted or routed, or are wanted no longer.</summary>
+    /// <summary>Raised after each answer or failure, with the branches that became wanted or routed, or are no longer wanted.</summary>
     public event Action<IReadOnlyList<string>>? Heard;
 
-    /// <summary>For one request, beside the wait of a long poll.</summary>
+    /// <summary>The timeout of one request, in addition to the wait of a long poll.</summary>
     public required TimeSpan Timeout { get; init; }
 
     public required int WaitSeconds { get; init; }
@@ -53,7 +53,8 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
             if (routes?.Hash != _routes?.Hash)
             {
                 _changed.SetResult();
-                (_routes, _changed) = (routes, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+                _routes = routes;
+                _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             }
         }
     }
@@ -61,7 +62,8 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
     public async Task RunAsync(TimeProvider time, CancellationToken stop)
     {
         GatewayReport? report = null;
-        for (var pause = ShortestPause; !stop.IsCancellationRequested && Next() is ({ } routes, var changed);)
+        var pause = ShortestPause;
+        while (!stop.IsCancellationRequested && Next() is ({ } routes, var changed))
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
             try
@@ -75,7 +77,8 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
                 or TlsFilesException or OperationCanceledException or ObjectDisposedException or UnauthorizedAccessException
                 or System.Net.Sockets.SocketException)
             {
-                Note(report = null, routes, e.Message);
+                report = null;
+                Note(report, routes, e.Message);
                 await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
             }
@@ -132,8 +135,11 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
     {
         var (wanted, before) = (_wanted, _inForce);
         _wanted = [.. report?.Wanted?.Where(name => name.Length > 0) ?? []];
-        var now = _inForce = report?.RoutesHash == routes.Hash ? routes : report?.RoutesHash == before?.Hash ? before : null;
-        (_problem, _isSending) = (problem, false);
+        var unchanged = report?.RoutesHash == before?.Hash ? before : null;
+        var now = report?.RoutesHash == routes.Hash ? routes : unchanged;
+        _inForce = now;
+        _problem = problem;
+        _isSending = false;
         var routed = now is null || now == before ? [] : now.Volumes.Except(before?.Volumes ?? []).Select(route => route.Key);
         Heard?.Invoke([.. routed, .. _wanted.Except(wanted), .. wanted.Except(_wanted)]);
     }

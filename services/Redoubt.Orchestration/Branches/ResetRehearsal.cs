@@ -4,8 +4,8 @@ using System.Text;
 namespace Redoubt.Orchestration.Branches;
 
 /// <summary>
-/// A reset discards the old volume at once, and the new one opens only if its scripts and its major upgrade succeed on the parent's present
-/// data. So they run in a trial branch first (docs/decisions/0232).
+/// Rehearses a reset in a trial branch (docs/decisions/0232). A reset discards the old volume at once, and the new one opens only if its
+/// scripts and its major upgrade succeed on the parent's present data.
 /// </summary>
 internal static class ResetRehearsal
 {

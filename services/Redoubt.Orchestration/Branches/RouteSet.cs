@@ -2,7 +2,7 @@ using Redoubt.Control.Gateway;
 
 namespace Redoubt.Orchestration.Branches;
 
-/// <summary>A list of routes as gateways are sent it.</summary>
+/// <summary>A list of branch routes, serialized and hashed for the gateways.</summary>
 internal sealed class RouteSet
 {
     public RouteSet(IEnumerable<BranchRoute> routes)
@@ -17,6 +17,6 @@ internal sealed class RouteSet
 
     public string Hash { get; }
 
-    /// <summary>Of the routes that admit clients, by name.</summary>
+    /// <summary>The volumes of the routes that admit clients, by branch name.</summary>
     public Dictionary<string, string> Volumes { get; }
 }

@@ -3,8 +3,8 @@ using Redoubt.Control.Status;
 namespace Redoubt.Orchestration.Computes;
 
 /// <summary>
-/// Failover and switchover. A primary that serves goes only for a replica that reaches a write quorum. The successor is recorded before it
-/// is told, so whatever dies from then on comes back with it as the primary. Its epoch fences the old one, so a failover waits for nothing.
+/// The workflow of failover and switchover. A serving primary stops only for a replica that reaches a write quorum. The successor is
+/// recorded before it is told, so any crash keeps it the primary. Its epoch fences the old one, so a failover waits for nothing.
 /// </summary>
 internal static class Handover
 {
@@ -32,7 +32,6 @@ internal static class Handover
 
     private static bool IsPrepared(ComputeReport? report) => report is { State: ProcessStates.Ready, Promotion: PromotionStates.Prepared };
 
-    /// <param name="Primary">The one that is replaced.</param>
     /// <param name="HasSuccessor">A replica can take over. Without one, a new primary starts.</param>
     /// <param name="Successor">What that replica says, or the recorded primary; null: it does not answer.</param>
     /// <param name="IsRecorded">The cluster's record names the new primary.</param>

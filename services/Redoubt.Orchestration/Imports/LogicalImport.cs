@@ -3,8 +3,8 @@ using Redoubt.Control.Imports;
 namespace Redoubt.Orchestration.Imports;
 
 /// <summary>
-/// Moves databases from a source to a target that follows it until the cutover (docs/internals/import.md). An export is the same with the
-/// cluster as the source. After a cutover with reverse replication the two have changed places, and a rollback is a second cutover.
+/// The workflow of a logical import: the target follows the source until the cutover (docs/internals/import.md). In an export the cluster
+/// is the source. After a cutover with reverse replication the two have changed places, and a rollback is a second cutover.
 /// </summary>
 internal static class LogicalImport
 {
@@ -79,7 +79,7 @@ internal static class LogicalImport
     /// <summary><see cref="IsChecked"/>, <see cref="IsPrepared"/> and <see cref="IsDrained"/> are lost in a kill.</summary>
     public sealed record View(ImportGoal Goal, Stage Stage)
     {
-        /// <summary>Of the first database that is not subscribed.</summary>
+        /// <summary>The state of the first database that is not subscribed.</summary>
         public Copy Next { get; init; }
 
         public bool HasRoles { get; init; }
@@ -98,7 +98,7 @@ internal static class LogicalImport
         /// <summary>The copy has stopped at an error that does not pass by itself.</summary>
         public bool HasFailure { get; init; }
 
-        /// <summary>That was under the present request.</summary>
+        /// <summary>That failure occurred under the present request.</summary>
         public bool IsFailed { get; init; }
 
         public bool HasNewSkips { get; init; }

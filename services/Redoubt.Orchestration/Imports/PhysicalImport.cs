@@ -3,9 +3,9 @@ using Redoubt.Control.Imports;
 namespace Redoubt.Orchestration.Imports;
 
 /// <summary>
-/// Fills a new volume from a base backup and the source's WAL (docs/decisions/0197). The point of no return is the commit that closes the
-/// source. It is recorded there, so every connection looks for it first, and a closed source overrules any order. An empty plan lets
-/// PostgreSQL start.
+/// The workflow of a physical import: it fills a new volume from a base backup and the source's WAL (docs/decisions/0197). The point of no
+/// return is the commit that closes the source. It is recorded in the source, so every connection looks for it first, and a closed source
+/// overrules any order. An empty plan lets PostgreSQL start.
 /// </summary>
 internal static class PhysicalImport
 {
@@ -60,7 +60,7 @@ internal static class PhysicalImport
 
         public bool IsSlotDropped { get; init; }
 
-        /// <summary>The platform has seen its end, so an earlier stage is that of disks that were put back.</summary>
+        /// <summary>The platform has seen the import end, so an earlier stage comes from restored disks.</summary>
         public bool WasComplete { get; init; }
     }
 }

@@ -4,7 +4,7 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Orchestration.Kept;
 
-/// <summary>The <see cref="Inventory"/> of a kept volume, compared with the snapshots for which it is kept. No I/O.</summary>
+/// <summary>Compares the <see cref="Inventory"/> of a kept volume with the snapshots for which it is kept. No I/O.</summary>
 /// <param name="copies">All, by index.</param>
 /// <param name="snapshots">Their ids in storage, and the names that the user knows. Empty disks know of none.</param>
 internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQuorum, IReadOnlyList<(string Id, string Name)> snapshots)
@@ -23,7 +23,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     /// <summary>The names of the snapshots that are lost.</summary>
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
 
-    /// <summary>The same for a status.</summary>
+    /// <summary>The lost snapshots as rows of a status.</summary>
     public IEnumerable<HoldingStatus> LostRows(bool hasArchive) => snapshots.Where(snapshot => IsLost(snapshot.Id))
         .Select(lost => new Holding(HoldingKinds.Snapshot, lost.Id, lost.Name, [[]], [[]], [])
         {
@@ -31,7 +31,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
             IsBackedUp = hasArchive && _inventory.Root.IsLost,
         }.ToStatus());
 
-    /// <summary>The fewest of any snapshot and shard.</summary>
+    /// <summary>The fewest holders of any snapshot and shard.</summary>
     public int Holders => snapshots.Select(snapshot => HoldersOf(snapshot.Id)).Append(_inventory.Root.Holders).Min();
 
     /// <summary>What it lacks, as a clause; null: nothing.</summary>

@@ -1,8 +1,8 @@
 namespace Redoubt.Orchestration.Kept;
 
 /// <summary>
-/// When the storage of a kept volume runs (docs/decisions/0228). Running storage archives, rebuilds and scrubs by itself, so it stops only
-/// after it has been seen whole, and starts again whenever that may no longer be true.
+/// Decides when the storage of a kept volume runs (docs/decisions/0228). Running storage archives, rebuilds and scrubs by itself, so it
+/// stops only after it has been seen whole, and starts again whenever that may no longer be true.
 /// </summary>
 internal static class KeptUpkeep
 {
@@ -43,10 +43,8 @@ internal static class KeptUpkeep
 
         public bool IsScrubDue { get; init; }
 
-        /// <inheritdoc cref="KeptHealth.IsWhole"/>
         public bool IsWhole { get; init; }
 
-        /// <inheritdoc cref="KeptHealth.IsScrubbed"/>
         public bool IsScrubbed { get; init; }
     }
 }

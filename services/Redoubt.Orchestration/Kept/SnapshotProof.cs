@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Orchestration.Kept;
 
-/// <summary>Reads all of a snapshot by the calls that a restore makes. A copy gets the shards that it lacks from their holders.</summary>
+/// <summary>Proves a snapshot readable, with a restore's calls. A copy gets the shards that it lacks from their holders.</summary>
 /// <param name="storage">Its processes may still be starting.</param>
 internal sealed class SnapshotProof(StorageClient storage, string volume, string pin)
 {
@@ -35,7 +35,8 @@ internal sealed class SnapshotProof(StorageClient storage, string volume, string
     private async Task<string?> ReadGroupAsync(SegmentId segment, CancellationToken cancellation)
     {
         _after = ByteString.Empty;
-        for (_stalled.Restart(); ; await Task.Delay(RetryInterval, cancellation))
+        _stalled.Restart();
+        while (true)
         {
             var failures = new List<RpcException>();
             foreach (var (_, endpoint) in storage.Processes.ToList())
@@ -56,6 +57,8 @@ internal sealed class SnapshotProof(StorageClient storage, string volume, string
             {
                 return failures.Find(e => e.Status.DebugException is null)?.Reason().TrimEnd('.') ?? "its storage does not answer";
             }
+
+            await Task.Delay(RetryInterval, cancellation);
         }
     }
 

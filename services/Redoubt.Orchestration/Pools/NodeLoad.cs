@@ -2,10 +2,10 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Orchestration.Pools;
 
-/// <summary>What a node has promised: to the tenants in its answer, and to the copies that were sent to it since.</summary>
+/// <summary>Sums the space that a pool node has promised: to the tenants in its answer, and to copies placed on it since.</summary>
 internal sealed class NodeLoad
 {
-    /// <summary>So empty databases spread by their number.</summary>
+    /// <summary>The least weight of a copy, so that empty databases spread by their number.</summary>
     private const long LeastWeight = 1L << 30;
 
     private readonly Dictionary<string, long> _promises;
@@ -13,7 +13,9 @@ internal sealed class NodeLoad
 
     public NodeLoad(PoolMember node)
     {
-        (Node, Room, _promises) = (node, (long)node.Status.TotalBytes, new(node.Status.Tenants.Count));
+        Node = node;
+        Room = (long)node.Status.TotalBytes;
+        _promises = new(node.Status.Tenants.Count);
         foreach (var tenant in node.Status.Tenants)
         {
             Add(tenant.Id.Volume, (int)tenant.Index, Promise(tenant));

@@ -50,9 +50,8 @@ internal static class NodeRoll
         return null;
     }
 
-    /// <param name="Name">Unique in the pool.</param>
-    /// <param name="IsOutdated">False from the moment at which its restart is ordered.</param>
-    /// <param name="IsUp">False from that moment until the new process answers. An outdated node that is not up restarts unchecked.</param>
+    /// <param name="IsOutdated">False as soon as its restart is ordered.</param>
+    /// <param name="IsUp">False from then until the new process answers. An outdated node that is not up restarts unchecked.</param>
     internal sealed record Node(string Name, bool IsOutdated, bool IsUp);
 
     /// <param name="Name">Its cluster's, for the message.</param>

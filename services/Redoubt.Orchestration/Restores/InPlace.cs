@@ -3,8 +3,8 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Orchestration.Restores;
 
 /// <summary>
-/// Restores a cluster under its own name: the target is proven and recorded, PostgreSQL stops, the present state is kept, and only then the
-/// cluster gets the new volume. No byte of the old one changes.
+/// The workflow of an in-place restore: the target is proven readable and recorded, PostgreSQL stops, the present state is saved, and only
+/// then the cluster gets the new volume. No byte of the old one changes.
 /// </summary>
 internal static class InPlace
 {
@@ -17,8 +17,15 @@ internal static class InPlace
     /// unfinished import or export would not go back with it. A peer could not fence a volume that it does not know.
     /// </summary>
     public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport, bool hasPeer) =>
-        isStandby ? Obstacle.Standby : !hasDatabase ? Obstacle.NoDatabase : isCopying ? Obstacle.StillCopying
-        : hasImport ? Obstacle.Import : hasPeer ? Obstacle.Peer : hasBranches ? Obstacle.Branches : null;
+        isStandby switch
+        {
+            true => Obstacle.Standby,
+            _ when !hasDatabase => Obstacle.NoDatabase,
+            _ when isCopying => Obstacle.StillCopying,
+            _ when hasImport => Obstacle.Import,
+            _ when hasPeer => Obstacle.Peer,
+            _ => hasBranches ? Obstacle.Branches : null,
+        };
 
     /// <summary>Why a snapshot cannot be read now, as a clause; null: it can.</summary>
     public static string? AgainstSnapshot(Inventory volume, string id) => volume.Find(id) switch

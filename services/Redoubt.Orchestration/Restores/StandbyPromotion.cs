@@ -3,8 +3,8 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Restores;
 
 /// <summary>
-/// Ends a standby cluster's following once it has all that was archived when that was asked for. The end is recorded before a compute hears
-/// of it, so whatever dies from then on comes back as the primary, and never takes up the other cluster's log behind its own.
+/// The workflow that promotes a standby cluster, once it has all that was archived at the request. The promotion is recorded before a
+/// compute is told. So after any crash it comes back as the primary, and never appends the other cluster's log to its own.
 /// </summary>
 internal static class StandbyPromotion
 {
@@ -20,9 +20,9 @@ internal static class StandbyPromotion
     };
 
     /// <param name="IsWanted">The cluster follows an archive, and shall not.</param>
-    /// <param name="IsForced">With the WAL that it has.</param>
+    /// <param name="IsForced">Promote with the WAL that it has.</param>
     /// <param name="IsSuperseded">An in-place restore has replaced the volume that it follows.</param>
-    /// <param name="End">Of the archive; null: not looked up yet.</param>
+    /// <param name="End">The end of the archive; null: not looked up yet.</param>
     /// <param name="Replayed">Null: not known.</param>
     public sealed record View(bool IsWanted, bool IsForced, bool IsSuperseded, Lsn? End, Lsn? Replayed);
 }

@@ -5,7 +5,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>How a <see cref="StorageCall"/> ended.</summary>
-/// <param name="Error">Its sentence; null after a success.</param>
+/// <param name="Error">The error's message; null after a success.</param>
 public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK, string? Error = null)
 {
     /// <summary>The branch that was made or changed.</summary>
@@ -14,7 +14,7 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
     /// <summary>The snapshot that was taken.</summary>
     public Snapshot? Snapshot { get; init; }
 
-    /// <summary>Of a point in time that is too old: the earliest LSN that storage has.</summary>
+    /// <summary>For a point in time that is too old: the earliest LSN that storage has.</summary>
     public ulong? Earliest { get; init; }
 
     /// <summary>Whether it has ended without storage's decision, so that it may still take effect.</summary>
@@ -27,7 +27,9 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
     /// <summary>Whether it may succeed without anybody's help.</summary>
     public bool IsTransient => Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.AlreadyExists;
 
-    /// <summary>The result of a call that has failed.</summary>
-    public static CallResult Of(StorageCall call, RpcException error) =>
-        new(call.Subject, error.StatusCode, error.Reason()) { IsInDoubt = error.Data.Contains(nameof(IsInDoubt)), Earliest = error.Earliest() };
+    public static CallResult Of(StorageCall call, RpcException error) => new(call.Subject, error.StatusCode, error.Reason())
+    {
+        IsInDoubt = error.Data.Contains(nameof(IsInDoubt)),
+        Earliest = error.Earliest(),
+    };
 }

@@ -1,10 +1,10 @@
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>Where the processes of one copy listen. An endpoint is null while its process does not run.</summary>
-/// <param name="Holder">Of the disk that the cluster has for the copy.</param>
+/// <param name="Holder">The endpoint of the disk that holds the copy now.</param>
 internal sealed record CopyEndpoints(string? Holder)
 {
-    /// <summary>Of the disk that is to take the holder's place.</summary>
+    /// <summary>The endpoint of the disk that is to take the holder's place.</summary>
     public string? Successor { get; init; }
 
     /// <summary>The copy has a second disk, whether or not a process runs on it.</summary>

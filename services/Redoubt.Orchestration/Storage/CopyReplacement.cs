@@ -1,8 +1,8 @@
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>
-/// Gives a copy another disk, which is rebuilt from the others (docs/decisions/0115). The old disk goes only when that loses nothing: once
-/// a successor beside it is the member, or, where none can run beside it, while the other copies have everything.
+/// The workflow that gives a copy a new disk, rebuilt from the others (docs/decisions/0115). The old disk is given up only when that loses
+/// nothing: once its successor is the member, or, if the two cannot run side by side, while the other copies have everything.
 /// </summary>
 internal static class CopyReplacement
 {

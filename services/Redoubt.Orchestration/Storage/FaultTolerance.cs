@@ -45,7 +45,8 @@ internal sealed record FaultTolerance(string Survives, string? Limit)
                     return $"the {kind} of {copies[lost.First()].Name} is unknown";
                 }
 
-                if (intact.Length - lost.Count() is var left && left < writeQuorum)
+                int left = intact.Length - lost.Count();
+                if (left < writeQuorum)
                 {
                     return $"the loss of {kind} {lost.Key} leaves {left} of the {writeQuorum} copies that a commit needs";
                 }

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>The rules by which the copies' reports become the <see cref="Holding"/>s of an <see cref="Inventory"/>.</summary>
+/// <summary>Counts, from the copies' reports, who has each <see cref="Holding"/> of an <see cref="Inventory"/>.</summary>
 internal sealed class HolderCount
 {
     /// <summary>Under load every copy is a little behind, and the others keep that WAL for it.</summary>
@@ -47,7 +47,7 @@ internal sealed class HolderCount
             && _indexes.Count(copy => pair.Value[copy] is not null || !_copies[copy].IsIntact) >= writeQuorum)
         .Select(pair => Count(pair.Key));
 
-    /// <summary>Nothing once no copy has it: then the archive has a gap, which it reports itself.</summary>
+    /// <summary>The unarchived WAL; empty once no copy has it, because then the archive has a gap, which it reports itself.</summary>
     public IEnumerable<Holding> UnarchivedWal()
     {
         var ends = _copies.SelectMany(copy => copy.Segments).GroupBy(s => s.Group, s => Lsn.Parse(s.Archive?.End ?? "0/0"))
@@ -69,7 +69,7 @@ internal sealed class HolderCount
         return logs.TrueForAll(log => log.WalStart <= reach);
     }
 
-    /// <summary>The reports are not of one moment, so a copy that has a writer is compared with what that has told it.</summary>
+    /// <summary>The reports differ in age, so a copy that has a writer is compared with what that writer has told it.</summary>
     private static bool IsUpToDate(BranchStoreReport? store, List<BranchStoreReport> logs)
     {
         long end = store?.WalEnd ?? 0;

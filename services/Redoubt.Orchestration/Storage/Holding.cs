@@ -4,7 +4,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>One thing in an <see cref="Inventory"/>, and the copies that have it.</summary>
+/// <summary>One item of an <see cref="Inventory"/> (the volume, a snapshot, a branch or WAL), and the copies that have it.</summary>
 /// <param name="Kind">One of <see cref="HoldingKinds"/>.</param>
 /// <param name="Id">The snapshot's id or the branch's volume id; empty for the other kinds.</param>
 /// <param name="Name">Its name in storage; empty where it has none.</param>

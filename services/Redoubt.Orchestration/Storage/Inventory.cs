@@ -7,8 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>
-/// Everything of one volume that holds data, and by shard the copies that have it (docs/decisions/0227). The status, the alerts, and
-/// whatever gives up a disk or a volume ask this. No I/O.
+/// Lists everything in one volume that holds data, and by shard the copies that have it (docs/decisions/0227). The status, the alerts and
+/// all code that gives up a disk or a volume consult it. No I/O.
 /// </summary>
 internal sealed class Inventory
 {
@@ -100,9 +100,7 @@ internal sealed class Inventory
             && holding.Current[shard.Index].Count(holder => holder != copy) < others));
 
     /// <summary>True when the archive can be restored, and has all WAL that a write quorum has, of branches too.</summary>
-    /// <param name="last">
-    /// The volume's last state, if it is known. A primary that was killed can leave WAL on a write quorum that never becomes durable.
-    /// </param>
+    /// <param name="last">The volume's last state, if known. A killed primary can leave WAL on a quorum that never gets durable.</param>
     public bool IsArchived(Lsn? last = null) => _copies.Any(copy => copy.Answers) && !UnarchivedBranches.Any()
         && _copies.SelectMany(copy => copy.Segments).GroupBy(segment => segment.Group).All(group =>
         {
@@ -114,8 +112,7 @@ internal sealed class Inventory
                 && ((rank < ends.Count && Lsn.Parse(archive.End ?? "0/0") >= ends[rank]) || Lsn.Parse(archive.At ?? "0/0") >= last));
         });
 
-    /// <summary>The history window that a write quorum, and two holders of each shard, can pin.</summary>
-    /// <param name="window">The length that is asked for.</param>
+    /// <summary>How much of the wanted history window a write quorum, and two holders of each shard, can pin.</summary>
     public WindowSummary History(TimeSpan window) => Summarize(window, report => report?.History);
 
     /// <summary>The same for a cluster without a window; null while too few copies report their earliest point.</summary>

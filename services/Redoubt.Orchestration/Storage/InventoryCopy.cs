@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>One copy of a volume, as an <see cref="Inventory"/> is told of it.</summary>
+/// <summary>One copy of a volume with its report: the input of an <see cref="Inventory"/>.</summary>
 /// <param name="Zone">Null: unknown.</param>
 /// <param name="Report">Null: it does not answer.</param>
 internal sealed record InventoryCopy(string Name, string? Zone, StorageReport? Report)

@@ -5,7 +5,7 @@ using Redoubt.Protocol.Configurations;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>Where the pages of a volume of six copies are, by what the copies report (docs/decisions/0175).</summary>
+/// <summary>Works out from the copies' reports where the pages of a six-copy volume are (docs/decisions/0175).</summary>
 internal sealed class PagePlacement
 {
     private readonly IReadOnlyList<Copy> _copies;
@@ -48,16 +48,20 @@ internal sealed class PagePlacement
     private bool AssignsOneShard => _holders[0].SequenceEqual(_holders[1]);
 
     /// <summary>Null: the configuration is a step between two layouts.</summary>
-    private PageLayout? Assigned => _holders.All(h => h.Count == _copies.Count) ? PageLayout.Full
-        : _holders.Any(h => h.Count != PageLayouts.Holders) ? null
-        : AssignsOneShard ? PageLayout.ThreeCopies
-        : _holders[0].Intersect(_holders[1]).Any() ? null : PageLayout.TwoShards;
+    private PageLayout? Assigned => _holders switch
+    {
+        _ when _holders.All(h => h.Count == _copies.Count) => PageLayout.Full,
+        _ when _holders.Any(h => h.Count != PageLayouts.Holders) => null,
+        _ when AssignsOneShard => PageLayout.ThreeCopies,
+        _ => _holders[0].Intersect(_holders[1]).Any() ? null : PageLayout.TwoShards,
+    };
 
     /// <summary>The strongest layout whose copies all have their pages, as far as they are heard.</summary>
-    private PageLayout InForce => !IsDivided ? PageLayout.Full
-        : _holders[0].Intersect(_holders[1]).Count(index => AssignsOneShard && Assigned != PageLayout.Full
-            || _copies[index].Shards is not { Held.Count: < 2 }) >= PageLayouts.Holders ? PageLayout.ThreeCopies
-        : PageLayout.TwoShards;
+    private PageLayout InForce => IsDivided switch
+    {
+        false => PageLayout.Full,
+        _ => _holders[0].Intersect(_holders[1]).Count(HasBothShards) >= PageLayouts.Holders ? PageLayout.ThreeCopies : PageLayout.TwoShards,
+    };
 
     /// <param name="copies">All, by index.</param>
     /// <returns>Null: the volume cannot be divided, or no copy says what it holds.</returns>
@@ -103,13 +107,21 @@ internal sealed class PagePlacement
         };
     }
 
-    private string Awaited() =>
-        _copies.FirstOrDefault(c => c.Shards is not { IsIntact: true }) is { } broken ? $"waits for {broken.Name}: {broken.Trouble}"
-        : _copies.FirstOrDefault(c => c.Shards!.Problem is not null) is { } busy ? $"{busy.Name}: {busy.Shards!.Problem}"
-        : _copies.FirstOrDefault(c => !c.Shards!.Held.SequenceEqual(c.Shards.Assigned)) is { } next ? $"{next.Name} changes its pages"
-        : _copies.FirstOrDefault(c => c.Shards!.HasLeftovers) is { } shedding ? $"{shedding.Name} deletes pages that it has given up"
-        : _copies.FirstOrDefault(c => c.LacksBranches) is { } lacking ? $"waits for the branches of {lacking.Name}"
-        : "waits for the next configuration";
+    private bool HasBothShards(int index) =>
+        (AssignsOneShard && Assigned != PageLayout.Full) || _copies[index].Shards is not { Held.Count: < 2 };
+
+    private string Awaited() => _copies switch
+    {
+        _ when _copies.FirstOrDefault(c => c.Shards is not { IsIntact: true }) is { } broken =>
+            $"waits for {broken.Name}: {broken.Trouble}",
+        _ when _copies.FirstOrDefault(c => c.Shards!.Problem is not null) is { } busy => $"{busy.Name}: {busy.Shards!.Problem}",
+        _ when _copies.FirstOrDefault(c => !c.Shards!.Held.SequenceEqual(c.Shards.Assigned)) is { } next =>
+            $"{next.Name} changes its pages",
+        _ when _copies.FirstOrDefault(c => c.Shards!.HasLeftovers) is { } shedding =>
+            $"{shedding.Name} deletes pages that it has given up",
+        _ when _copies.FirstOrDefault(c => c.LacksBranches) is { } lacking => $"waits for the branches of {lacking.Name}",
+        _ => "waits for the next configuration",
+    };
 
     private string? ZoneWarning() => !IsDivided
         || (_copies.All(c => c.Zone is [_, ..]) && _copies.CountBy(c => c.Zone!).All(zone => zone.Value <= 2)

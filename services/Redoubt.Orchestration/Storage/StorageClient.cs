@@ -8,8 +8,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>
-/// The snapshots and branches in a cluster's storage. Any process carries a call out together with the others, and every call may be
-/// repeated, so it goes to the next process when one does not answer. Every failure is an <see cref="RpcException"/>.
+/// The client for the snapshots and branches in a cluster's storage. Any process can carry out a call, and every call may be repeated, so
+/// it goes to the next process when one does not answer. Every failure is an <see cref="RpcException"/>.
 /// </summary>
 /// <param name="processes">Name and gRPC address of each process that runs now.</param>
 /// <param name="handler">Makes the connections to one of them.</param>
@@ -21,7 +21,6 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     private readonly ConcurrentDictionary<string, GrpcChannel> _channels = [];
     private volatile string? _answered;
 
-    /// <summary>Those that run now.</summary>
     public IEnumerable<(string Name, string Endpoint)> Processes => processes();
 
     /// <summary>Whether storage has refused a call, with a sentence for the user.</summary>
@@ -41,7 +40,7 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
         static bool IsLasting(Branch branch) => branch.Owner != TemporaryBranch.Owner;
     }
 
-    /// <summary>Those in force, oldest first.</summary>
+    /// <summary>The snapshots in force, oldest first.</summary>
     public async Task<IReadOnlyList<Snapshot>> ListSnapshotsAsync(string volume, CancellationToken cancel) =>
         (await AskAsync((to, options) => Snapshots(to).ListAsync(new() { Volume = volume }, options), cancel)).Snapshots;
 
@@ -122,7 +121,8 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
 
     private async Task<T> AskAsync<T>(Func<ChannelBase, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel)
     {
-        var (failure, isInDoubt) = (new RpcException(new Status(StatusCode.Unavailable, "no storage process is ready")), false);
+        var failure = new RpcException(new Status(StatusCode.Unavailable, "no storage process is ready"));
+        bool isInDoubt = false;
         var clock = Stopwatch.StartNew();
 
         // A volume serves with two copies that hang, so a third is asked however late it is.

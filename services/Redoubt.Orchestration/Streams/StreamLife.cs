@@ -3,8 +3,8 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Orchestration.Streams;
 
 /// <summary>
-/// A stream has one process. It makes way only for one that can start, and ends before that begins: two would fence each other in turn, and
-/// an old one could make the slot again. A deleted stream is forgotten only when a process has reported that the slot is dropped.
+/// The workflow of a change stream's one process. It is replaced only by one that can start, and ends first: two would fence each other in
+/// turn, and an old one could recreate the slot. A deleted stream is forgotten only once its slot is reported dropped.
 /// </summary>
 internal static class StreamLife
 {

@@ -3,7 +3,7 @@ using Redoubt.Control.Upgrades;
 namespace Redoubt.Orchestration.Upgrades;
 
 /// <summary>
-/// Raises a cluster's major version (docs/decisions/0199). An agent upgrades a branch, first of the running cluster and then of the stopped
+/// The workflow of a major upgrade (docs/decisions/0199). An agent upgrades a branch, first of the running cluster and then of the stopped
 /// one. The cluster then gets a new volume that is restored from that branch. No byte of the old volume changes, so the old version can
 /// serve again at any time before <see cref="Step.Switch"/>, which is one write.
 /// </summary>
@@ -49,7 +49,7 @@ internal static class MajorUpgrade
         /// <summary>Starts the agent for the recorded branch, once. It waits for that branch.</summary>
         StartJob,
 
-        /// <summary>Of the present in a rehearsal, otherwise of the kept snapshot.</summary>
+        /// <summary>Branches from the present state in a rehearsal, otherwise from the kept snapshot.</summary>
         CreateBranch,
 
         Wait,
@@ -133,14 +133,14 @@ internal static class MajorUpgrade
             .Where(finding => UpgradeFindingKinds.NeedingConsent.Contains(finding.Kind) && !view.Accepted.Contains(finding.Kind)),
     ];
 
-    /// <summary>The pause that a rehearsal lets expect.</summary>
+    /// <summary>The pause that a rehearsal predicts.</summary>
     public static TimeSpan ExpectedPause(UpgradeReport rehearsal) =>
         Overhead + TimeSpan.FromMilliseconds(rehearsal.StagesMs?.Values.Sum() ?? 0);
 
     /// <summary>How long after <see cref="Step.BeginPause"/> the old version serves again.</summary>
     public static TimeSpan Deadline(TimeSpan expected) => 3 * expected > ShortestDeadline ? 3 * expected : ShortestDeadline;
 
-    /// <summary>The finding for a pause that the gateways would not sit out; null: there is none.</summary>
+    /// <summary>The finding for a pause that is longer than the gateways hold clients; null: there is none.</summary>
     /// <param name="hold">How long a gateway holds a client, also for a cluster that has none.</param>
     public static UpgradeFinding? LongPause(TimeSpan expected, TimeSpan hold) => expected <= hold ? null : new(
         UpgradeFindingKinds.LongPause,
@@ -157,7 +157,7 @@ internal static class MajorUpgrade
         /// <summary>Why the platform cannot go on, such as a refusal of storage or a restart of the supervisor; null: it can.</summary>
         public string? Obstacle { get; init; }
 
-        /// <summary>Those of the platform as of now, and from <see cref="Phase.Rehearsed"/> on those of the rehearsal too.</summary>
+        /// <summary>The platform's findings as of now, and from <see cref="Phase.Rehearsed"/> on the rehearsal's too.</summary>
         public IReadOnlyList<UpgradeFinding> Findings { get; init; } = [];
 
         /// <summary>The kinds of findings that the user consents to.</summary>
@@ -166,7 +166,7 @@ internal static class MajorUpgrade
         /// <summary>The agent of the recorded branch exists. One that has ended by itself has a failed <see cref="Report"/>.</summary>
         public bool HasJob { get; init; }
 
-        /// <summary>That agent's; null until it answers.</summary>
+        /// <summary>That agent's report; null until it answers.</summary>
         public UpgradeReport? Report { get; init; }
 
         /// <summary>Storage has the recorded branch. While it is to be deleted: storage may have it.</summary>

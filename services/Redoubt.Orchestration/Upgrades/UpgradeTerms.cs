@@ -19,7 +19,7 @@ internal static class UpgradeTerms
     /// <summary>The name of the snapshot that a rollback from that version restores.</summary>
     public static string SnapshotBefore(int version) => string.Create(CultureInfo.InvariantCulture, $"before-{version}");
 
-    /// <summary>That name, with a number if it is taken.</summary>
+    /// <summary>The wanted name, with a number if it is taken.</summary>
     public static string FreeName(string wanted, IEnumerable<string> taken)
     {
         HashSet<string> names = [.. taken];
