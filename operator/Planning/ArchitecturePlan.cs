@@ -75,13 +75,11 @@ internal static class ArchitecturePlan
 
     private static bool IsOther(V1Node node, string needed) => (node.Metadata.Label(NodeLabel) ?? needed) != needed;
 
-    private static bool Excludes(SchedulingSpec? scheduling, string needed)
-    {
-        return scheduling?.NodeSelector?.Any(s => s.Key == NodeLabel && s.Value != needed) == true
-            || (scheduling?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms is { Count: > 0 } terms
-                && terms.All(term => term.MatchExpressions?.Any(RulesOut) == true));
+    private static bool Excludes(SchedulingSpec? scheduling, string needed) =>
+        scheduling?.NodeSelector?.Any(s => s.Key == NodeLabel && s.Value != needed) == true
+        || (scheduling?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms is { Count: > 0 } terms
+            && terms.All(term => term.MatchExpressions?.Any(rule => RulesOut(rule, needed)) == true));
 
-        bool RulesOut(V1NodeSelectorRequirement rule) =>
-            rule.Key == NodeLabel && rule.OperatorProperty == (rule.Values?.Contains(needed) == true ? "NotIn" : "In");
-    }
+    private static bool RulesOut(V1NodeSelectorRequirement rule, string needed) =>
+        rule.Key == NodeLabel && rule.OperatorProperty == (rule.Values?.Contains(needed) == true ? "NotIn" : "In");
 }

@@ -1,6 +1,5 @@
 using Redoubt.Control.History;
 using Redoubt.Control.Resources;
-using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning;
 

@@ -31,7 +31,6 @@ internal sealed record PooledClaim : V1PersistentVolumeClaim
         return new PooledClaim(claim, stored.Pool()) { Stored = stored };
     }
 
-    /// <summary>The fields that its cluster applies.</summary>
     public PoolClaim ToResource() => new()
     {
         Metadata = Metadata,

@@ -1,9 +1,6 @@
-using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Adoption;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.Operator.Planning.Tenants;
-using Redoubt.Operator.Runtime;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning;

@@ -21,10 +21,8 @@ public sealed record VerifyPlan(VerifyStatus? Status)
     /// <summary>How long a scratch cluster may be kept from starting, for example by a quota or by the store.</summary>
     private static readonly TimeSpan BlockedTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>Whether the scratch cluster is to be created.</summary>
     public bool Create { get; init; }
 
-    /// <summary>The scratch cluster, when it is to be deleted.</summary>
     public DatabaseCluster? Delete { get; init; }
 
     /// <summary>To be recorded on the source.</summary>

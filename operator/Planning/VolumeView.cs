@@ -68,7 +68,6 @@ internal static class VolumeView
             : Earlier(cluster, volumeId, Generation(cluster, claim), claim, options);
     }
 
-    /// <summary>The cluster with a volume that it had before.</summary>
     public static DatabaseCluster Earlier(ClusterSnapshot snapshot, string volumeId, int? generation) =>
         Earlier(snapshot.Cluster, volumeId, generation, ClaimOf(volumeId, snapshot.Claims), snapshot.Options);
 

@@ -1,8 +1,6 @@
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using k8s.Models;
-using Microsoft.Extensions.Logging;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Status;
@@ -109,14 +108,8 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
 
     private sealed class Poll
     {
-        private volatile bool _isTracked = true;
-        private volatile bool _hasAnswer;
-        private volatile GatewayAnswer _answer;
-
-        public bool IsTracked { get => _isTracked; set => _isTracked = value; }
-
-        public bool HasAnswer { get => _hasAnswer; set => _hasAnswer = value; }
-
-        public GatewayAnswer Answer { get => _answer; set => _answer = value; }
+        public volatile bool IsTracked = true;
+        public volatile bool HasAnswer;
+        public volatile GatewayAnswer Answer;
     }
 }

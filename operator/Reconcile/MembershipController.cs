@@ -1,5 +1,4 @@
 using k8s.Models;
-using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;

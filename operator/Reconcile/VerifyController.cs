@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;

@@ -14,7 +14,6 @@ public sealed class VerifyMetrics(IMetricFactory factory)
     public IEnumerable<Gauge> Gauges => [Failed, Deadline, LastSuccess, Duration];
 
     /// <param name="status">Null removes its series.</param>
-    /// <param name="timeout">How long a test restore may take.</param>
     public void Set(ObjectKey cluster, VerifyStatus? status, TimeSpan timeout)
     {
         Put(Failed, status is null ? null : status is { Phase: VerifyPhases.Invalid } or { Last.Result: VerifyResult.Failed } ? 1 : 0);

@@ -179,9 +179,9 @@ public static class ClusterAdoption
             RestoredTo = cluster.Spec.RestoreTo?.Id,
         };
 
-    private static ClusterPlan Wait(ClusterSnapshot seen, string what, TimeSpan? left) =>
-        new([.. RestoredHosts.Correct(seen.Secrets)],
-            MarkAdopting(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [], left);
+    private static ClusterPlan Wait(ClusterSnapshot seen, string what, TimeSpan? left) => new(
+        [.. RestoredHosts.Correct(seen.Secrets)], MarkAdopting(seen, new(), $"The cluster comes from a backup, and waits for {what}"), [],
+        left);
 
     private static DatabaseClusterStatus MarkAdopting(ClusterSnapshot seen, DatabaseClusterStatus status, string message)
     {

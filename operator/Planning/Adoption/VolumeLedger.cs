@@ -73,7 +73,6 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     /// <summary>An object that was deleted before it knew its pin has left an order with its name in storage.</summary>
     public bool IsOrdered(StoredSnapshot snapshot) => Has(SnapshotOrder + snapshot.Pin) || Has(SnapshotOrder + snapshot.Name);
 
-    /// <summary>The ids in the orders of one kind.</summary>
     public List<string> Ordered(string kind) =>
     [
         .. Claims.SelectMany(c => c.Metadata.Annotations?.AsEnumerable() ?? [])

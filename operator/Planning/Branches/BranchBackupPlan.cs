@@ -8,7 +8,6 @@ namespace Redoubt.Operator.Planning.Branches;
 /// <summary>Applies <c>spec.backup</c> to storage, and reports the state of the backup.</summary>
 internal static class BranchBackupPlan
 {
-    /// <summary>Reason when the cluster has no object store.</summary>
     public const string NoArchive = "NoArchive";
 
     /// <summary>Why <c>spec.backup</c> cannot be followed; null: it can, or is not set.</summary>
@@ -18,7 +17,7 @@ internal static class BranchBackupPlan
 
     /// <summary>The id of a volume's last script; empty: it has none; null: they are lost.</summary>
     public static string? LastScript(BranchDraft draft, string volume, int? count) => count is null or 0 ? ""
-        : NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)))?.Scripts is [.., var last] ? last.Id : null;
+        : NextVolumePlan.ScriptsIn(draft.VolumeSecret(volume))?.Scripts is [.., var last] ? last.Id : null;
 
     /// <summary>The status of a backup that gets no more WAL. It still says where the archive is.</summary>
     public static BranchBackupStatus? Stopped(BranchBackupStatus? last) =>

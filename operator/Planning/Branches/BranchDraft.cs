@@ -61,8 +61,9 @@ internal sealed class BranchDraft(BranchView view)
     public static string? Text(V1Secret? secret, string key) =>
         secret?.Data is { } data && data.TryGetValue(key, out byte[]? value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
 
-    public V1Secret? Secret(string name) =>
-        view.Secrets.FirstOrDefault(s => s.Metadata.Name == name && IsOwn(s));
+    public V1Secret? Secret(string name) => view.Secrets.FirstOrDefault(s => s.Metadata.Name == name && IsOwn(s));
+
+    public V1Secret? VolumeSecret(string volume) => Secret(BranchNames.VolumeSecret(Name, volume));
 
     /// <summary>Whether a Secret with the branch's label has come from a backup, which drops owners.</summary>
     public bool IsRestored(V1Secret secret) =>

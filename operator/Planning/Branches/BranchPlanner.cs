@@ -80,11 +80,10 @@ public static class BranchPlanner
         BranchPodPlan.Observe(draft);
         DetachPlan.Plan(draft);
         BranchPodPlan.Plan(draft);
-        BranchUpgradePlan.Tell(draft);
+        BranchUpgradePlan.ReportPending(draft);
 
         // After the applies, whose versions a patch would outdate.
-        if (draft.Old.VolumeId is { } volume && draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)) is { } files
-            && draft.IsRestored(files))
+        if (draft.Old.VolumeId is { } volume && draft.VolumeSecret(volume) is { } files && draft.IsRestored(files))
         {
             draft.Steps.Add(new PlanStep.Own(ResourceType.Secrets, files.Metadata));
         }

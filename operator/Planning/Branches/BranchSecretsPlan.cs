@@ -28,9 +28,8 @@ internal static class BranchSecretsPlan
     }
 
     /// <summary>The scripts of the volume; null when they are lost.</summary>
-    public static BranchScripts? Scripts(BranchDraft draft, string volume) => draft.Status.Scripts > 0
-        ? NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)))
-        : new BranchScripts([]);
+    public static BranchScripts? Scripts(BranchDraft draft, string volume) =>
+        draft.Status.Scripts > 0 ? NextVolumePlan.ScriptsIn(draft.VolumeSecret(volume)) : new BranchScripts([]);
 
     /// <summary>Brings the Secret that a pod mounts up to date.</summary>
     /// <param name="cluster">From <see cref="BranchBuilder.AsCluster"/>.</param>
@@ -53,7 +52,7 @@ internal static class BranchSecretsPlan
 
         // The cluster's own certificates tell when a new CA is trusted everywhere, and may sign.
         string signer = tls!.Metadata.Annotation(Names.SignerAnnotation) ?? "";
-        var existing = draft.Secret(BranchNames.VolumeSecret(draft.Name, volume));
+        var existing = draft.VolumeSecret(volume);
         var due = RenewalOf(existing, signer);
         if (due > draft.View.Now)
         {

@@ -18,7 +18,6 @@ internal static class BranchUpgradePlan
     public static bool IsPending(BranchDraft draft) =>
         draft.Status is { VolumeId: not null, Upgrade.Stage: not (UpgradeStages.Done or UpgradeStages.Failed) };
 
-    /// <summary>The next volume with its version and image.</summary>
     public static NextVolumeStatus WithVersion(BranchDraft draft, NextVolumeStatus next)
     {
         var parent = draft.View.Parent?.Status;
@@ -110,7 +109,7 @@ internal static class BranchUpgradePlan
     }
 
     /// <summary>Reports a pending upgrade. Call it after the pod's plan, whose problems are more specific.</summary>
-    public static void Tell(BranchDraft draft)
+    public static void ReportPending(BranchDraft draft)
     {
         if (IsPending(draft))
         {

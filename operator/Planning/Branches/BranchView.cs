@@ -63,7 +63,6 @@ public sealed record BranchView
     /// <summary>The cluster's present volume; null: it has no claims.</summary>
     public VolumeLedger? Root { get; init; }
 
-    /// <summary>How its last call to storage ended.</summary>
     public CallResult? Result { get; init; }
 
     /// <summary>The text that <c>spec.script</c> refers to, or why there is none. Read when <see cref="BranchPlan.NeedsScript"/>.</summary>

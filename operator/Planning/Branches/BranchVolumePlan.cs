@@ -147,7 +147,7 @@ internal static class BranchVolumePlan
             return;
         }
 
-        var scripts = NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)));
+        var scripts = NextVolumePlan.ScriptsIn(draft.VolumeSecret(volume));
         var own = scripts?.Scripts.FirstOrDefault(s => s.Id == volume);
         bool hasNotRun = own is null ? scripts is not null || draft.Status.Scripts is null or 0 : own.Sql != (wanted.Sql ?? own.Sql);
         if (hasNotRun)

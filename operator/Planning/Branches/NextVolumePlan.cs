@@ -75,7 +75,7 @@ internal static class NextVolumePlan
 
         draft.Status = draft.Status with { Next = next };
         var result = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }));
-        bool hasScripts = next == recorded && ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null;
+        bool hasScripts = next == recorded && ScriptsIn(draft.VolumeSecret(next.VolumeId)) is not null;
         foreach (var step in BranchCreation.Plan(new(IsWanted: true, next == recorded, hasScripts, result)))
         {
             switch (step)
@@ -125,56 +125,35 @@ internal static class NextVolumePlan
 
     /// <summary>Storage may still carry out a request that it has not refused, so such a reset cannot be withdrawn.</summary>
     private static bool IsUnderWay(BranchDraft draft, NextVolumeStatus? next) =>
-        next is not null && draft.Old.Phase != BranchPhases.Failed
-        && draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId)) is not null;
+        next is not null && draft.Old.Phase != BranchPhases.Failed && draft.VolumeSecret(next.VolumeId) is not null;
 
     private static string Phase(BranchDraft draft) => draft.Status.CreatedAt is null ? BranchPhases.Creating : BranchPhases.Resetting;
 
-    private static (string Reason, string Message)? Hindrance(BranchDraft draft)
+    private static (string Reason, string Message)? Hindrance(BranchDraft draft) => draft.Cluster.Status switch
     {
-        var (cluster, view) = (draft.Spec.Cluster, draft.View);
-        if (draft.Secret(Names.AppSecret(draft.Name)) is null || draft.Secret(Names.SuperuserSecret(draft.Name)) is null)
-        {
-            return ("NoSecrets", "Creating the branch's Secrets");
-        }
+        _ when draft.Secret(Names.AppSecret(draft.Name)) is null || draft.Secret(Names.SuperuserSecret(draft.Name)) is null =>
+            ("NoSecrets", "Creating the branch's Secrets"),
+        { Restoring: not null } => ("Restoring", $"{draft.Spec.Cluster} is being restored in place"),
+        { Upgrade.Phase: UpgradePhases.Preparing or UpgradePhases.Pausing } =>
+            ("Upgrading", $"{draft.Spec.Cluster} is being upgraded to another major version"),
+        _ when BranchBackupPlan.WithoutArchive(draft) is { } refusal => (BranchBackupPlan.NoArchive, refusal),
+        _ when DetachPlan.Awaited(draft) is { } awaited => ("StillCopied", $"The branch is reset when {awaited}"),
+        _ when draft.Spec.Parent is { } name && AgainstParent(draft) is { } why =>
+            ("NoParent", $"The parent, DatabaseBranch {name}, {why}"),
+        _ when draft.Spec.Snapshot is { } name && AgainstSnapshot(draft) is { } why => ("NoSnapshot", $"DatabaseSnapshot {name} {why}"),
+        _ => null,
+    };
 
-        if (draft.Cluster.Status?.Restoring is not null)
-        {
-            return ("Restoring", $"{cluster} is being restored in place");
-        }
-
-        if (draft.Cluster.Status?.Upgrade?.Phase is UpgradePhases.Preparing or UpgradePhases.Pausing)
-        {
-            return ("Upgrading", $"{cluster} is being upgraded to another major version");
-        }
-
-        if (BranchBackupPlan.WithoutArchive(draft) is { } refusal)
-        {
-            return (BranchBackupPlan.NoArchive, refusal);
-        }
-
-        if (DetachPlan.Awaited(draft) is { } awaited)
-        {
-            return ("StillCopied", $"The branch is reset when {awaited}");
-        }
-
-        if (draft.Spec.Parent is { } name && AgainstParent(draft) is { } unusable)
-        {
-            return ("NoParent", $"The parent, DatabaseBranch {name}, {unusable}");
-        }
-
-        string? why = draft.Spec.Snapshot is null ? null : view.Snapshot switch
-        {
-            null => "does not exist in this namespace",
-            { Spec.Cluster: var other } when other != cluster => $"is of {other}, not of {cluster}",
-            { Status.Phase: not SnapshotPhases.Ready } or { Status: null } =>
-                $"is not ready: {view.Snapshot.Status?.Message ?? "it is new"}",
-            { Status.VolumeId: var volume } when volume != draft.Cluster.Status?.VolumeId =>
-                $"is of an earlier volume of {cluster}; restore it as a cluster instead",
-            _ => null,
-        };
-        return why is null ? null : ("NoSnapshot", $"DatabaseSnapshot {draft.Spec.Snapshot} {why}");
-    }
+    private static string? AgainstSnapshot(BranchDraft draft) => draft.View.Snapshot switch
+    {
+        null => "does not exist in this namespace",
+        { Spec.Cluster: var other } when other != draft.Spec.Cluster => $"is of {other}, not of {draft.Spec.Cluster}",
+        { Status.Phase: not SnapshotPhases.Ready } or { Status: null } =>
+            $"is not ready: {draft.View.Snapshot.Status?.Message ?? "it is new"}",
+        { Status.VolumeId: var volume } when volume != draft.Cluster.Status?.VolumeId =>
+            $"is of an earlier volume of {draft.Spec.Cluster}; restore it as a cluster instead",
+        _ => null,
+    };
 
     private static string? AgainstParent(BranchDraft draft) => draft.View.Parent switch
     {
@@ -243,7 +222,8 @@ internal static class NextVolumePlan
         };
         if (draft.Spec.Backup == true && BranchBackupPlan.LastScript(draft, next.VolumeId, next.Scripts) is { } script)
         {
-            (request.Backup, request.LastScript) = (true, script);
+            request.Backup = true;
+            request.LastScript = script;
         }
 
         if (draft.View.Snapshot is { } snapshot)

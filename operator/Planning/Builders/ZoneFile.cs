@@ -13,7 +13,6 @@ internal static class ZoneFile
 {
     private const string Volume = "redoubt-zone", Folder = "/etc/redoubt/zone", File = "name", Annotation = Names.ZoneLabel;
 
-    /// <summary>Gives a new pod the file.</summary>
     public static void AddTo(V1Pod pod, V1Container agent)
     {
         var field = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = $"metadata.annotations['{Annotation}']" };

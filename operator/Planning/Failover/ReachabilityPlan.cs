@@ -46,7 +46,6 @@ internal static class ReachabilityPlan
         step.Labels.GetValueOrDefault(Names.ReachableLabel) == "yes"
         && draft.Snapshot.Pods.Any(pod => ObjectKey.Of(pod) == step.Key && pod.IsWithdrawn()));
 
-    /// <summary>Whether its label keeps it out of its Service.</summary>
     public static bool IsWithdrawn(this V1Pod pod) => pod.Metadata.Label(Names.ReachableLabel) == "no";
 
     private static List<V1Pod> Withdrawn(PlanDraft draft, IReadOnlyList<V1Pod> pods)

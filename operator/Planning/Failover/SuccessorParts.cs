@@ -33,7 +33,6 @@ internal static class SuccessorParts
     public static void AvoidSilentNodes(PlanDraft draft, V1Pod pod) =>
         Avoid(pod, draft.Snapshot.Pods.Where(draft.IsAway).Select(p => p.Spec?.NodeName).OfType<string>());
 
-    /// <summary>Makes a new pod prefer any other node.</summary>
     public static void Avoid(V1Pod pod, IEnumerable<string> nodes)
     {
         // A requirement on a field takes one value; those of a term must all hold.

@@ -19,7 +19,6 @@ public static class GatewayBuilder
 
     /// <param name="cluster">A cluster with gateways.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="volumeId">Id of the gateway volume.</param>
     /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
     public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
     {
@@ -73,14 +72,8 @@ public static class GatewayBuilder
     /// Kubernetes has the field from 1.31 on, and 1.29 refuses a Service with it. No kubelet is newer than its API server.
     /// <c>PreferSameZone</c>, the later name of the value, needs 1.34.
     /// </summary>
-    public static string? TrafficDistribution(GatewaySpec spec, IEnumerable<V1Node> nodes)
-    {
-        return spec.PreferSameZone != false && nodes.Any(HasField) ? "PreferClose" : null;
-
-        static bool HasField(V1Node node) =>
-            Version.TryParse(node.Status?.NodeInfo?.KubeletVersion?.TrimStart('v').Split('-', '+')[0], out var version)
-            && version >= new Version(1, 31);
-    }
+    public static string? TrafficDistribution(GatewaySpec spec, IEnumerable<V1Node> nodes) =>
+        spec.PreferSameZone != false && nodes.Any(HasTrafficDistribution) ? "PreferClose" : null;
 
     /// <summary>The Service for branches' host names. Its target port is named, so a gateway without that port gets no client.</summary>
     public static V1Service Branches(DatabaseCluster cluster) =>
@@ -116,6 +109,10 @@ public static class GatewayBuilder
         policy.Spec.Ingress.Add(PolicyBuilder.From(Ports.GatewayLink, new V1NetworkPolicyPeer { PodSelector = computes }));
         return policy;
     }
+
+    private static bool HasTrafficDistribution(V1Node node) =>
+        Version.TryParse(node.Status?.NodeInfo?.KubeletVersion?.TrimStart('v').Split('-', '+')[0], out var version)
+        && version >= new Version(1, 31);
 
     private static V1Container Container(DatabaseCluster cluster, string volumeId, string image, V1ResourceRequirements? resources)
     {

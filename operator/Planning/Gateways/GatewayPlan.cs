@@ -10,7 +10,6 @@ namespace Redoubt.Operator.Planning.Gateways;
 /// <summary>Plans a cluster's gateways, which are its own or its pool's, and the Services that lead to them.</summary>
 internal static class GatewayPlan
 {
-    /// <summary>Reason when no gateway is ready.</summary>
     public const string Unavailable = "GatewayUnavailable";
 
     private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(1);
@@ -72,7 +71,7 @@ internal static class GatewayPlan
 
         if ((draft.Sharing.Wanted ?? draft.Sharing.Pool) is not null)
         {
-            draft.Sharing.Tell(Unavailable, LongStart);
+            draft.Sharing.Report(Unavailable, LongStart);
         }
 
         var status = new GatewayStatus

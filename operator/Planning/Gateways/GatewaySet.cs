@@ -28,8 +28,7 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
     /// <summary>Deletes a pod. Returns false when the API server refuses, so that the pod still counts.</summary>
     public required Func<V1Pod, string, PlannedEvent[], bool> Delete { get; init; }
 
-    /// <param name="useless">Pods that the caller deletes itself.</param>
-    /// <returns>How many are outdated.</returns>
+    /// <summary>Plans all pods but the <paramref name="useless"/>, which the caller deletes. Returns how many are outdated.</summary>
     public int Plan(IEnumerable<V1Pod> useless)
     {
         var wanted = NewPods().First();

@@ -2,7 +2,6 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
-using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning.Gateways;
 

@@ -40,6 +40,7 @@ internal static class ImportHealth
         if (draft.Import.Order is { } order)
         {
             AddProblem(draft, status, order.Goal);
+
             // A refusal stays visible while it is checked again, because that is what the user has to act on.
             if ((status.HasReached(order.Goal) is null || status.IsCopying) && status.Phase != ImportPhases.Refused)
             {

@@ -15,7 +15,6 @@ namespace Redoubt.Operator.Planning.Imports;
 /// <param name="Order">Null: the agent gets none.</param>
 internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
 {
-    /// <summary>Key of the order in the computes' ConfigMap.</summary>
     public const string OrderKey = "import.json";
 
     /// <summary>Reason of the event that says what stays on the other server.</summary>

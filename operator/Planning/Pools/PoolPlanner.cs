@@ -30,7 +30,7 @@ internal static class PoolPlanner
         {
             // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
             new ClaimPlan(draft).Plan();
-            draft.Status = PoolStatusPlan.Tell(draft);
+            draft.Status = PoolStatusPlan.Build(draft);
             return draft;
         }
 
@@ -45,7 +45,7 @@ internal static class PoolPlanner
             new SharedGatewayPlan(draft).Plan(id);
         }
 
-        draft.Status = PoolStatusPlan.Tell(draft);
+        draft.Status = PoolStatusPlan.Build(draft);
         return draft;
     }
 

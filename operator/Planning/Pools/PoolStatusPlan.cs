@@ -13,7 +13,7 @@ internal static class PoolStatusPlan
 
     private const string Runbook = "docs/operating/deleted.md";
 
-    public static StoragePoolStatus Tell(PoolDraft draft)
+    public static StoragePoolStatus Build(PoolDraft draft)
     {
         var (pool, nodes) = (draft.Pool, draft.Nodes);
         var clusters = draft.ClaimsOn.SelectMany(claims => claims).Select(claim => claim.Cluster()).Distinct().ToList();

@@ -28,7 +28,6 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
     /// <summary>The same for every amount of CPU, and like no hash of a whole spec.</summary>
     private string InterimHash => field ??= "resizing-" + HashWith(_request is null ? null : new("1"), _limit is null ? null : new("1"));
 
-    /// <summary>Fills <see cref="PlanDraft.Resized"/>.</summary>
     public void Plan()
     {
         foreach (var pod in draft.ComputePods.Concat(draft.Replicas).Where(p => p.IsLiving() && !PlanDraft.IsCurrent(p, wanted)))
@@ -131,13 +130,10 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
     };
 
     /// <summary>The API server rounds up to thousandths.</summary>
-    private bool Matches(V1ResourceRequirements? resources)
-    {
-        return Milli(CpuOf(resources?.Requests)) == Milli(_request ?? _limit)
-            && (_limit is null || Milli(CpuOf(resources?.Limits)) == Milli(_limit));
+    private bool Matches(V1ResourceRequirements? resources) => Milli(CpuOf(resources?.Requests)) == Milli(_request ?? _limit)
+        && (_limit is null || Milli(CpuOf(resources?.Limits)) == Milli(_limit));
 
-        static decimal Milli(ResourceQuantity? cpu) => Math.Ceiling((cpu?.ToDecimal() ?? 0) * 1000);
-    }
+    private static decimal Milli(ResourceQuantity? cpu) => Math.Ceiling((cpu?.ToDecimal() ?? 0) * 1000);
 
     private void Mark(V1Pod pod, string hash, string? state, string why, params PlannedEvent[] told)
     {

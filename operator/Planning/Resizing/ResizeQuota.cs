@@ -20,7 +20,6 @@ internal sealed class ResizeQuota(V1PersistentVolumeClaim claim, DateTime now)
     private readonly List<DateTime> _times =
         [.. (claim.Metadata.Annotation(Annotation) ?? "").Split(' ').Select(Parse).Where(at => now - at < Window).Order()];
 
-    /// <summary>How many changes are possible now.</summary>
     public int Left => Math.Max(0, Changes - _times.Count);
 
     /// <summary>When <see cref="Left"/> grows.</summary>

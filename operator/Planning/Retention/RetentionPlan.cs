@@ -30,8 +30,7 @@ internal static class RetentionPlan
         }
     }
 
-    /// <summary>The last step of a deletion: garbage collection must find exactly the Secrets that the policy gives up.</summary>
-    /// <returns>Whether nothing is left to do.</returns>
+    /// <summary>Ends a deletion: garbage collection must find exactly the Secrets that the policy gives up. True when done.</summary>
     public static bool Settle(PlanDraft draft)
     {
         int before = draft.Steps.Count;

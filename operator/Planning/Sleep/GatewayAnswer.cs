@@ -3,13 +3,11 @@ namespace Redoubt.Operator.Planning.Sleep;
 /// <summary>A gateway's answer to whether a client waits for a primary that has no pod.</summary>
 public enum GatewayAnswer
 {
-    /// <summary>Nobody waits.</summary>
     Idle,
 
     /// <summary>Nobody waits, and no agent is linked: the logins that it keeps may be outdated.</summary>
     Unlinked,
 
-    /// <summary>A client waits.</summary>
     Wanted,
 
     /// <summary>It has not answered several times in a row.</summary>

@@ -1,9 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Environments;
-using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning.Adoption;

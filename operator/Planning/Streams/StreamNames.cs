@@ -33,6 +33,5 @@ public static class StreamNames
     public static long GenerationOf(V1Pod pod) =>
         long.TryParse(pod.Name().AsSpan(pod.Name().LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out long number) ? number : 0;
 
-    /// <summary>Where on its claim a stream to a folder writes.</summary>
     public static string FolderPath(ChangeStream stream) => stream.Spec.Folder?.Path ?? stream.Name();
 }

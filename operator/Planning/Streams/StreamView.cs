@@ -17,7 +17,6 @@ public sealed record StreamView
     /// <summary>UTC, in whole seconds.</summary>
     public required DateTime Now { get; init; }
 
-    /// <summary>The streams of its namespace.</summary>
     public IReadOnlyList<ChangeStream> Neighbours { get; init; } = [];
 
     /// <summary>The pods with the stream's label, including those that an earlier stream of its name has left.</summary>

@@ -55,7 +55,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
     }
 
     /// <summary>Adds why the wanted gateways do not serve it as asked. The loss of some of them is the pool's problem.</summary>
-    public void Tell(string reason, TimeSpan timeout)
+    public void Report(string reason, TimeSpan timeout)
     {
         var pool = (Wanted ?? Pool)!.Value;
         var pods = Of(pool).ToList();

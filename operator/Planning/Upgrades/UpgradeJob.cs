@@ -18,7 +18,6 @@ internal static class UpgradeJob
 
     private static readonly string[] UnusedVariables = [Variables.RoleFile, Variables.DeclaredFile, Variables.RolePasswordsDir];
 
-    /// <summary>The name of a branch in storage.</summary>
     public static string BranchName(string volume) => $"redoubt-upgrade-{volume[..8]}";
 
     /// <summary>The job of the recorded branch; null when it has none, or that is being deleted.</summary>

@@ -21,7 +21,6 @@ internal sealed class OrphanReports
     /// <summary>Raised with a cluster whose orphans have changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Replaces the orphans of one kind of object.</summary>
     public void Set(ObjectKey cluster, ResourceType kind, IReadOnlyList<Orphan> orphans)
     {
         if (!orphans.SequenceEqual(Of(cluster, kind)))

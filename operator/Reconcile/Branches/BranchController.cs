@@ -16,7 +16,6 @@ internal sealed class BranchController(
     /// <summary>A worker waits for its call to storage.</summary>
     private const int Workers = 8;
 
-    /// <summary>Runs all loops of branches until cancelled.</summary>
     public static async Task RunAsync(OperatorServices services, IBranchStorage storage, CancellationToken cancel)
     {
         using var monitor = new DataPlaneMonitor(services.Http, services.Time);

@@ -28,7 +28,6 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
     /// <summary>Raised with a branch whose state in storage has changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Lists a cluster's branches soon.</summary>
     public void Refresh(ObjectKey cluster) => _queue.AddAfter(cluster, TimeSpan.FromSeconds(1));
 
     public Task RunAsync(CancellationToken cancel)

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Redoubt.Control.Resources;
-using Redoubt.Operator.Planning.Branches;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using k8s.Models;
-using Microsoft.Extensions.Logging;
 using Redoubt.Control.Gateway;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Failover;
@@ -106,10 +105,8 @@ public sealed class RouteKeeper(
 
     private sealed class Poll(GatewayRoutes routes)
     {
-        private volatile bool _isReady;
+        public volatile bool IsReady;
 
         public GatewayRoutes Routes => routes;
-
-        public bool IsReady { get => _isReady; set => _isReady = value; }
     }
 }

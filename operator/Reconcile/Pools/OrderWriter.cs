@@ -5,7 +5,6 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Pools;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
-using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Pools;
 using Redoubt.Operator.Planning.Tenants;
 using Redoubt.Operator.Runtime;

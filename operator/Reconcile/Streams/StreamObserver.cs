@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Resources;
@@ -53,7 +52,6 @@ internal sealed class StreamObserver(OperatorServices services)
         return view with { SilentSince = silent.Since };
     }
 
-    /// <summary>Adds the user's Secrets and claim.</summary>
     public async Task<StreamView> WithReferencesAsync(StreamView view, CancellationToken cancel)
     {
         var (key, spec) = (ObjectKey.Of(view.Stream), view.Stream.Spec);

@@ -9,6 +9,5 @@ internal sealed class ApiException(string cause, HttpStatusCode? status, string?
     /// <summary>Null: there was no answer.</summary>
     public HttpStatusCode? Status => status;
 
-    /// <summary>Whether the same request may succeed later.</summary>
     public bool IsTransient => status is null or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
 }

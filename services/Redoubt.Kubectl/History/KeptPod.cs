@@ -2,7 +2,6 @@ using k8s.Models;
 using Redoubt.Control.History;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
-using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.History;
 
@@ -22,9 +21,7 @@ internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, 
     private CommandPod? _pod;
     private CommandSession? _keeper;
 
-    /// <summary>Runs a history command. Only one may run at a time.</summary>
-    /// <returns>The command's exit status.</returns>
-    /// <exception cref="CliException">The command has not run, or not to its end.</exception>
+    /// <summary>Runs a history command, one at a time. Returns its exit status, or throws if it has not run to its end.</summary>
     public async Task<int> RunAsync(HistoryRequest request, Stream output, Stream errors, CancellationToken cancellation)
     {
         if (request.Writes)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
@@ -51,7 +50,9 @@ internal static class BenchVerb
 
         try
         {
-            var created = await ChildProcess.CaptureAsync(Named(tunnel.Client(psql, create), database), create[^1], deadline);
+            var creation = tunnel.Client(psql, create);
+            creation.Environment["PGAPPNAME"] = database;
+            var created = await ChildProcess.CaptureAsync(creation, create[^1], deadline);
             if (created.ExitCode != 0)
             {
                 await Console.Error.WriteAsync(created.Errors);
@@ -77,12 +78,6 @@ internal static class BenchVerb
                     $"The database may be left behind ({error}); as the superuser, run DROP DATABASE IF EXISTS {database} WITH (FORCE)");
             }
         }
-    }
-
-    private static ProcessStartInfo Named(ProcessStartInfo client, string application)
-    {
-        client.Environment["PGAPPNAME"] = application;
-        return client;
     }
 
     /// <summary>Drops the database, through a new port-forward if need be: the run's one ends with its pod, as in a failover.</summary>

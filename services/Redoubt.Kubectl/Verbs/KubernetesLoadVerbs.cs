@@ -1,5 +1,4 @@
 using k8s.Models;
-using Redoubt.CommandLine;
 using Redoubt.CommandLine.Verbs;
 using Redoubt.Control.Load;
 using Redoubt.Kubectl.Api;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
-using Redoubt.CommandLine;
 using Redoubt.CommandLine.Verbs;
 using Redoubt.Control.Peers;
 using Redoubt.Control.Resources;

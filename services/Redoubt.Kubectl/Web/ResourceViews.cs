@@ -129,8 +129,8 @@ internal static class ResourceViews
     {
         var primary = members.First(member => member.Role == ProcessRoles.Primary);
         int copies = members.Count(member => member.State is SegmentStates.Complete or SegmentStates.Behind or SegmentStates.Repairing);
-        bool isReportedServing = status.Phase?.Split(':')[0]
-            is ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping or ClusterPhases.Following or ClusterPhases.Importing;
+        bool isReportedServing = status.Phase?.Split(':')[0] is ClusterPhases.Ready or ClusterPhases.Degraded or ClusterPhases.Sleeping
+            or ClusterPhases.Following or ClusterPhases.Importing;
         string? outage = status.Phase switch
         {
             null => NotReported,

@@ -33,7 +33,6 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
 
     public required int WaitSeconds { get; init; }
 
-    /// <summary>The branches for which a client waits.</summary>
     public IReadOnlySet<string> Wanted => _wanted;
 
     /// <summary>What the gateway has; null: that is not known.</summary>

@@ -20,7 +20,6 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     /// <summary>Enough copies serve it to rebuild the others.</summary>
     public bool HasQuorum => copies.Count(copy => copy.IsIntact) >= writeQuorum;
 
-    /// <summary>The names of the snapshots that are lost.</summary>
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
 
     /// <summary>The lost snapshots as rows of a status.</summary>
@@ -56,24 +55,12 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     private bool IsLost(string id) => copies.All(copy => copy.Answers && copy.Segments.All(s => s.State != SegmentStates.Failed))
         && (_inventory.Root.IsLost || _inventory.Find(id) is null or { IsLost: true });
 
-    private string? TroubleOf(int index)
+    private string? TroubleOf(int index) => copies[index] switch
     {
-        var copy = copies[index];
-        if (!copy.Answers)
-        {
-            return "no answer";
-        }
-
-        if (copy.Segments.FirstOrDefault(segment => segment.State != SegmentStates.Complete) is { } incomplete)
-        {
-            return incomplete.Message is [_, ..] message ? message.TrimEnd('.') : "not complete";
-        }
-
-        if (copy.Segments.Any(segment => segment.Membership is not (null or MembershipStates.Member)))
-        {
-            return "not a member yet";
-        }
-
-        return _inventory.Lacks(index) ? "a snapshot or a branch is incomplete" : null;
-    }
+        { Answers: false } => "no answer",
+        var copy when copy.Segments.FirstOrDefault(segment => segment.State != SegmentStates.Complete) is { } incomplete =>
+            incomplete.Message is [_, ..] message ? message.TrimEnd('.') : "not complete",
+        var copy when copy.Segments.Any(segment => segment.Membership is not (null or MembershipStates.Member)) => "not a member yet",
+        _ => _inventory.Lacks(index) ? "a snapshot or a branch is incomplete" : null,
+    };
 }

@@ -64,7 +64,6 @@ internal static class NodeRoll
     internal sealed record Copy(int Index, string? Node, bool IsComplete);
 
     /// <summary>Both are null when no node is outdated.</summary>
-    /// <param name="Restart">The node that restarts now.</param>
     /// <param name="WaitsFor">Completes "Waiting for".</param>
     internal sealed record Step(string? Restart, string? WaitsFor);
 }

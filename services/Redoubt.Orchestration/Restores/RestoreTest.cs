@@ -24,7 +24,6 @@ internal static class RestoreTest
 
     /// <param name="IsCopied">Its storage has all pages.</param>
     /// <param name="IsBlocked">It will not start.</param>
-    /// <param name="IsOverdue">Its time is up.</param>
     /// <param name="Target">The archive's end; null: not known.</param>
     /// <param name="Expected">How far the source had archived before; null: not known.</param>
     public sealed record View(

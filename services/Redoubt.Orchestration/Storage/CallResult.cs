@@ -8,10 +8,8 @@ namespace Redoubt.Orchestration.Storage;
 /// <param name="Error">The error's message; null after a success.</param>
 public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK, string? Error = null)
 {
-    /// <summary>The branch that was made or changed.</summary>
     public Branch? Branch { get; init; }
 
-    /// <summary>The snapshot that was taken.</summary>
     public Snapshot? Snapshot { get; init; }
 
     /// <summary>For a point in time that is too old: the earliest LSN that storage has.</summary>

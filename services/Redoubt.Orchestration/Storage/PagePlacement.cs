@@ -57,10 +57,11 @@ internal sealed class PagePlacement
     };
 
     /// <summary>The strongest layout whose copies all have their pages, as far as they are heard.</summary>
-    private PageLayout InForce => IsDivided switch
+    private PageLayout InForce => this switch
     {
-        false => PageLayout.Full,
-        _ => _holders[0].Intersect(_holders[1]).Count(HasBothShards) >= PageLayouts.Holders ? PageLayout.ThreeCopies : PageLayout.TwoShards,
+        { IsDivided: false } => PageLayout.Full,
+        _ when _holders[0].Intersect(_holders[1]).Count(HasBothShards) >= PageLayouts.Holders => PageLayout.ThreeCopies,
+        _ => PageLayout.TwoShards,
     };
 
     /// <param name="copies">All, by index.</param>
@@ -129,7 +130,6 @@ internal sealed class PagePlacement
         ? null
         : "the copies are not in three zones of two, so the loss of a zone and one more disk can lose pages";
 
-    /// <summary>One copy as observed.</summary>
     /// <param name="Zone">Null: unknown.</param>
     /// <param name="Segment">Null: it does not answer.</param>
     /// <param name="LacksBranches">It has yet to get a branch or a snapshot.</param>
