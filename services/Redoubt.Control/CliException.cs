@@ -21,7 +21,6 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
 
     public FailureCode Code => code;
 
-    /// <summary>What went wrong.</summary>
     public string Cause => cause;
 
     /// <summary>What to do about it; null: the cause says all.</summary>
@@ -32,7 +31,7 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
     /// <summary>A JSON object with what the command found before it failed. <c>-o json</c> prints its members beside the error.</summary>
     public string? Report { get; set; }
 
-    /// <summary>Of a point in time that is too old: the earliest LSN that would do.</summary>
+    /// <summary>For a point in time that is too old: the earliest LSN that is available.</summary>
     public string? EarliestLsn { get; init; }
 
     public static CliException Usage(string cause, string? advice = null) => new(cause, advice, FailureCode.WrongUsage);
@@ -41,7 +40,7 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
 
     public static CliException AlreadyExists(string cause, string? advice = null) => new(cause, advice, FailureCode.AlreadyExists);
 
-    /// <summary>What to tell the user of an exception; null when it is a bug.</summary>
+    /// <summary>Converts an expected exception to a failure for the user; null when the exception is a bug.</summary>
     public static CliException? Foreseen(Exception exception) => exception switch
     {
         CliException failure => failure,

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Redoubt.Hosting;
 
-/// <summary>The web host takes no signals: the program does, and stops its own work first.</summary>
+/// <summary>A host lifetime that handles no signals. The program handles them itself, and stops its own work first.</summary>
 public sealed class NoLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

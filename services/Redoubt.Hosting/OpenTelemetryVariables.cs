@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Redoubt.Hosting;
 
-/// <summary>The OpenTelemetry SDK reads its standard variables from the host's configuration, which is empty in our servers.</summary>
+/// <summary>Gives the OpenTelemetry SDK its standard variables. It reads the host's configuration, which is empty in our servers.</summary>
 public static class OpenTelemetryVariables
 {
     /// <summary>Adds the process's <c>OTEL_*</c> variables, and no others, to a configuration.</summary>

@@ -6,14 +6,14 @@ using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Hosting;
 
-/// <summary>The port of status and metrics: anybody may ask, so nobody may take much.</summary>
+/// <summary>Configures the port of status and metrics. Its callers are not authenticated, so all limits are low.</summary>
 public static class StatusPort
 {
     internal const int MaxConnections = 64;
     private const int MaxHeaderBytes = 8 << 10;
     private const int MaxBodyBytes = 4 << 10;
 
-    /// <summary>Listens with limits. When all places are taken, the connection that has been there longest gives way.</summary>
+    /// <summary>Listens with limits. At the connection limit, the oldest connection is closed.</summary>
     public static void Configure(KestrelServerOptions kestrel, IPEndPoint at, int maxConnections = MaxConnections)
     {
         kestrel.AddServerHeader = false;

@@ -28,9 +28,8 @@ public static class StatusServer
         return builder;
     }
 
-    /// <summary>Begins to listen.</summary>
     /// <param name="setting">The variable and its value, for the error.</param>
-    /// <exception cref="IOException">The port cannot be had.</exception>
+    /// <exception cref="IOException">The port cannot be opened.</exception>
     public static async Task StartAsync(WebApplication app, string setting)
     {
         try

@@ -13,7 +13,7 @@ internal sealed class CopiedMaps
 
     private readonly HashSet<PageKey> _pages = [];
 
-    /// <summary>Takes note of a page that a change has just restored from its image.</summary>
+    /// <summary>Records whether a page that a change has just restored from its image is such a page.</summary>
     public void Restored(in BlockChange change, ReadOnlySpan<byte> page)
     {
         if (change.HoleLength > 0 && (change.Key.Fork == Fork.VisibilityMap || IndexMasks.IsBrinRangeMap(page)))
@@ -29,7 +29,7 @@ internal sealed class CopiedMaps
     public void Truncate(RelFileLocator rel, Fork fork, uint blocks) =>
         _pages.RemoveWhere(key => key.Rel == rel && key.Fork == fork && key.Block >= blocks);
 
-    /// <summary>A copy of files lacks what its template lacks.</summary>
+    /// <summary>A database that is copied by files lacks the same contents as its template.</summary>
     public void CopyDatabase(DatabaseId database, DatabaseId template) => _pages.UnionWith(
     [
         .. _pages.Where(key => key.Rel.Database == template)

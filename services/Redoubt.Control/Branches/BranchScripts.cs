@@ -9,14 +9,12 @@ namespace Redoubt.Control.Branches;
 /// </summary>
 public sealed partial record BranchScripts(IReadOnlyList<BranchScript> Scripts)
 {
-    /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static BranchScripts Parse(string text) =>
         JsonSerializer.Deserialize(text, ScriptsJson.Default.BranchScripts) is { Scripts: not null } scripts
             ? scripts
             : throw new JsonException("the document has no member \"scripts\"");
 
-    /// <summary>The file's text.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, ScriptsJson.Default.BranchScripts);
 
     [JsonSourceGenerationOptions(

@@ -15,13 +15,15 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
     /// <exception cref="FormatException">It is not plain SQL.</exception>
     public List<(ScriptStatement Statement, List<string> Words)> ReadAll()
     {
-        if (text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var zero)
+        int zero = text.IndexOf('\0', StringComparison.Ordinal);
+        if (zero >= 0)
         {
             throw Refuse(zero, "the script has a zero byte; save it as UTF-8");
         }
 
         List<(ScriptStatement, List<string>)> statements = [];
-        for (SkipSpace(); _at < text.Length; SkipSpace())
+        SkipSpace();
+        while (_at < text.Length)
         {
             int start = _at, line = LineOf(start);
             var words = ReadToSemicolon();
@@ -32,6 +34,8 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
                 bool hasData = words is ["copy", ..] && words.IndexOf("from") is > 0 and var from && words[from..] is [_, "stdin", ..];
                 statements.Add((new ScriptStatement(line, sql, hasData ? ReadCopyData() : null), words));
             }
+
+            SkipSpace();
         }
 
         return statements;
@@ -42,21 +46,29 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
     private static bool IsRoutine(List<string> words) =>
         words is ["create", "function" or "procedure", ..] or ["create", "or", "replace", "function" or "procedure", ..];
 
+    /// <summary>In a routine's body, a semicolon between BEGIN ATOMIC and its END does not end the statement.</summary>
+    private static int BlockDepthChange(List<string> words, int depth) => words switch
+    {
+        [.., "begin", "atomic"] => 1,
+        [.., "case"] when depth > 0 => 1,
+        [.., "end"] when depth > 0 => -1,
+        _ => 0,
+    };
+
     private List<string> ReadToSemicolon()
     {
         List<string> words = [];
         int parentheses = 0, blocks = 0;
-        for (; _at < text.Length && (text[_at] != ';' || parentheses + blocks > 0); SkipSpace())
+        while (_at < text.Length && (text[_at] != ';' || parentheses + blocks > 0))
         {
-            char c = text[_at];
-            parentheses = Math.Max(0, parentheses + (c == '(' ? 1 : c == ')' ? -1 : 0));
+            parentheses = Math.Max(0, parentheses + text[_at] switch { '(' => 1, ')' => -1, _ => 0 });
             if (ReadToken() is { } word && parentheses == 0)
             {
                 words.Add(word);
-                blocks += !IsRoutine(words) ? 0
-                    : words is [.., "begin", "atomic"] || (blocks > 0 && word == "case") ? 1
-                    : blocks > 0 && word == "end" ? -1 : 0;
+                blocks += IsRoutine(words) ? BlockDepthChange(words, blocks) : 0;
             }
+
+            SkipSpace();
         }
 
         return words;
@@ -193,7 +205,7 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
         return text.AsSpan(start.._at);
     }
 
-    /// <summary>Calls must not go backwards.</summary>
+    /// <summary>The line number of an offset. The offsets of successive calls must not decrease.</summary>
     private int LineOf(int offset)
     {
         _line += text.AsSpan(_counted..offset).Count('\n');

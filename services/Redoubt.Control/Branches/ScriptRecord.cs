@@ -10,7 +10,7 @@ namespace Redoubt.Control.Branches;
 /// <remarks>It is written after the commit, so it may lack a script that has run. The agent decides those.</remarks>
 public static class ScriptRecord
 {
-    /// <summary>Among the statistics, because storage keeps only files in the folders that it knows.</summary>
+    /// <summary>The path is among the statistics files, because storage keeps only files in the folders that it knows.</summary>
     public const string Path = KeptFile.Statistics + ".scripts";
 
     private const string Format = "1";
@@ -29,6 +29,5 @@ public static class ScriptRecord
         };
     }
 
-    /// <summary>The file's contents.</summary>
     public static byte[] Encode(IEnumerable<string> ids) => Encoding.UTF8.GetBytes(string.Join('\n', ids.Prepend(Format)) + "\n");
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Control.Branches;
 
-/// <summary>What a branch's script may contain. It runs as one transaction, so that a crash leaves all of it or nothing.</summary>
+/// <summary>Parses and validates a branch's script. It runs as one transaction, so that a crash leaves all of it or nothing.</summary>
 public static partial class ScriptText
 {
     /// <summary>Why a script is refused, beginning with <c>line N:</c>; null when it is not.</summary>

@@ -2,7 +2,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Control.Environments;
 
-/// <summary>The settings of one compute. A null member leaves its variable unset.</summary>
+/// <summary>The environment variables of one compute. A null member leaves its variable unset.</summary>
 public sealed record ComputeEnvironment
 {
     /// <summary>A file in the folder of a stopped compute whose disk alone has the unlogged tables.</summary>
@@ -41,7 +41,6 @@ public sealed record ComputeEnvironment
     /// <summary>Identifies a cluster that is a copy of another one.</summary>
     public string? CopyId { get; init; }
 
-    /// <summary>Its data folder.</summary>
     public required string DataDir { get; init; }
 
     /// <summary><c>host:port</c> for status and metrics.</summary>
@@ -53,7 +52,6 @@ public sealed record ComputeEnvironment
     /// <summary>Path of pgshim.so.</summary>
     public required string Shim { get; init; }
 
-    /// <summary>PostgreSQL's port.</summary>
     public required int Port { get; init; }
 
     /// <summary>PostgreSQL's <c>listen_addresses</c>.</summary>
@@ -71,7 +69,6 @@ public sealed record ComputeEnvironment
     /// <summary>File with the superuser's password.</summary>
     public string? SuperuserPasswordFile { get; init; }
 
-    /// <summary>Name of the application's database.</summary>
     public string? AppDatabase { get; init; }
 
     /// <summary>Owner of that database.</summary>

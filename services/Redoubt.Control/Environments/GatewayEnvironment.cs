@@ -1,12 +1,11 @@
 namespace Redoubt.Control.Environments;
 
-/// <summary>The settings of one gateway. A null member leaves its variable unset.</summary>
+/// <summary>The environment variables of one gateway. A null member leaves its variable unset.</summary>
 public sealed record GatewayEnvironment
 {
     /// <summary>Name of the process; a pod takes it from its own name instead.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Id of the volume.</summary>
     public required string Volume { get; init; }
 
     /// <summary>Folder with the certificate for links to agents, its key and the CA; null: links do not use TLS.</summary>

@@ -9,7 +9,6 @@ public sealed record HistoryEnvironment
     /// <summary>Where the live cluster takes writes: its gateway if it has one.</summary>
     public required string LiveHost { get; init; }
 
-    /// <summary>The port there.</summary>
     public required int LivePort { get; init; }
 
     /// <summary>A superuser; null: <c>postgres</c>.</summary>
@@ -24,7 +23,6 @@ public sealed record HistoryEnvironment
     /// <summary>The application's database; null: <c>postgres</c>.</summary>
     public string? Database { get; init; }
 
-    /// <summary>The variables.</summary>
     public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
     {
         { Variables.HistoryLiveHost, LiveHost },

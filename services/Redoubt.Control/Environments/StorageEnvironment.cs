@@ -1,15 +1,13 @@
 namespace Redoubt.Control.Environments;
 
-/// <summary>The settings of one storage process. A null member leaves its variable unset.</summary>
+/// <summary>The environment variables of one storage process. A null member leaves its variable unset.</summary>
 public sealed record StorageEnvironment
 {
     /// <summary>Which copy the process holds, from 0.</summary>
     public required int Index { get; init; }
 
-    /// <summary>Its zone.</summary>
     public required string Zone { get; init; }
 
-    /// <summary>Its data folder.</summary>
     public required string DataDir { get; init; }
 
     /// <summary><c>host:port</c> for computes and peers.</summary>

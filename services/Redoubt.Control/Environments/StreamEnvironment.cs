@@ -2,10 +2,9 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Control.Environments;
 
-/// <summary>The settings of a change stream's process. A null member leaves its variable unset.</summary>
+/// <summary>The environment variables of a change stream's process. A null member leaves its variable unset.</summary>
 public sealed record StreamEnvironment
 {
-    /// <summary>What it publishes, and where.</summary>
     public required StreamDefinition Definition { get; init; }
 
     /// <summary><c>host:port</c> of the primary, the same after a failover.</summary>

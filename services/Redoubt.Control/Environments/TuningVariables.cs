@@ -26,8 +26,11 @@ public static class TuningVariables
         (settings ?? []).Where(s => KindOf(s.Key) == kind).OrderBy(s => s.Key, StringComparer.Ordinal)
             .Select(s => KeyValuePair.Create(s.Key, s.Value.ToString(CultureInfo.InvariantCulture)));
 
-    private static string KindOf(string name) =>
-        name.StartsWith("REDOUBT_GATEWAY_", StringComparison.Ordinal) ? ProcessRoles.Gateway
-        : name.StartsWith("REDOUBT_STREAM_", StringComparison.Ordinal) ? Stream
-        : OfCompute.Contains(name) ? ProcessRoles.Primary : ProcessRoles.Storage;
+    private static string KindOf(string name) => name switch
+    {
+        _ when name.StartsWith("REDOUBT_GATEWAY_", StringComparison.Ordinal) => ProcessRoles.Gateway,
+        _ when name.StartsWith("REDOUBT_STREAM_", StringComparison.Ordinal) => Stream,
+        _ when OfCompute.Contains(name) => ProcessRoles.Primary,
+        _ => ProcessRoles.Storage,
+    };
 }

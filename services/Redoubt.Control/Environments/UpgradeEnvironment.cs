@@ -18,11 +18,10 @@ public sealed record UpgradeEnvironment
     /// <summary>Whether <c>char</c> is signed where the primary runs; null: as where the agent runs.</summary>
     public bool? CharIsSigned { get; init; }
 
-    /// <summary>The variables.</summary>
     public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
     {
         { Variables.UpgradeOldBin, OldBin },
-        { Variables.UpgradeMode, !Only ? null : Rehearses ? "rehearse" : "upgrade" },
+        { Variables.UpgradeMode, (Only, Rehearses) switch { (true, true) => "rehearse", (true, false) => "upgrade", _ => null } },
         { Variables.UpgradeSuperuser, Superuser },
         { Variables.UpgradeChar, CharIsSigned switch { true => "signed", false => "unsigned", null => null } },
     };

@@ -2,10 +2,9 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Control.Environments;
 
-/// <summary>The settings that storage and compute have in common. A null member leaves its variable unset.</summary>
+/// <summary>The environment variables that storage and compute share. A null member leaves its variable unset.</summary>
 public sealed record VolumeEnvironment
 {
-    /// <summary>Id of the volume.</summary>
     public required string Volume { get; init; }
 
     /// <summary>Copies, quorums and protection groups.</summary>

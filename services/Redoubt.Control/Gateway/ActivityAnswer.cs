@@ -6,6 +6,6 @@ namespace Redoubt.Control.Gateway;
 /// <param name="IdleMs">Time since a client that has logged in last sent a message.</param>
 public sealed record ActivityAnswer(long Id, IReadOnlyList<int> Backends, int Busy, long IdleMs) : LinkMessage
 {
-    /// <summary>Those that <see cref="ActivityQuery.Lists"/> has asked for.</summary>
+    /// <summary>The sessions that <see cref="ActivityQuery.Lists"/> has asked for.</summary>
     public IReadOnlyList<ListedSession>? Sessions { get; init; }
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.Gateway;
 
 /// <summary>A branch that clients can select.</summary>
-/// <param name="Name">What they select it by.</param>
+/// <param name="Name">The name by which clients select the branch.</param>
 /// <param name="Volume">The only volume whose agents may serve it.</param>
 public sealed record BranchRoute(string Name, string Volume)
 {

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
-/// <summary>Agent to gateway: the first message of a link, and again after every change. It ends a drain.</summary>
+/// <summary>Agent to gateway: the compute's state. It is sent first on a link and after every change, and it ends a drain.</summary>
 /// <param name="Epoch">Its last epoch, 0 before the first. Among the computes of a route, the highest epoch is the primary.</param>
 /// <param name="State">One of <see cref="Status.ProcessStates"/>. Only a <c>ready</c> compute gets connections.</param>
 /// <param name="Port">PostgreSQL's port, on the address that the link comes from.</param>
@@ -12,13 +12,13 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
     /// <summary>Its volume, unless that is the gateway's. It counts only without TLS; otherwise the certificate says it.</summary>
     public string? Volume { get; init; }
 
-    /// <summary>See <see cref="GatewaySettings.Volume"/>. It counts only without TLS, too.</summary>
+    /// <summary>See <see cref="GatewaySettings.Volume"/>. Like <see cref="Volume"/>, it counts only without TLS.</summary>
     public string? GatewayVolume { get; init; }
 
     /// <summary>Why it will not become ready, such as a script that failed. Clients get this at once instead of waiting.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>Why it is not ready, for a client that has waited in vain.</summary>
+    /// <summary>Why the compute is not ready, for a client whose wait has timed out.</summary>
     public string? Message { get; init; }
 
     /// <summary>How many backends PostgreSQL has for roles without reserved connections; 0 while unknown.</summary>

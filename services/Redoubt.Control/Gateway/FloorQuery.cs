@@ -1,7 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>Gateway to a ready primary's agent: how far a replica must have replayed to show every commit so far.</summary>
-/// <param name="Id">Repeated in the <see cref="FloorAnswer"/>.</param>
 public sealed record FloorQuery(long Id) : LinkMessage
 {
     /// <summary>Asks only for <see cref="FloorAnswer.Visible"/>, which takes no round trip to storage.</summary>

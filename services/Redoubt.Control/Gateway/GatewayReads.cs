@@ -12,6 +12,6 @@ public enum GatewayReads
     /// <summary>Transactions that begin as read-only.</summary>
     ReadOnly,
 
-    /// <summary>Those, and single statements that only read.</summary>
+    /// <summary>Read-only transactions, and single statements that only read.</summary>
     Auto,
 }

@@ -9,7 +9,7 @@ namespace Redoubt.Control.Gateway;
 /// <param name="SleepAfterMs">How long the primary is idle before it sleeps; null: only on request.</param>
 public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, long? SleepAfterMs)
 {
-    /// <summary>Where clients connect, as <c>host:port</c>. A sleeping compute tells it to a direct client.</summary>
+    /// <summary>Where clients connect, as <c>host:port</c>. A sleeping compute reports it to a client that connects directly.</summary>
     public string? ClientAddress { get; init; }
 
     /// <summary>The volume that the gateways belong to since before a major upgrade; null: the cluster's.</summary>
@@ -28,7 +28,6 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? PoolQueueTimeoutMs { get; init; }
 
-    /// <summary>Which reads may go to replicas.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public GatewayReads Reads { get; init; }
 
@@ -42,14 +41,12 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
             Reads = spec.Gateway?.ReadsInForce() ?? GatewayReads.Primary,
         };
 
-    /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static GatewaySettings Parse(string text) =>
         JsonSerializer.Deserialize(text, SettingsJson.Default.GatewaySettings) is { Gateways: not null } settings
             ? settings
             : throw new JsonException("the document has no member \"gateways\"");
 
-    /// <summary>The file's text.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, SettingsJson.Default.GatewaySettings);
 
     [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

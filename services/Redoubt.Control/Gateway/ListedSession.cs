@@ -13,10 +13,8 @@ public sealed record ListedSession(
     /// <summary>The operating system's PID of its backend on the primary; 0 without one.</summary>
     public int BackendPid { get; init; }
 
-    /// <summary>Whether the client uses TLS.</summary>
     public bool HasTls { get; init; }
 
-    /// <summary>What it does.</summary>
     public SessionActivity Activity { get; init; }
 
     /// <summary>Whether a backend on the primary, if it has one, knows nothing of its last request.</summary>

@@ -15,7 +15,7 @@ public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int Failure
     private static readonly string[] OfCiphers =
         ["ssl_ciphers", "ssl_tls13_ciphers", "ssl_ecdh_curve", "ssl_groups", "ssl_dh_params_file"];
 
-    /// <summary>That of a server with default parameters.</summary>
+    /// <summary>The policy of a server with default parameters.</summary>
     public static LoginPolicy Default { get; } = new(AllowsTls12: true, AllowsTls13: true, FailureDelayMs: 0, ReportsFailures: false);
 
     /// <summary>A parameter that a gateway cannot apply, and that makes it admit nobody; null: there is none.</summary>
@@ -28,7 +28,8 @@ public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int Failure
     /// <summary>The policy under parameters that PostgreSQL has accepted, with names in lower case.</summary>
     public static LoginPolicy Of(IReadOnlyDictionary<string, string> parameters)
     {
-        int least = MinorOf(parameters.GetValueOrDefault(Minimum)) ?? 2, most = MinorOf(parameters.GetValueOrDefault(Maximum)) ?? 3;
+        int least = MinorOf(parameters.GetValueOrDefault(Minimum)) ?? 2;
+        int most = MinorOf(parameters.GetValueOrDefault(Maximum)) ?? 3;
         var libraries = ParameterValue.Libraries(parameters.GetValueOrDefault("shared_preload_libraries"));
         double? delay = libraries.Contains("auth_delay") ? ParameterValue.Ms(parameters.GetValueOrDefault("auth_delay.milliseconds")) : 0;
         return new(least <= 2 && most >= 2, most >= 3, (int)Math.Clamp(delay ?? 0, 0, int.MaxValue / 1000), libraries.Count > 0)
@@ -40,10 +41,13 @@ public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int Failure
     /// <summary>A <see cref="ParameterWarnings.Sentence"/> for each of these parameters that a gateway cannot apply.</summary>
     public static IEnumerable<string> Warnings(IReadOnlyDictionary<string, string> parameters) =>
         from p in parameters
-        let warning = OfCiphers.Contains(p.Key) ? "the gateway cannot apply it, and admits no client until it is removed"
-            : p.Key == "ssl_prefer_server_ciphers" ? "it applies to direct connections only"
-            : p.Key is Minimum or Maximum && MinorOf(p.Value) < 2 ? "the gateway admits no client below TLSv1.2"
-            : null
+        let warning = p.Key switch
+        {
+            _ when OfCiphers.Contains(p.Key) => "the gateway cannot apply it, and admits no client until it is removed",
+            "ssl_prefer_server_ciphers" => "it applies to direct connections only",
+            Minimum or Maximum when MinorOf(p.Value) < 2 => "the gateway admits no client below TLSv1.2",
+            _ => null,
+        }
         where warning is not null
         select ParameterWarnings.Sentence(p.Key, p.Value, warning);
 

@@ -1,6 +1,5 @@
 namespace Redoubt.Control.Gateway;
 
 /// <summary>Gateway to a ready agent: how a role logs in now.</summary>
-/// <param name="Id">Repeated in the <see cref="LoginAnswer"/>.</param>
 /// <param name="Role">The name in the startup packet.</param>
 public sealed record LoginQuery(long Id, string Role) : LinkMessage;

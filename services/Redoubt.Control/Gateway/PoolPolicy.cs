@@ -6,13 +6,10 @@ namespace Redoubt.Control.Gateway;
 /// <param name="QueueTimeoutMs">The longest wait while the primary is ready.</param>
 public sealed record PoolPolicy(int Size, int QueueLength, int QueueTimeoutMs)
 {
-    /// <summary>The largest <see cref="Size"/>.</summary>
     public const int MaxSize = 10_000;
 
-    /// <summary>The default of <see cref="QueueLength"/>.</summary>
     public const int DefaultQueueLength = 10_000;
 
-    /// <summary>The default of <see cref="QueueTimeoutMs"/>.</summary>
     public const int DefaultQueueTimeoutMs = 120_000;
 
     /// <summary>The policy of a compute's settings; null if pooling is off.</summary>

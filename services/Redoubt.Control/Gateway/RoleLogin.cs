@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Gateway;
 
-/// <summary>What decides whether a role gets in.</summary>
+/// <summary>The data by which a gateway authenticates a role.</summary>
 /// <param name="CanLogIn">False: it does not exist, or has <c>NOLOGIN</c>.</param>
 /// <param name="Verifier"><c>pg_authid.rolpassword</c> if that is a SCRAM verifier and has not expired; otherwise null.</param>
 /// <param name="Rules">The TCP lines of the pg_hba.conf in force whose user column matches the role, in their order.</param>

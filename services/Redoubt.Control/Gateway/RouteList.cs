@@ -23,7 +23,6 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
     /// <summary>The most routes that a gateway takes.</summary>
     public const int MaxRoutes = 10_000;
 
-    /// <summary>Reads a request's body.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static RouteList Parse(ReadOnlySpan<byte> body) =>
         JsonSerializer.Deserialize(body, RoutesJson.Default.RouteList) is { Routes: not null } list
@@ -33,7 +32,7 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
     /// <summary>Identifies a request's body.</summary>
     public static string Hash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 
-    /// <summary>What is signed.</summary>
+    /// <summary>The bytes that the signature covers.</summary>
     /// <param name="nonce">From the gateway's status. It changes with every list that the gateway accepts.</param>
     public static byte[] SignedBytes(string nonce, ReadOnlySpan<byte> body) =>
         Encoding.UTF8.GetBytes($"redoubt routes 1\n{nonce}\n{Hash(body)}");
@@ -47,17 +46,20 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
             ? $"the list has more than {MaxRoutes} routes"
             : Routes.Select(Check).FirstOrDefault(problem => problem is not null);
 
-        string? Check(BranchRoute? route) =>
-            route is not { Name: { } name, Volume: { } volume } ? "a route needs a name and a volume"
-            : !BranchName.IsValid(name) ? $"{UserText.Quote(name)} is no name of a branch; {BranchName.Rule}"
-            : !names.Add(name) ? $"the list has {UserText.Quote(name)} twice"
-            : !Guid.TryParseExact(volume, "D", out _) || !volumes.Add(volume) ? $"route {UserText.Quote(name)} needs a UUID of its own"
-            : route.Port is { } port && (port is < 1 or > ushort.MaxValue || !ports.Add(port))
-                ? $"route {UserText.Quote(name)} needs a port of its own"
-            : null;
+        // Each Add also records the value, so that a later route cannot repeat it.
+        string? Check(BranchRoute? route) => route switch
+        {
+            null or { Name: null } or { Volume: null } => "a route needs a name and a volume",
+            _ when !BranchName.IsValid(route.Name) => $"{UserText.Quote(route.Name)} is no name of a branch; {BranchName.Rule}",
+            _ when !names.Add(route.Name) => $"the list has {UserText.Quote(route.Name)} twice",
+            _ when !Guid.TryParseExact(route.Volume, "D", out _) || !volumes.Add(route.Volume) =>
+                $"route {UserText.Quote(route.Name)} needs a UUID of its own",
+            { Port: { } port } when port is < 1 or > ushort.MaxValue || !ports.Add(port) =>
+                $"route {UserText.Quote(route.Name)} needs a port of its own",
+            _ => null,
+        };
     }
 
-    /// <summary>The request's body.</summary>
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoutesJson.Default.RouteList);
 
     [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true)]

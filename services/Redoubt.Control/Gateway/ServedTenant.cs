@@ -4,7 +4,7 @@ namespace Redoubt.Control.Gateway;
 
 /// <summary>A cluster in a <see cref="TenantListAnswer"/>.</summary>
 /// <param name="Volume">The gateway volume that is served; null: none.</param>
-/// <param name="Hash">Of its last order.</param>
+/// <param name="Hash">The hash of the cluster's last order.</param>
 /// <param name="Problem">Why that order is not in force; null: it is.</param>
 internal sealed record ServedTenant(string? Volume, string? Hash, string? Problem)
 {

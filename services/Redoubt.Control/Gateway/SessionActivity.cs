@@ -3,7 +3,6 @@ namespace Redoubt.Control.Gateway;
 /// <summary>What a session does apart from the primary, as pgshim's identity/activity.c numbers it.</summary>
 public enum SessionActivity
 {
-    /// <summary>Nothing.</summary>
     Idle,
 
     /// <summary>Its transaction has begun on a replica.</summary>

@@ -5,7 +5,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Control.History;
 
-/// <summary>The options of a history command as the user wrote them, for both command lines. A null member is not given.</summary>
+/// <summary>
+/// The unparsed options of a history command, for both command lines. Each member is named after its option; null: not given.
+/// </summary>
 /// <param name="Verb">The command. A command line offers only the options of its verb.</param>
 public sealed record HistoryArguments(HistoryVerb Verb)
 {
@@ -15,7 +17,6 @@ public sealed record HistoryArguments(HistoryVerb Verb)
     /// <summary><c>-o</c>: table, json or sql.</summary>
     public string? Output { get; init; }
 
-    /// <summary><c>--database</c>.</summary>
     public string? Database { get; init; }
 
     /// <summary><c>--table</c>, or the argument of <c>recover table</c>.</summary>
@@ -33,52 +34,37 @@ public sealed record HistoryArguments(HistoryVerb Verb)
     /// <summary>The arguments of <c>recover</c>, in place of <see cref="Table"/>.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
-    /// <summary><c>--since</c>.</summary>
     public string? Since { get; init; }
 
-    /// <summary><c>--until</c>.</summary>
     public string? Until { get; init; }
 
-    /// <summary><c>--min-rows</c>.</summary>
     public string? MinRows { get; init; }
 
-    /// <summary><c>--limit</c>.</summary>
     public string? Limit { get; init; }
 
-    /// <summary><c>--at</c>.</summary>
     public string? At { get; init; }
 
-    /// <summary><c>--from</c>.</summary>
     public string? From { get; init; }
 
-    /// <summary><c>--to</c>.</summary>
     public string? To { get; init; }
 
-    /// <summary><c>--branch</c>.</summary>
     public string? Branch { get; init; }
 
-    /// <summary><c>--as</c>.</summary>
     public string? As { get; init; }
 
-    /// <summary><c>--replace</c>.</summary>
     public bool Replace { get; init; }
 
-    /// <summary><c>--apply</c>.</summary>
     public bool Apply { get; init; }
 
-    /// <summary><c>--skip-conflicts</c>.</summary>
     public bool SkipConflicts { get; init; }
 
-    /// <summary><c>--changed-columns</c>.</summary>
     public bool ChangedColumns { get; init; }
 
-    /// <summary><c>--rows-only</c>.</summary>
     public bool RowsOnly { get; init; }
 
-    /// <summary><c>--with-script</c>.</summary>
     public bool WithScript { get; init; }
 
-    /// <summary>Checks them.</summary>
+    /// <summary>Validates the options and converts them to a request.</summary>
     /// <param name="now">What relative times refer to.</param>
     /// <exception cref="FormatException">Wrong usage; the message is one sentence for the user.</exception>
     public HistoryRequest ToRequest(DateTimeOffset now)
@@ -112,12 +98,20 @@ public sealed record HistoryArguments(HistoryVerb Verb)
             RowsOnly = RowsOnly,
             WithScript = WithScript,
         };
-        return Contradiction(request, now) is { } sentence ? throw new FormatException(sentence) : request;
+        if (Contradiction(request, now) is { } sentence)
+        {
+            throw new FormatException(sentence);
+        }
+
+        return request;
     }
 
-    private static long? ReadCount(string option, string? text, long most) => text is null ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count <= most ? count
-        : throw new FormatException($"{option} {UserText.Quote(text)} is not a count; write a whole number such as 100.");
+    private static long? ReadCount(string option, string? text, long most) => text switch
+    {
+        null => null,
+        _ when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count <= most => count,
+        _ => throw new FormatException($"{option} {UserText.Quote(text)} is not a count; write a whole number such as 100."),
+    };
 
     /// <summary>A bound of the list is a time, or a duration before now such as <c>2h</c>.</summary>
     internal static DateTimeOffset? ReadBound(string option, string? text, DateTimeOffset now)
@@ -176,9 +170,12 @@ public sealed record HistoryArguments(HistoryVerb Verb)
         try
         {
             var time = ReadTime(option, text, now);
-            return time == now ? new HistoryPoint()
-                : time < now ? new HistoryPoint { Snapshot = snapshot, Time = time }
-                : throw new FormatException(Future(option, text, time, now));
+            if (time > now)
+            {
+                throw new FormatException(Future(option, text, time, now));
+            }
+
+            return time == now ? new HistoryPoint() : new HistoryPoint { Snapshot = snapshot, Time = time };
         }
         catch (FormatException) when (snapshot is not null)
         {

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.History;
 
-/// <summary>What the operator, which describes the pod of a history command, and the plugin, which makes it, agree on.</summary>
+/// <summary>Constants of a history command's pod. The operator writes the pod's template, and the plugin creates the pod.</summary>
 public static class HistoryPod
 {
     /// <summary>The plugin's <see cref="HistoryRequest.Command"/>.</summary>

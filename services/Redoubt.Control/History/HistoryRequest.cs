@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.History;
 
-/// <summary>What a command line asks of the history. A null member is not given.</summary>
+/// <summary>A validated history command: list, recover, diff or undo. A null member is not given.</summary>
 public sealed record HistoryRequest(HistoryVerb Verb)
 {
     /// <summary>How the user calls the command line, such as <c>./redoubt</c>, for advice in messages.</summary>
@@ -11,7 +11,6 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>What such advice needs after the verb to mean this cluster, such as <c>--name shop</c>.</summary>
     public string? ClusterArguments { get; init; }
 
-    /// <summary>Form of the result.</summary>
     public HistoryOutput Output { get; init; }
 
     /// <summary>Null: the transaction's, the one that has the table, or all.</summary>
@@ -45,10 +44,10 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>List, undo: the newest commit time.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>List: a transaction has changed at least so many rows.</summary>
+    /// <summary>List: the fewest rows that a listed transaction has changed.</summary>
     public long? MinRows { get; init; }
 
-    /// <summary>List: the newest so many transactions. Diff as a table: so many rows of each table. 0: all.</summary>
+    /// <summary>List: how many of the newest transactions. Diff as a table: how many rows of each table. 0: all.</summary>
     public int? Limit { get; init; }
 
     /// <summary>Diff: the earlier state. Recover: the state of the table, unless <see cref="Xid"/> is given.</summary>

@@ -9,9 +9,7 @@ public enum HistoryVerb
     /// <summary><c>recover table</c>.</summary>
     Recover,
 
-    /// <summary><c>diff</c>.</summary>
     Diff,
 
-    /// <summary><c>undo</c>.</summary>
     Undo,
 }

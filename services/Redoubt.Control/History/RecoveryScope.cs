@@ -9,6 +9,5 @@ public enum RecoveryScope
     /// <summary>A schema with all that it held.</summary>
     Schema,
 
-    /// <summary>A whole database.</summary>
     Database,
 }

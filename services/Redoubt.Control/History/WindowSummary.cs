@@ -10,8 +10,8 @@ namespace Redoubt.Control.History;
 /// <summary>A cluster's history window, from the reports of its copies. A point counts when a write quorum can pin it.</summary>
 /// <param name="Status">For <c>status.history</c>.</param>
 /// <param name="IsKept">The condition <see cref="ConditionTypes.HistoryWindow"/>; null: unknown.</param>
-/// <param name="Reason">The condition's: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
-/// <param name="Message">The condition's. It has no figure that changes with each report.</param>
+/// <param name="Reason">The condition's reason: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
+/// <param name="Message">The condition's message. It has no figure that changes with each report.</param>
 public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Reason, string Message)
 {
     /// <summary>Nothing shortens the window. A new or enlarged one is still filling.</summary>
@@ -20,8 +20,6 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
     /// <summary>Fewer copies than a write quorum report a window.</summary>
     public const string TooFewCopies = "TooFewCopies";
 
-    /// <param name="window">The length that is asked for.</param>
-    /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
     public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies) =>
         Of(window, writeQuorum, copies, []);
 
@@ -40,6 +38,7 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
             MaxBytes = reports.Min(r => (long?)r.MaxBytes),
         };
         var counting = reports.Where(r => r.FromLsn is not null).OrderBy(r => Lsn.Parse(r.FromLsn!).Value).ToList();
+        // A point is usable when enough copies of every set reach back to it: the holders of each shard, and a write quorum.
         var sets = holders.Select(shard => shard.OfType<HistoryReport>().Where(r => r.FromLsn is not null).ToList())
             .Select(shard => (Reports: shard, Needed: Math.Clamp(shard.Count, 1, PageLayouts.Holders - 1)))
             .Append((Reports: counting, Needed: writeQuorum)).ToList();

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Imports;
 
-/// <summary>How far an import shall go.</summary>
+/// <summary>The desired state of an import or export.</summary>
 public enum ImportGoal
 {
     /// <summary>Change nothing, and report the obstacles. An import that has begun under the same id goes on following.</summary>

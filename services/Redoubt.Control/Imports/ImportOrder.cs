@@ -29,7 +29,6 @@ public sealed record ImportOrder
     /// <summary>What the user leaves out, as the check names it. Once the import has begun, names can only be added.</summary>
     public IReadOnlyList<string>? Skip { get; init; }
 
-    /// <summary>How far it shall go.</summary>
     public ImportGoal Goal { get; init; }
 
     /// <summary>
@@ -59,11 +58,10 @@ public sealed record ImportOrder
     /// </summary>
     public string? ClusterAddress { get; init; }
 
-    /// <summary>Reads the file's text; null when it is empty.</summary>
+    /// <summary>Parses the file's text; null when it is empty.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static ImportOrder? Parse(string text) =>
         string.IsNullOrWhiteSpace(text) ? null : JsonSerializer.Deserialize(text, ImportJson.Default.ImportOrder);
 
-    /// <summary>The file's text.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, ImportJson.Default.ImportOrder);
 }

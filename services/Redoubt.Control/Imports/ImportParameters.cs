@@ -3,10 +3,10 @@ using Redoubt.Control.Postgres;
 
 namespace Redoubt.Control.Imports;
 
-/// <summary>The limits that a cluster raises during a logical import or export, which takes one of each for every database.</summary>
+/// <summary>Raises PostgreSQL's replication limits during a logical import or export, which takes one of each for every database.</summary>
 internal static class ImportParameters
 {
-    /// <summary>How many it makes room for, beside PostgreSQL's defaults.</summary>
+    /// <summary>How much is added to PostgreSQL's default of each limit.</summary>
     public const int Databases = 64;
 
     private static readonly (string Name, int Default, int Since)[] Limits =
@@ -21,7 +21,7 @@ internal static class ImportParameters
     /// <summary>The names that a major version has.</summary>
     public static IEnumerable<string> Names(int major) => Limits.Where(limit => major >= limit.Since).Select(limit => limit.Name);
 
-    /// <summary>Sets those that are missing or lower.</summary>
+    /// <summary>Raises the limits that are missing or below <see cref="Least"/>.</summary>
     public static void Raise(IDictionary<string, string> parameters, int major)
     {
         foreach (string name in Names(major))

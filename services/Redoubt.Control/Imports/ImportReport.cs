@@ -9,10 +9,10 @@ namespace Redoubt.Control.Imports;
 /// </summary>
 public sealed record ImportReport
 {
-    /// <summary>The order's.</summary>
+    /// <summary>The order's id.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The order's.</summary>
+    /// <summary>The order's request.</summary>
     public string? Request { get; init; }
 
     /// <summary>One of <see cref="ImportPhases"/>.</summary>

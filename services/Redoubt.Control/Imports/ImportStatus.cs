@@ -109,7 +109,7 @@ public sealed record ImportStatus
 
     /// <summary>For <see cref="ImportOrder.Reached"/>; null: it has not begun.</summary>
     [JsonIgnore]
-    public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) is not ImportMilestone.None and var reached ? reached : null;
+    public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) switch { ImportMilestone.None => null, var reached => reached };
 
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()

@@ -11,10 +11,8 @@ public sealed record ImportVerification
     /// <summary>Why nothing could be compared, as before the copy has ended; otherwise null.</summary>
     [JsonPropertyName("problem")] public string? Problem { get; init; }
 
-    /// <summary>Tables compared.</summary>
     [JsonPropertyName("tables")] public long Tables { get; init; }
 
-    /// <summary>Rows compared.</summary>
     [JsonPropertyName("rows")] public long Rows { get; init; }
 
     /// <summary>Tables that were being written. A row whose key keeps changing can escape there, until the cutover.</summary>

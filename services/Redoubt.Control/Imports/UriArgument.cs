@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Control.Imports;
 
-/// <summary>The other server as a command line names it.</summary>
+/// <summary>Help text and redaction for the argument that names the other server of an import or export.</summary>
 public static partial class UriArgument
 {
     /// <summary>Ends the help of an option that takes one.</summary>

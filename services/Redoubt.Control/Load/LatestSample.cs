@@ -7,7 +7,7 @@ public sealed record LatestSample(string Instance, DateTimeOffset Time)
     /// <summary>Sessions that were active.</summary>
     public int Active { get; init; }
 
-    /// <summary>Those of them that waited for a lock.</summary>
+    /// <summary>Active sessions that waited for a lock.</summary>
     public int Waiting { get; init; }
 
     /// <summary>For how long more than half of the active sessions had waited for locks, in every sample.</summary>

@@ -4,24 +4,19 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Control.Load;
 
-/// <summary>The options of <c>load</c> as the user wrote them, for both command lines. A null member is not given.</summary>
+/// <summary>The unparsed options of <c>load</c>, for both command lines. Each member is named after its option; null: not given.</summary>
 public sealed record LoadArguments
 {
     private static readonly TimeSpan DefaultRange = TimeSpan.FromHours(1);
 
-    /// <summary><c>--since</c>.</summary>
     public string? Since { get; init; }
 
-    /// <summary><c>--until</c>.</summary>
     public string? Until { get; init; }
 
-    /// <summary><c>--by</c>.</summary>
     public string? By { get; init; }
 
-    /// <summary><c>--branch</c>.</summary>
     public string? Branch { get; init; }
 
-    /// <summary><c>--instance</c>.</summary>
     public string? Instance { get; init; }
 
     /// <summary><c>-o</c>: table or json.</summary>
@@ -30,7 +25,7 @@ public sealed record LoadArguments
     /// <summary>Whether the report is printed as JSON instead of drawn.</summary>
     public bool IsJson => Output == "json";
 
-    /// <summary>Checks them.</summary>
+    /// <summary>Validates the options and converts them to a query.</summary>
     /// <param name="now">What relative times refer to.</param>
     /// <returns>A query whose <see cref="LoadQuery.Volume"/> the caller fills in.</returns>
     /// <exception cref="FormatException">Wrong usage; the message is one sentence for the user.</exception>
@@ -52,8 +47,12 @@ public sealed record LoadArguments
             _ when (since ?? until) <= DateTimeOffset.UnixEpoch + DefaultRange => "The range begins before 1970; write --since 7d for all.",
             _ => null,
         };
-        return mistake is not null ? throw new FormatException(mistake)
-            : new LoadQuery { Volume = "", From = since ?? (until ?? now) - DefaultRange, To = until, By = ReadBy(), Instance = Instance };
+        if (mistake is not null)
+        {
+            throw new FormatException(mistake);
+        }
+
+        return new LoadQuery { Volume = "", From = since ?? (until ?? now) - DefaultRange, To = until, By = ReadBy(), Instance = Instance };
     }
 
     private LoadDimension ReadBy() => By switch

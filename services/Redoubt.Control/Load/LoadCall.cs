@@ -11,6 +11,5 @@ public static class LoadCall
     /// <summary>The argument that selects this mode. The query follows it, or comes on stdin.</summary>
     public const string Mode = "load";
 
-    /// <summary>The program's arguments.</summary>
     public static string[] Arguments(LoadQuery query) => [Mode, JsonSerializer.Serialize(query, LoadJson.Default.LoadQuery)];
 }

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Load;
 
-/// <summary>What both command lines' help says of <c>load</c> and its options.</summary>
+/// <summary>The help texts of <c>load</c> and its options, for both command lines.</summary>
 public static class LoadHelp
 {
     public const string Summary = "Draw the active sessions over time, with the top queries and who blocked whom.";

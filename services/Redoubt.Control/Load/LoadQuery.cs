@@ -1,18 +1,16 @@
 namespace Redoubt.Control.Load;
 
-/// <summary>A question to the load history of one volume.</summary>
+/// <summary>A query for the load history of one volume.</summary>
 public sealed record LoadQuery
 {
     /// <summary>The id of the cluster's or a branch's volume.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>The start of the range.</summary>
     public required DateTimeOffset From { get; init; }
 
     /// <summary>The end of the range; null for now, by storage's clock.</summary>
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>What the series are split by.</summary>
     public LoadDimension By { get; init; }
 
     /// <summary>The most points that a series may have; null for 120.</summary>

@@ -9,10 +9,10 @@ namespace Redoubt.Control.Load;
 /// </summary>
 public static class LoadReader
 {
-    /// <summary>One in each zone. What fails on all of them is not a copy's fault.</summary>
+    /// <summary>At most one copy in each zone is tried. An error on all of them is not a copy's fault.</summary>
     private const int MostCopies = 3;
 
-    /// <summary>A copy on a lost node neither answers nor fails.</summary>
+    /// <summary>When the next copy is asked too, because a copy on a lost node neither answers nor fails.</summary>
     private static readonly TimeSpan AskNextAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs the storage program with the environment of a copy. It must end the program when it is cancelled.</summary>
@@ -20,7 +20,7 @@ public static class LoadReader
     public delegate Task<(int ExitCode, string Output, string Errors)> Runner<in TCopy>(
         TCopy copy, string[] arguments, CancellationToken cancellation);
 
-    /// <summary>The first answer.</summary>
+    /// <summary>Returns the first report that a copy gives.</summary>
     /// <param name="copies">At least one, the most promising first.</param>
     /// <exception cref="LoadUnavailableException">No copy has answered.</exception>
     public static async Task<LoadReport> ReadAsync<TCopy>(
@@ -72,11 +72,11 @@ public static class LoadReader
         if (result.ExitCode != 0)
         {
             // kubectl exec adds a line of its own.
-            string said = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            string error = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";
-            said = said.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
-            throw new LoadUnavailableException(UserText.Escape(said));
+            error = error.Replace("redoubt-storage: ", "", StringComparison.Ordinal).TrimEnd('.');
+            throw new LoadUnavailableException(UserText.Escape(error));
         }
 
         try

@@ -15,7 +15,7 @@ public sealed record LoadReport
     /// <summary>What <see cref="Series"/> is split by.</summary>
     public required LoadDimension By { get; init; }
 
-    /// <summary>Over the seconds that were sampled.</summary>
+    /// <summary>The average over the seconds that were sampled.</summary>
     public required double Average { get; init; }
 
     /// <summary>The sum of the series at each point; null where nothing was sampled.</summary>

@@ -6,10 +6,8 @@ public sealed record LockBlocker
     /// <summary>Its process ID; 0 for a prepared transaction, or for many sessions that ran the same.</summary>
     public required int Pid { get; init; }
 
-    /// <summary>Its role.</summary>
     public required string User { get; init; }
 
-    /// <summary>Its <c>application_name</c>.</summary>
     public required string Application { get; init; }
 
     /// <summary>As in <c>pg_stat_activity</c>, such as <c>idle in transaction</c>.</summary>

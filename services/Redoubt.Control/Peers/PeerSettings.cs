@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace Redoubt.Control.Peers;
 
-/// <summary>What the operator or the supervisor tells the agents. An order names the term that it ends, so it runs at most once.</summary>
-/// <param name="Url">Of the peer's archive; null: there is no peer.</param>
+/// <summary>The peer settings and orders that agents get. An order names the term that it ends, so it runs at most once.</summary>
+/// <param name="Url">The URL of the peer's archive; null: there is no peer.</param>
 /// <param name="KeyFile">Null: that archive is not encrypted.</param>
-/// <param name="Known">The newest record that an agent has reported. It outlasts disks that are put back.</param>
+/// <param name="Known">The newest record that an agent has reported. It survives a rollback of the disks.</param>
 internal sealed record PeerSettings(string? Url = null, string? KeyFile = null, TermRecord? Known = null)
 {
     public DemoteOrder? Demote { get; init; }
@@ -13,7 +13,7 @@ internal sealed record PeerSettings(string? Url = null, string? KeyFile = null, 
     /// <summary>The term that a standby shall end without its primary.</summary>
     public long? Promote { get; init; }
 
-    /// <summary>It does not wait until it has all of the archive.</summary>
+    /// <summary>The promotion does not wait until the standby has all of the archive.</summary>
     public bool PromotesNow { get; init; }
 
     public string ToJson() => JsonSerializer.Serialize(this, PeerJson.Default.PeerSettings);

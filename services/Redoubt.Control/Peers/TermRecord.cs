@@ -21,7 +21,7 @@ public sealed record TermRecord(
 
     private const int MostStandbys = 32;
 
-    /// <summary>Where the WAL that both share ends. Null: this is in no WAL, and only says whose standby a new volume is.</summary>
+    /// <summary>Where the WAL that both share ends. Null: the record is in no WAL, and only names the primary of a new standby.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
     /// <summary>The last primary has not handed over, and may have WAL after <see cref="Lsn"/>.</summary>
@@ -40,7 +40,7 @@ public sealed record TermRecord(
     internal static TermRecord? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         files.FirstOrDefault(file => file.Path == Path).Contents is { IsEmpty: false } contents ? Parse(contents.Span) : null;
 
-    /// <summary>A forced promotion outranks the handover that it has not waited for.</summary>
+    /// <summary>The newest record that names a volume. A forced promotion outranks the handover that it has not waited for.</summary>
     internal static TermRecord? NewestOf(string volume, params TermRecord?[] records) => records.OfType<TermRecord>()
         .Where(record => (record.Primary == volume && record.Lsn is not null) || record.Demotes(volume))
         .MaxBy(record => (record.Term, record.Forced, record.Lsn is not null));

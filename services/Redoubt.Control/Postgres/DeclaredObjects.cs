@@ -40,12 +40,10 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
     /// <summary>The document. Its bytes are part of the hash of the operator's ConfigMap.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, DeclaredJson.Default.DeclaredObjects);
 
-    /// <summary>A role.</summary>
     /// <param name="Login">Whether it may log in.</param>
     /// <param name="MemberOf">Roles whose rights it has.</param>
     public sealed record Role(string Name, bool Login, IReadOnlyList<string>? MemberOf);
 
-    /// <summary>A database.</summary>
     /// <param name="Owner">Role that owns it; null: whoever does.</param>
     public sealed record Database(string Name, string? Owner, IReadOnlyList<string>? Extensions);
 }

@@ -16,7 +16,6 @@ public static class FixedParameters
     private const string Cache = "the local disk is only a cache";
     private const string Include = "write each parameter into spec.postgres.parameters";
 
-    /// <summary>All of them.</summary>
     public static IReadOnlyList<FixedParameter> All { get; } =
     [
         new("fsync", "a WAL flush waits for the storage quorum, and all other syncs cost nothing", "on"),

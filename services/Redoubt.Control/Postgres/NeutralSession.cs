@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Postgres;
 
-/// <summary>What the agent and a change stream ask for at the start of their sessions, so that a user's settings do not apply.</summary>
+/// <summary>Session settings with which the agent and change streams connect, so that a user's own settings do not apply.</summary>
 public static class NeutralSession
 {
     /// <summary>The settings that both need.</summary>

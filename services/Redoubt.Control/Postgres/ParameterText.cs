@@ -32,13 +32,15 @@ public static partial class ParameterText
         return (good, rejected);
     }
 
-    private static string? Fault(string name, string? value, SortedDictionary<string, string> others) =>
-        !Name().IsMatch(name) ? "this is not the name of a parameter; write for example work_mem"
-        : FixedParameters.ReasonAgainst(name, value ?? "") is { } reason ? reason
-        : value is null ? "the value is neither text, a number nor a boolean; write for example 4MB"
-        : !IsOneLine(value) ? "the value has more than one line; write it on one"
-        : others.ContainsKey(name) ? "it is written twice; remove one of them"
-        : null;
+    private static string? Fault(string name, string? value, SortedDictionary<string, string> others) => value switch
+    {
+        _ when !Name().IsMatch(name) => "this is not the name of a parameter; write for example work_mem",
+        _ when FixedParameters.ReasonAgainst(name, value ?? "") is { } reason => reason,
+        null => "the value is neither text, a number nor a boolean; write for example 4MB",
+        _ when !IsOneLine(value) => "the value has more than one line; write it on one",
+        _ when others.ContainsKey(name) => "it is written twice; remove one of them",
+        _ => null,
+    };
 
     private static bool IsOneLine(string value) => value.AsSpan().IndexOfAny("\n\r\0") < 0;
 

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Control.Postgres;
 
-/// <summary>What a value means to PostgreSQL (<c>parse_bool</c>, <c>parse_int</c>). Whether it is valid is for PostgreSQL to say.</summary>
+/// <summary>Parses parameter values as PostgreSQL does (<c>parse_bool</c>, <c>parse_int</c>). Validation is left to PostgreSQL.</summary>
 public static partial class ParameterValue
 {
     /// <summary>Whether it is one of the spellings of true.</summary>
@@ -13,14 +13,13 @@ public static partial class ParameterValue
             || "true".StartsWith(value, StringComparison.OrdinalIgnoreCase) || "yes".StartsWith(value, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The number without its unit; null when the value is none.</summary>
-    public static double? Number(string? value)
+    public static double? Number(string? value) => Quantity().Match(value ?? "") switch
     {
-        var match = Quantity().Match(value ?? "");
-        return match.Groups["hex"] is { Success: true } hex ? Convert.ToInt64(hex.Value, 16)
-            : match.Groups["octal"] is { Success: true } octal ? Convert.ToInt64(octal.Value, 8)
-            : match.Success ? double.Parse(match.Groups["decimal"].Value, CultureInfo.InvariantCulture)
-            : null;
-    }
+        { Success: false } => null,
+        var match when match.Groups["hex"].Success => Convert.ToInt64(match.Groups["hex"].Value, 16),
+        var match when match.Groups["octal"].Success => Convert.ToInt64(match.Groups["octal"].Value, 8),
+        var match => double.Parse(match.Groups["decimal"].Value, CultureInfo.InvariantCulture),
+    };
 
     /// <summary>A size in MiB; null when the value is none.</summary>
     /// <param name="value">Such as <c>2 GB</c>.</param>

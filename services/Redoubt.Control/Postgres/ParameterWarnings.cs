@@ -1,8 +1,8 @@
 namespace Redoubt.Control.Postgres;
 
 /// <summary>
-/// Parameters that PostgreSQL takes and that have no effect here, or another one than their user expects. They are set all the same.
-/// What depends on the disk, the memory or the volume is the agent's to add.
+/// Warnings about parameters that PostgreSQL accepts, but that have no effect or an unexpected one here. The parameters are still set. The
+/// agent adds the warnings that depend on the disk, the memory or the volume.
 /// </summary>
 public static class ParameterWarnings
 {

@@ -11,7 +11,10 @@ public sealed record RejectedParameter(
     [property: JsonPropertyName("value")] string? Value = null,
     [property: JsonPropertyName("reason")] string Reason = "")
 {
-    /// <inheritdoc/>
-    public override string ToString() =>
-        string.IsNullOrEmpty(Name) ? Reason : string.IsNullOrEmpty(Value) ? $"{Name}: {Reason}" : $"{Name} = {Value}: {Reason}";
+    public override string ToString() => this switch
+    {
+        { Name: null or "" } => Reason,
+        { Value: null or "" } => $"{Name}: {Reason}",
+        _ => $"{Name} = {Value}: {Reason}",
+    };
 }

@@ -10,7 +10,6 @@ namespace Redoubt.Control.Postgres;
 /// </summary>
 public static partial class SynchronousStandbys
 {
-    /// <summary>The parameter's name.</summary>
     public const string Parameter = "synchronous_standby_names";
 
     /// <summary>The values that may be set. The custom resource has the same pattern.</summary>

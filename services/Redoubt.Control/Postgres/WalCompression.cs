@@ -3,7 +3,6 @@ namespace Redoubt.Control.Postgres;
 /// <summary>How PostgreSQL compresses the page images that it logs, as of an index build (docs/decisions/0177).</summary>
 public static class WalCompression
 {
-    /// <summary>The parameter's name.</summary>
     public const string Parameter = "wal_compression";
 
     /// <summary>Values of the parameter.</summary>

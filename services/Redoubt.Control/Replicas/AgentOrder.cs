@@ -32,7 +32,7 @@ public sealed record AgentOrder(string Action, long Turn = 0)
     /// <summary>Path and query of the request.</summary>
     public string Path => string.Create(CultureInfo.InvariantCulture, $"/orders/{Action}?turn={Turn}");
 
-    /// <summary>What is signed. It begins with text, so it is no DER structure that the CA signs otherwise.</summary>
+    /// <summary>The bytes that are signed. They begin with text, so they are no DER structure that the CA signs otherwise.</summary>
     /// <param name="nonce">From the agent's status.</param>
     public byte[] SignedBytes(string nonce) => Encoding.UTF8.GetBytes($"redoubt order 1\n{nonce}\n{Path}");
 }

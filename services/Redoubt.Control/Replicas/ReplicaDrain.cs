@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Replicas;
 
-/// <summary>The wait between a replica's last new client and its stop (docs/decisions/0182).</summary>
+/// <summary>Drains a replica: waits between its last new client and its stop (docs/decisions/0182).</summary>
 public static class ReplicaDrain
 {
     /// <summary>

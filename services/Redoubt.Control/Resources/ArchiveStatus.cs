@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How far the archive is.</summary>
+/// <summary>The range that a cluster's archive can restore, and the lag of archiving.</summary>
 public sealed class ArchiveStatus
 {
     /// <summary>Earliest LSN that can be restored.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How the volumes grow by themselves.</summary>
+/// <summary>Automatic expansion of the storage volumes.</summary>
 public sealed class AutoGrowSpec
 {
     /// <summary>The largest size of a volume, a Kubernetes quantity of bytes.</summary>

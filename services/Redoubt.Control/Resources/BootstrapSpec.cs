@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How a new cluster begins.</summary>
+/// <summary>The initial data of a new cluster: an empty database, a restore, a snapshot, a branch or an import.</summary>
 public sealed class BootstrapSpec
 {
     [JsonPropertyName("initdb")] public InitDbSpec InitDb { get; set; } = new();
 
-    /// <summary>A moment in an archive, in place of an empty database.</summary>
+    /// <summary>A recovery target in an archive, in place of an empty database.</summary>
     [JsonPropertyName("restore")] public RestoreSpec? Restore { get; set; }
 
     /// <summary>A snapshot of another cluster, in place of an empty database.</summary>

@@ -21,7 +21,7 @@ public static class ConditionTypes
     /// <summary>Every parameter of the spec is one that PostgreSQL takes.</summary>
     public const string ParametersValid = "ParametersValid";
 
-    /// <summary>What is committed reaches the object store. Only of a cluster that has one.</summary>
+    /// <summary>Commits reach the object store. Present only on a cluster that has one.</summary>
     public const string Archiving = "Archiving";
 
     /// <summary>The cluster is a copy and holds back subscriptions. It is there only while it does.</summary>
@@ -36,34 +36,34 @@ public static class ConditionTypes
     /// <summary>SQL has changed a password or a declared object. It is there only while they differ from the spec or the Secrets.</summary>
     public const string ChangedBySql = "ChangedBySql";
 
-    /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
+    /// <summary>A storage disk was rolled back to an older state. Present for a day, or until the disk counts again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 
     /// <summary>Only while it is true: the cluster keeps a branch, a snapshot, a volume or a slot that no object stands for.</summary>
     public const string Orphans = "Orphans";
 
-    /// <summary>The volumes would grow if they ran short of space. Only of a cluster with <c>spec.storage.autoGrow</c>.</summary>
+    /// <summary>The volumes would grow if they ran short of space. Present only with <c>spec.storage.autoGrow</c>.</summary>
     public const string VolumesCanGrow = "VolumesCanGrow";
 
-    /// <summary>The target of the import or export takes the writes. Only of a cluster that has one.</summary>
+    /// <summary>The target of the import or export takes the writes. Present only on a cluster that has one.</summary>
     public const string CutOver = "CutOver";
 
     /// <summary>A major upgrade is advancing; false: it needs somebody. Only while the spec has another version than the volume.</summary>
     public const string MajorUpgrade = "MajorUpgrade";
 
-    /// <summary>Nothing shortens the history window. Only of a cluster with <c>spec.history</c>.</summary>
+    /// <summary>Nothing shortens the history window. Present only with <c>spec.history</c>.</summary>
     public const string HistoryWindow = "HistoryWindow";
 
-    /// <summary>The cluster survives the loss that its copies promise. Only of a cluster with several copies.</summary>
+    /// <summary>The cluster survives the loss that its copies promise. Present only with several copies.</summary>
     public const string FaultTolerant = "FaultTolerant";
 
-    /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
+    /// <summary>A gateway accepts connections. Present only on a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 
-    /// <summary>Of every kind, and only while it is true: the object is not yet as its spec asks, and gets there by itself.</summary>
+    /// <summary>On every kind of resource, and only while true: the object does not match its spec yet, and needs no help.</summary>
     public const string Reconciling = "Reconciling";
 
-    /// <summary>Of every kind, and only while it is true: the object is not as its spec asks, and somebody has to act.</summary>
+    /// <summary>On every kind of resource, and only while true: the object does not match its spec, and somebody has to act.</summary>
     public const string Stalled = "Stalled";
 
     /// <summary>Those that every cluster has.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What the cluster shall be.</summary>
+/// <summary>The desired state of a cluster.</summary>
 public sealed class DatabaseClusterSpec
 {
     [JsonPropertyName("postgres")] public PostgresSpec Postgres { get; set; } = new();
@@ -12,10 +12,10 @@ public sealed class DatabaseClusterSpec
     [JsonPropertyName("databases")] public IList<FurtherDatabaseSpec>? Databases { get; set; }
     [JsonPropertyName("compute")] public ComputeSpec Compute { get; set; } = new();
 
-    /// <summary>PostgreSQLs beside the primary that answer reads; one of them takes over when the primary is gone.</summary>
+    /// <summary>Number of read replicas. One of them takes over when the primary is gone.</summary>
     [JsonPropertyName("replicas")] public int Replicas { get; set; }
 
-    /// <summary>PostgreSQLs that each stay at a past state. They are none of <see cref="Replicas"/>.</summary>
+    /// <summary>Replicas that each stay at a past state. They do not count in <see cref="Replicas"/>.</summary>
     [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaSpec>? PointInTimeReplicas { get; set; }
 
     /// <summary>Tuning variables of the processes; see <see cref="Environments.TuningVariables"/>.</summary>
@@ -30,18 +30,17 @@ public sealed class DatabaseClusterSpec
     [JsonPropertyName("bootstrap")] public BootstrapSpec Bootstrap { get; set; } = new();
 
     /// <summary>
-    /// Ends following, for good: <c>Complete</c> with all that is archived, <c>Now</c> with what is here; null: a cluster that follows
-    /// goes on with it. <c>Complete</c> also cuts an import over.
+    /// Promotes a standby cluster for good: <c>Complete</c> with all archived WAL, <c>Now</c> with the WAL that has arrived. Null: it keeps
+    /// following. <c>Complete</c> also cuts an import over.
     /// </summary>
     [JsonPropertyName("promote")] public string? Promote { get; set; }
 
     /// <summary>With a peer, the term that <see cref="Promote"/> ends; null: the first.</summary>
     [JsonPropertyName("promoteTerm")] public long? PromoteTerm { get; set; }
 
-    /// <summary>Null: it has none.</summary>
     [JsonPropertyName("peer")] public PeerSpec? Peer { get; set; }
 
-    /// <summary>It has no effect in a later term than it names.</summary>
+    /// <summary>Asks for a handover to the peer. It has no effect in a later term than it names.</summary>
     [JsonPropertyName("demote")] public DemoteSpec? Demote { get; set; }
 
     /// <summary>The term in which a diverged cluster shall become its peer's standby, on a new volume.</summary>
@@ -50,16 +49,16 @@ public sealed class DatabaseClusterSpec
     /// <summary>A PostgreSQL server into which the cluster is copied; null: none.</summary>
     [JsonPropertyName("export")] public ImportSpec? Export { get; set; }
 
-    /// <summary>An earlier moment that the cluster goes back to, once; null: it stays.</summary>
+    /// <summary>Asks for one in-place restore; null: none.</summary>
     [JsonPropertyName("restoreTo")] public RestoreToSpec? RestoreTo { get; set; }
 
     /// <summary>Consent to a major upgrade; null: none.</summary>
     [JsonPropertyName("upgrade")] public UpgradeSpec? Upgrade { get; set; }
 
-    /// <summary>Where the cluster is archived all the time; null: nowhere.</summary>
+    /// <summary>Where the cluster is archived continuously; null: nowhere.</summary>
     [JsonPropertyName("objectStore")] public ArchiveSpec? ObjectStore { get; set; }
 
-    /// <summary>So far back any moment can be restored, for example <c>35d</c>; null: since the archive began.</summary>
+    /// <summary>Length of the PITR window, for example <c>35d</c>; null: since the archive began.</summary>
     [JsonPropertyName("retention")] public string? Retention { get; set; }
     [JsonPropertyName("tls")] public TlsSpec Tls { get; set; } = new();
     [JsonPropertyName("scheduling")] public SchedulingSpec? Scheduling { get; set; }
@@ -91,5 +90,11 @@ public sealed class DatabaseClusterSpec
     public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
 
     /// <summary>For the spec of a copy, which has neither its source's peer nor its terms.</summary>
-    internal void RemovePeer() => (Peer, Demote, PromoteTerm, Rejoin) = (null, null, null, null);
+    internal void RemovePeer()
+    {
+        Peer = null;
+        Demote = null;
+        PromoteTerm = null;
+        Rejoin = null;
+    }
 }

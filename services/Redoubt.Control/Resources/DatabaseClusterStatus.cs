@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What the cluster is, as the operator last saw it.</summary>
+/// <summary>The observed state of a cluster, as the operator last saw it.</summary>
 public sealed class DatabaseClusterStatus
 {
     /// <summary>The state of the cluster in one or two words, for example <c>Ready</c> or <c>Degraded: parameters</c>.</summary>
@@ -32,17 +32,17 @@ public sealed class DatabaseClusterStatus
     /// <summary>Image of the newest compute pod; a replacement during an image upgrade keeps it until storage is through.</summary>
     [JsonPropertyName("computeImage")] public string? ComputeImage { get; set; }
 
-    /// <summary>Image that the agent was copied from into that one; null: it is in there.</summary>
+    /// <summary>Image from which the agent was copied into <see cref="ComputeImage"/>; null: that image has the agent.</summary>
     [JsonPropertyName("agentImage")] public string? AgentImage { get; set; }
 
-    /// <summary>The same two of the compute pod that last served.</summary>
+    /// <summary>The compute image and the agent image of the pod that last served.</summary>
     [JsonPropertyName("lastGoodComputeImage")] public string? LastGoodComputeImage { get; set; }
     [JsonPropertyName("lastGoodAgentImage")] public string? LastGoodAgentImage { get; set; }
 
-    /// <summary>Image that the spec names and that could not be had or is of no use; it is not tried again.</summary>
+    /// <summary>Image that the spec names and that could not be pulled or is unusable; it is not tried again.</summary>
     [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
 
-    /// <summary>How PostgreSQL last ended without the pod's doing so, as it was told.</summary>
+    /// <summary>The reported cause of PostgreSQL's last exit that did not end its pod.</summary>
     [JsonPropertyName("lastRestart")] public string? LastRestart { get; set; }
 
     /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
@@ -54,7 +54,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>With <c>spec.storage.autoGrow</c>: since when the resize of a volume is unfinished; null: none is.</summary>
     [JsonPropertyName("storageResizingSince")] public DateTime? StorageResizingSince { get; set; }
 
-    /// <summary>How far the archive is; null when there is none.</summary>
+    /// <summary>The archive's restorable range and lag; null without an archive.</summary>
     [JsonPropertyName("archive")] public ArchiveStatus? Archive { get; set; }
 
     /// <summary>The test restores of the archive; null without <c>spec.objectStore.verify</c>.</summary>
@@ -72,10 +72,10 @@ public sealed class DatabaseClusterStatus
     /// <summary>Null while the spec has no import or export, and none is being cancelled.</summary>
     [JsonPropertyName("import")] public Imports.ImportStatus? Import { get; set; }
 
-    /// <summary>To where the cluster goes back: decided, and not done yet.</summary>
+    /// <summary>The target of an in-place restore that is decided and not done yet.</summary>
     [JsonPropertyName("restoring")] public RestoreStatus? Restoring { get; set; }
 
-    /// <summary>The last <c>spec.restoreTo.id</c> that was dealt with: no request is met twice.</summary>
+    /// <summary>The last <c>spec.restoreTo.id</c> that was handled, so that no request runs twice.</summary>
     [JsonPropertyName("restoredTo")] public string? RestoredTo { get; set; }
 
     /// <summary>Major version of the volume, which differs from the spec's until an upgrade has switched.</summary>
@@ -107,7 +107,7 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("replicas")] public int? Replicas { get; set; }
     [JsonPropertyName("selector")] public string? Selector { get; set; }
 
-    /// <summary>Replicas that answer reads of those that are wanted, for example <c>2/2</c>.</summary>
+    /// <summary>Ready replicas out of the desired ones, for example <c>2/2</c>.</summary>
     [JsonPropertyName("replicasReady")] public string? ReplicasReady { get; set; }
     [JsonPropertyName("replicaPods")] public IList<ReplicaStatus>? ReplicaPods { get; set; }
     [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaStatus>? PointInTimeReplicas { get; set; }
@@ -121,7 +121,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>The branches, snapshots and unarchived WAL that are lost, or that a running copy lacks; null: none.</summary>
     [JsonPropertyName("incomplete")] public IList<HoldingStatus>? Incomplete { get; set; }
 
-    /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
+    /// <summary>Complete segments out of all, for example <c>6/6</c>.</summary>
     [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }
     [JsonPropertyName("segments")] public IList<SegmentStatus>? Segments { get; set; }
 
@@ -129,6 +129,10 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("history")] public HistoryStatus? History { get; set; }
 
     /// <summary>Whether it is a standby cluster; null: the status does not say yet. With a peer, its agent has the last word.</summary>
-    internal bool? IsStandby() =>
-        Peer?.Record is not null ? Peer.Role != Peers.PeerRoles.Primary : Restore is null ? null : Restore.Follows == true;
+    internal bool? IsStandby() => this switch
+    {
+        { Peer: { Record: not null } peer } => peer.Role != Peers.PeerRoles.Primary,
+        { Restore: { } restore } => restore.Follows == true,
+        _ => null,
+    };
 }

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The custom resource <c>databasesnapshots.redoubt.dev/v1alpha1</c>: a moment of a cluster that its storage keeps.</summary>
+/// <summary>The custom resource <c>databasesnapshots.redoubt.dev/v1alpha1</c>: a state of a cluster that its storage keeps.</summary>
 public sealed class DatabaseSnapshot : IKubernetesObject<V1ObjectMeta>
 {
     public const string KindName = "DatabaseSnapshot";

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a snapshot is of.</summary>
+/// <summary>Names the cluster of which a snapshot is taken.</summary>
 public sealed class DatabaseSnapshotSpec
 {
     /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>

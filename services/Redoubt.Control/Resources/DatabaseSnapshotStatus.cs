@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a snapshot is.</summary>
+/// <summary>The observed state of a snapshot.</summary>
 public sealed class DatabaseSnapshotStatus
 {
     /// <summary><c>Waiting</c>, <c>Ready</c> or <c>Gone</c>.</summary>
@@ -21,7 +21,7 @@ public sealed class DatabaseSnapshotStatus
     /// <summary>The volume that keeps it.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
 
-    /// <summary>Its id there.</summary>
+    /// <summary>The snapshot's id in that volume.</summary>
     [JsonPropertyName("pin")] public string? Pin { get; set; }
 
     /// <summary>Generation of the spec that this describes.</summary>

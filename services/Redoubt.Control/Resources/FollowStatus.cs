@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How far a cluster is that follows an archive.</summary>
+/// <summary>How far a standby cluster is behind the archive that it follows.</summary>
 public sealed class FollowStatus
 {
-    /// <summary>All that was archived so long ago is here.</summary>
+    /// <summary>Everything that was archived this many seconds ago has arrived.</summary>
     [JsonPropertyName("lagSeconds")] public long LagSeconds { get; set; }
 
-    /// <summary>Why it does not get on.</summary>
+    /// <summary>Why following is stalled.</summary>
     [JsonPropertyName("message")] public string? Message { get; set; }
 }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>A database that there shall be beside the application's.</summary>
+/// <summary>A declared database in addition to the application's.</summary>
 public sealed class FurtherDatabaseSpec
 {
     [JsonPropertyName("name")] public string Name { get; set; } = "";

@@ -10,7 +10,7 @@ public sealed class HistorySpec
     /// <summary>The <see cref="Window"/> of a cluster that keeps none.</summary>
     public const string Off = "off";
 
-    /// <summary>What a cluster keeps unasked, unless release 0.3.0 or an earlier one made it.</summary>
+    /// <summary>The default window. Clusters that release 0.3.0 or an earlier one has made do not get it.</summary>
     public static readonly TimeSpan DefaultLength = TimeSpan.FromHours(24);
 
     /// <summary>A duration from 1min to 365d, such as <c>24h</c>, or <see cref="Off"/>.</summary>

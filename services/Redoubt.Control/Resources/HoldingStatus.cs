@@ -11,7 +11,6 @@ public sealed class HoldingStatus
     /// <summary>The snapshot's id, or the branch's volume id.</summary>
     [JsonPropertyName("id")] public string? Id { get; set; }
 
-    /// <summary>Its name.</summary>
     [JsonPropertyName("name")] public string? Name { get; set; }
 
     /// <summary>The copies that have all of it now, in the shard that has fewest.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The cluster with which one can switch roles.</summary>
+/// <summary>The peer: another cluster with which this one can switch the roles of primary and standby.</summary>
 public sealed class PeerSpec
 {
     /// <summary>Its archive.</summary>

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What pods of a kind have beside what Redoubt puts there.</summary>
+/// <summary>Extra containers, volumes and variables for the pods of one kind.</summary>
 public sealed record PodTemplateSpec
 {
     /// <summary>Containers beside Redoubt's own, which is the first.</summary>
@@ -11,7 +11,7 @@ public sealed record PodTemplateSpec
     [JsonPropertyName("initContainers")] public IList<V1Container>? InitContainers { get; init; }
     [JsonPropertyName("volumes")] public IList<V1Volume>? Volumes { get; init; }
 
-    /// <summary>Of Redoubt's own container.</summary>
+    /// <summary>Added to Redoubt's own container.</summary>
     [JsonPropertyName("env")] public IList<V1EnvVar>? Env { get; init; }
 
     /// <inheritdoc cref="Env"/>
@@ -20,6 +20,6 @@ public sealed record PodTemplateSpec
     /// <inheritdoc cref="Env"/>
     [JsonPropertyName("volumeMounts")] public IList<V1VolumeMount>? VolumeMounts { get; init; }
 
-    /// <summary>The same for a pod that does one thing and ends.</summary>
+    /// <summary>The template without extra containers, for a pod that runs one job and ends.</summary>
     public PodTemplateSpec WithoutContainers() => this with { Containers = null, InitContainers = null };
 }

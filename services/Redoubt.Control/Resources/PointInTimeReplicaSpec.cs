@@ -24,9 +24,12 @@ public sealed record PointInTimeReplicaSpec
     public string Point() => Snapshot ?? Lsn ?? Time ?? "";
 
     /// <summary>Why the time cannot be shown now; null: it can, or the point is no time. An agent would show the end of the WAL.</summary>
-    public string? AgainstTime(DateTimeOffset now, bool isStandby) => Time is null ? null
-        : !DateTimeOffset.TryParse(Time, CultureInfo.InvariantCulture, out var time) ? "that is not a valid date"
-        : time > now ? "that time is in the future"
-        : isStandby ? "a standby cluster may lack commits before that time, so it takes only an LSN or a snapshot"
-        : null;
+    public string? AgainstTime(DateTimeOffset now, bool isStandby) => Time switch
+    {
+        null => null,
+        _ when !DateTimeOffset.TryParse(Time, CultureInfo.InvariantCulture, out _) => "that is not a valid date",
+        _ when DateTimeOffset.Parse(Time, CultureInfo.InvariantCulture) > now => "that time is in the future",
+        _ when isStandby => "a standby cluster may lack commits before that time, so it takes only an LSN or a snapshot",
+        _ => null,
+    };
 }

@@ -25,6 +25,6 @@ public sealed record PointInTimeReplicaStatus
     /// <summary>The volume that the cluster had when the point was first seen.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; init; }
 
-    /// <summary>Of the snapshot when it was first seen. Another one of its name is not shown.</summary>
+    /// <summary>The snapshot's LSN when it was first seen. Another snapshot of the same name is not shown.</summary>
     [JsonPropertyName("snapshotLsn")] public string? SnapshotLsn { get; init; }
 }

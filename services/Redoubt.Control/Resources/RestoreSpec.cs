@@ -3,13 +3,13 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.Resources;
 
 /// <summary>
-/// The moment in an archive that a new cluster begins with; without <see cref="Lsn"/> and <see cref="Time"/> the last one.
+/// The archive and recovery target of a new cluster; without <see cref="Lsn"/> and <see cref="Time"/>, the archive's end.
 /// </summary>
 public sealed class RestoreSpec
 {
     [JsonPropertyName("objectStore")] public ObjectStoreSpec ObjectStore { get; set; } = new();
 
-    /// <summary>Id of the volume that it was, where the store has several.</summary>
+    /// <summary>Id of the source volume, where the store has several.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
 
     /// <summary>In PostgreSQL's notation.</summary>

@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>An earlier moment of a cluster that runs: one of its snapshots, an LSN or a time.</summary>
+/// <summary>The target of an in-place restore: one of the cluster's snapshots, an LSN or a time.</summary>
 public sealed class RestoreToSpec
 {
-    /// <summary>Names the request: it is met once, and a new one has another id.</summary>
+    /// <summary>Identifies the request. Each id is carried out once.</summary>
     [JsonPropertyName("id")] public string Id { get; set; } = "";
 
     /// <summary>Name of a DatabaseSnapshot of this cluster.</summary>
@@ -17,11 +17,10 @@ public sealed class RestoreToSpec
     /// <summary>RFC 3339.</summary>
     [JsonPropertyName("time")] public string? Time { get; set; }
 
-    /// <summary>Id of the volume that the moment is of; null: the one that the cluster has now.</summary>
+    /// <summary>Id of the volume to restore; null: the cluster's current volume.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
 
-    /// <summary>How the moment is looked for in the cluster's archive.</summary>
-    /// <param name="currentVolume">Id of the volume that the cluster has now.</param>
+    /// <summary>The same target as a restore from the cluster's archive.</summary>
     public RestoreSpec In(ObjectStoreSpec store, string currentVolume) =>
         new() { ObjectStore = store, VolumeId = VolumeId ?? currentVolume, Lsn = Lsn, Time = Time };
 }

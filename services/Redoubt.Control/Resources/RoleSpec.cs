@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>A role that there shall be.</summary>
+/// <summary>A declared PostgreSQL role.</summary>
 public sealed class RoleSpec
 {
     [JsonPropertyName("name")] public string Name { get; set; } = "";

@@ -11,7 +11,7 @@ public sealed class SnapshotScheduleSpec
     /// <summary>Five fields as cron has them, or <c>@daily</c> and its like; UTC.</summary>
     [JsonPropertyName("schedule")] public string Schedule { get; set; } = "";
 
-    /// <summary>So many of its snapshots stay, the newest.</summary>
+    /// <summary>How many of the newest snapshots are kept.</summary>
     [JsonPropertyName("keep")] public int Keep { get; set; } = 7;
 
     /// <summary>Whether none is made for now.</summary>

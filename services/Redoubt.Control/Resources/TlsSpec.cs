@@ -2,19 +2,19 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What PostgreSQL shows its clients.</summary>
+/// <summary>The certificate that PostgreSQL presents to clients, and the CAs of their certificates.</summary>
 public sealed class TlsSpec
 {
     /// <summary>
-    /// Secret with <c>tls.crt</c>, <c>tls.key</c> and perhaps <c>ca.crt</c>; null: a certificate of the cluster's own authority.
+    /// Secret with <c>tls.crt</c>, <c>tls.key</c> and perhaps <c>ca.crt</c>; null: a certificate from the cluster's own CA.
     /// </summary>
     [JsonPropertyName("secretName")] public string? SecretName { get; set; }
 
-    /// <summary>Who signs the certificate instead, by cert-manager; null: the cluster's own authority.</summary>
+    /// <summary>The cert-manager issuer that signs the certificate instead; null: the cluster's own CA.</summary>
     [JsonPropertyName("issuerRef")] public IssuerReference? IssuerRef { get; set; }
 
     /// <summary>
-    /// Secret whose <c>ca.crt</c> has the authorities of clients' certificates; null: those that come with what clients are shown.
+    /// Secret whose <c>ca.crt</c> has the CAs of client certificates; null: those that come with the server's certificate.
     /// </summary>
     [JsonPropertyName("clientCASecretName")] public string? ClientCaSecretName { get; set; }
 

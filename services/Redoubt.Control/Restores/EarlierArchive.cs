@@ -4,13 +4,13 @@ using Redoubt.Control.Resources;
 namespace Redoubt.Control.Restores;
 
 /// <summary>What an archive holds of earlier clusters with a new cluster's name.</summary>
-/// <param name="Volumes">Those that such a cluster may have had last, newest first; null or empty: there is none.</param>
+/// <param name="Volumes">The volumes that such a cluster may have had last, newest first; null or empty: there is none.</param>
 internal sealed record EarlierArchive(IReadOnlyList<EarlierVolume>? Volumes = null)
 {
     /// <summary>With the value <c>yes</c>, this annotation lets a new cluster start without the data of its name.</summary>
     public const string StartOver = "redoubt.dev/start-over";
 
-    /// <summary>A termination message has 4,096 bytes.</summary>
+    /// <summary>Limited because a termination message has 4,096 bytes.</summary>
     public const int MostVolumes = 8;
 
     /// <summary>
@@ -39,17 +39,7 @@ internal sealed record EarlierArchive(IReadOnlyList<EarlierVolume>? Volumes = nu
         Volumes is [var only] ? ("To restore it", only.Id, false) : ("To restore one, with its id for VOLUME", "VOLUME", true);
 
     /// <summary>Reads a termination message; null when it is something else.</summary>
-    public static EarlierArchive? TryParse(string? message)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(message ?? "", RestoreJson.Default.EarlierArchive);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static EarlierArchive? TryParse(string? message) => RestoreJson.TryParse(message ?? "", RestoreJson.Default.EarlierArchive);
 
     /// <summary>The termination message.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.EarlierArchive);

@@ -26,19 +26,8 @@ public sealed record LocatedTarget(
     public string? Superseded { get; init; }
 
     /// <summary>Reads a termination message; null when it is something else.</summary>
-    public static LocatedTarget? TryParse(string? message)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(message ?? "", RestoreJson.Default.LocatedTarget) is { Archive: not null } target
-                ? target
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static LocatedTarget? TryParse(string? message) =>
+        RestoreJson.TryParse(message ?? "", RestoreJson.Default.LocatedTarget) is { Archive: not null } target ? target : null;
 
     /// <summary>The termination message.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.LocatedTarget);

@@ -50,7 +50,6 @@ public sealed record RestoreDocument
     public bool IsUsable => this is { Done: true } or { Archive: not null } or { Pin: not null, Segments.Count: > 0 }
         or { Upgrade: true, Segments.Count: > 0 };
 
-    /// <summary>A restore from an archive.</summary>
     public static RestoreDocument FromArchive(string volume, ArchivePoint point) => new() { Volume = volume, Archive = point };
 
     /// <summary>A restore from a snapshot that the storage processes at <paramref name="endpoints"/> hold.</summary>
@@ -68,11 +67,9 @@ public sealed record RestoreDocument
     /// <summary>A restore that has copied all pages.</summary>
     public static RestoreDocument Finished(string volume) => new() { Volume = volume, Done = true };
 
-    /// <summary>Reads the file's contents.</summary>
     /// <exception cref="JsonException">They are no such document.</exception>
     public static RestoreDocument Parse(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize(json, RestoreJson.Default.RestoreDocument) ?? throw new JsonException("It is not a JSON object.");
 
-    /// <summary>The file's contents.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.RestoreDocument);
 }

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Redoubt.Control.Restores;
 
@@ -8,4 +10,18 @@ namespace Redoubt.Control.Restores;
 [JsonSerializable(typeof(LocatedTarget))]
 [JsonSerializable(typeof(EarlierArchive))]
 [JsonSerializable(typeof(VolumeFork))]
-internal sealed partial class RestoreJson : JsonSerializerContext;
+internal sealed partial class RestoreJson : JsonSerializerContext
+{
+    public static T? TryParse<T>(string json, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

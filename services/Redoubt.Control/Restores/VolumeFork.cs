@@ -10,19 +10,8 @@ namespace Redoubt.Control.Restores;
 public sealed record VolumeFork(string? Replaces, string Parent, string Lsn, DateTimeOffset? Time)
 {
     /// <summary>Reads the value of <c>REDOUBT_FORK</c>; null when it is something else.</summary>
-    public static VolumeFork? TryParse(string json)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(json, RestoreJson.Default.VolumeFork) is { Parent: not null, Lsn: not null } fork
-                ? fork
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static VolumeFork? TryParse(string json) =>
+        RestoreJson.TryParse(json, RestoreJson.Default.VolumeFork) is { Parent: not null, Lsn: not null } fork ? fork : null;
 
     /// <summary>The value of <c>REDOUBT_FORK</c>.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.VolumeFork);

@@ -30,9 +30,10 @@ public sealed record CollationMismatch(
     {
         string text = Warning + ".";
         int shown = 0;
-        for (; shown < all.Count && text.Length < SummaryLength; shown++)
+        while (shown < all.Count && text.Length < SummaryLength)
         {
             text += " " + all[shown].Summary();
+            shown++;
         }
 
         return shown == all.Count ? text : $"{text} Further databases, which are named when these are done: {all.Count - shown}.";

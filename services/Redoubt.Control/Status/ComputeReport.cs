@@ -7,7 +7,6 @@ namespace Redoubt.Control.Status;
 /// <summary>The <c>/status</c> document of a compute. A member that its release does not have is null or 0.</summary>
 public sealed record ComputeReport
 {
-    /// <summary>Name of the process.</summary>
     public string? Name { get; init; }
 
     /// <summary>One of <see cref="ProcessRoles"/>.</summary>
@@ -22,7 +21,7 @@ public sealed record ComputeReport
     /// <summary>True while its start or its commits wait for a quorum of copies; otherwise null.</summary>
     public bool? AwaitsQuorum { get; init; }
 
-    /// <summary>Of a point-in-time replica whose point is too old: the earliest LSN that it could show.</summary>
+    /// <summary>For a point-in-time replica whose point is too old: the earliest LSN that it could show.</summary>
     public string? EarliestLsn { get; init; }
 
     /// <summary>The writer's epoch.</summary>

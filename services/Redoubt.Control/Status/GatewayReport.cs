@@ -8,7 +8,6 @@ public sealed record GatewayReport
     /// <summary>The most entries of <see cref="Pools"/>, and of <see cref="Pinned"/>.</summary>
     public const int MaxListed = 100;
 
-    /// <summary>Name of the process.</summary>
     public string? Name { get; init; }
 
     /// <summary>One of <see cref="ProcessStates"/>: starting, ready or stopping.</summary>
@@ -35,7 +34,7 @@ public sealed record GatewayReport
     /// <summary>For <c>/status?wait=S&amp;seen=VERSION</c>. It changes with <see cref="Wanted"/>, each list, and a restart.</summary>
     public string? Version { get; init; }
 
-    /// <summary>Those with the most waiting sessions first, then the largest; null without pooling.</summary>
+    /// <summary>The pools with the most waiting sessions first, then the largest; null without pooling.</summary>
     public IReadOnlyList<PoolReport>? Pools { get; init; }
 
     /// <summary>The sessions that have been pinned the longest; null without pooling. <see cref="PoolReport.Pinned"/> counts all.</summary>

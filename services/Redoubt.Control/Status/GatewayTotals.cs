@@ -6,7 +6,6 @@ namespace Redoubt.Control.Status;
 /// <summary>Makes a cluster's status of pooling and of reads from its gateways' reports.</summary>
 public static class GatewayTotals
 {
-    /// <summary>Sums the pools.</summary>
     /// <param name="size">The size that is asked for.</param>
     /// <param name="gateways">The reports of those that answer.</param>
     /// <param name="most">The most entries of each list.</param>
@@ -43,13 +42,15 @@ public static class GatewayTotals
             OnReplicas = reports.Sum(report => report.OnReplicas),
             OnPrimary = reports.Sum(report => report.OnPrimary),
             Reasons = reasons.Count > 0 ? reasons : null,
-            Message = remedy is not null ? $"All reads go to the primary, because the cluster has no replica; {remedy}"
-                : replicas.Count > 0 ? $"{what} go to {string.Join(", ", replicas)}"
-                : "All reads go to the primary until a replica is ready for them",
+            Message = (remedy, replicas) switch
+            {
+                (not null, _) => $"All reads go to the primary, because the cluster has no replica; {remedy}",
+                (_, []) => "All reads go to the primary until a replica is ready for them",
+                _ => $"{what} go to {string.Join(", ", replicas)}",
+            },
         };
     }
 
-    /// <summary>Adds the numbers of another pool to those of one.</summary>
     public static PoolReport Sum(PoolReport one, PoolReport other) => one with
     {
         Sessions = one.Sessions + other.Sessions,

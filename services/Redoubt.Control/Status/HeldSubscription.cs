@@ -3,7 +3,6 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Status;
 
 /// <summary>A subscription that was disabled because its cluster is a copy, and that nobody has released since.</summary>
-/// <param name="Database">The database that it belongs to.</param>
 public sealed record HeldSubscription(string Database, string Name)
 {
     private const int MostNamed = 20;

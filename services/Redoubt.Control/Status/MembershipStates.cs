@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Status;
 
-/// <summary>What a segment is in the volume's configuration.</summary>
+/// <summary>The membership of a segment in the volume's configuration.</summary>
 public static class MembershipStates
 {
     /// <summary>It counts in quorums.</summary>
@@ -9,7 +9,7 @@ public static class MembershipStates
     /// <summary>It catches up and does not count in quorums yet.</summary>
     public const string Learner = "learner";
 
-    /// <summary>It has started, and does not count until others have confirmed that its disk was not put back.</summary>
+    /// <summary>It has started, and does not count until others have confirmed that its disk was not rolled back.</summary>
     public const string Checking = "checking";
 
     /// <summary>A membership change is in progress.</summary>

@@ -9,9 +9,7 @@ public static class ProcessRoles
     /// <summary>A read-only compute.</summary>
     public const string Replica = "replica";
 
-    /// <summary>A storage process.</summary>
     public const string Storage = "storage";
 
-    /// <summary>A gateway.</summary>
     public const string Gateway = "gateway";
 }

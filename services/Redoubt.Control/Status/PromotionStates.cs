@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Status;
 
-/// <summary>How far a replica is on its way to being the primary.</summary>
+/// <summary>The stages of a replica's promotion to primary.</summary>
 public static class PromotionStates
 {
     /// <summary>It writes its dirty pages for a switchover, and still serves.</summary>

@@ -9,12 +9,10 @@ public sealed record ReadsReport
     /// <summary>Names of the replicas that take reads.</summary>
     public IReadOnlyList<string>? Replicas { get; init; }
 
-    /// <summary>Reads that a replica has answered.</summary>
     public long OnReplicas { get; init; }
 
-    /// <summary>Reads that the primary has answered.</summary>
     public long OnPrimary { get; init; }
 
-    /// <summary>Those by their reason.</summary>
+    /// <summary>The reads of <see cref="OnPrimary"/> by the reason why they stayed there.</summary>
     public IReadOnlyDictionary<string, long>? Reasons { get; init; }
 }

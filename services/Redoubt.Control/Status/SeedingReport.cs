@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Redoubt.Control.Status;
 
-/// <summary>How far a storage process is with the part of a restore that comes before it serves.</summary>
+/// <summary>The progress of a storage process in the part of a restore that comes before it serves.</summary>
 /// <param name="Percent">Of all groups together, 0 to 100.</param>
 /// <param name="AppliedBytes">WAL that is applied after the base backup, in bytes.</param>
 /// <param name="TotalBytes">WAL between the base backup and the target; 0: there is none, or it is not known yet.</param>

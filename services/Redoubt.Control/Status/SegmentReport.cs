@@ -60,7 +60,7 @@ public sealed record SegmentReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Run { get; init; }
 
-    /// <summary>Grows while the disk is written, and goes back only if the disk is put back.</summary>
+    /// <summary>Grows while the disk is written, and decreases only if the disk is rolled back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DiskVersion { get; init; }
 
@@ -68,7 +68,7 @@ public sealed record SegmentReport
     internal const string FormerMember = "this disk was put back or replaced, and does not vote; the operator or the supervisor makes it "
         + "a member again when the other copies answer: start them, or give a lost one an empty disk";
 
-    /// <summary>What was put back to an older state within the last day, and what to do; null: nothing.</summary>
+    /// <summary>What was rolled back to an older state within the last day, and what to do; null: nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rollback { get; init; }
 

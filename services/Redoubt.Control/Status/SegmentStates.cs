@@ -24,6 +24,5 @@ public static class SegmentStates
     /// <summary>Reported by the operator: the pod does not answer.</summary>
     public const string Unreachable = "unreachable";
 
-    /// <summary>All states of this release.</summary>
     public static IReadOnlyList<string> All { get; } = [Complete, Behind, Repairing, Failed, Starting, Missing, Unreachable];
 }

@@ -8,10 +8,8 @@ public sealed record StorageReport
     /// <summary>The file in the data directory that holds <see cref="Successor"/>. Its name ends with its format.</summary>
     public const string SuccessorFile = Processes.SuccessorFile.Name;
 
-    /// <summary>Name of the process.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Its zone.</summary>
     public string? Zone { get; init; }
 
     /// <summary>Which copy it holds, from 0.</summary>
@@ -23,7 +21,6 @@ public sealed record StorageReport
     /// <summary>One segment for each protection group.</summary>
     public IReadOnlyList<SegmentReport> Segments { get; init => field = value ?? []; } = [];
 
-    /// <summary>Free space on its disk.</summary>
     public DiskReport? Disk { get; init; }
 
     /// <summary>Progress while the state is <see cref="ProcessStates.Restoring"/>; otherwise null, and left out.</summary>

@@ -41,7 +41,8 @@ public sealed record WindowReport
 
         var known = windows.OfType<WindowReport>().ToList();
         string? problem = known.Select(w => w.Problem).FirstOrDefault(p => p is not null);
-        var (first, last) = (known.MaxBy(w => Position(w.From))!, known.MinBy(w => Position(w.To))!);
+        var first = known.MaxBy(w => Position(w.From))!;
+        var last = known.MinBy(w => Position(w.To))!;
         if (last.To is null || Position(first.From) > Position(last.To))
         {
             return new WindowReport { Problem = problem };

@@ -3,7 +3,6 @@ namespace Redoubt.Control.Streams;
 /// <summary>The <c>/status</c> document of a change stream.</summary>
 public sealed record ChangeStreamReport
 {
-    /// <summary>Of the stream.</summary>
     public string? Name { get; init; }
 
     /// <summary>One of <see cref="StreamStates"/>.</summary>
@@ -39,6 +38,5 @@ public sealed record ChangeStreamReport
     /// <summary>One sentence while the slot is at risk, from half of what it may hold.</summary>
     public string? SlotWarning { get; init; }
 
-    /// <summary>Its tables.</summary>
     public IReadOnlyList<StreamTableReport>? Tables { get; init; }
 }

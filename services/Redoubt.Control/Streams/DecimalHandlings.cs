@@ -12,7 +12,6 @@ public static class DecimalHandlings
     /// <summary>The nearest double. A key column is a string, so that different keys stay different.</summary>
     public const string AsDouble = "double";
 
-    /// <summary>All of them.</summary>
     public static IReadOnlyList<string> All { get; } = [Precise, AsString, AsDouble];
 
     /// <summary>The value of <see cref="StreamDefinition.DecimalHandling"/> for a user's choice.</summary>

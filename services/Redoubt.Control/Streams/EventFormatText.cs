@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Streams;
 
-/// <summary>What the consumers of a stream must know of its events, for a person.</summary>
+/// <summary>Describes the format of a stream's events for people who write consumers.</summary>
 public static class EventFormatText
 {
     /// <summary>One line, from the members of a <see cref="StreamDefinition"/>.</summary>

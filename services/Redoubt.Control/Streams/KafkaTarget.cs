@@ -18,10 +18,8 @@ public sealed record KafkaTarget
     /// <summary>The SASL password.</summary>
     public const string PasswordFile = "password";
 
-    /// <summary>The default of <see cref="MaxEventBytes"/>.</summary>
     public const int DefaultMaxEventBytes = 1 << 20;
 
-    /// <summary>The values of <see cref="SaslMechanism"/>.</summary>
     public static IReadOnlyList<string> SaslMechanisms { get; } = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
     /// <summary>Bootstrap servers, each <c>HOST:PORT</c>.</summary>

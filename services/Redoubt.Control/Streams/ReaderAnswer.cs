@@ -9,13 +9,12 @@ public sealed record ReaderAnswer
     /// <summary>The slot, its WAL or the pin no longer exists, so asking again is of no use.</summary>
     public bool IsGone { get; init; }
 
-    /// <summary>The id of the volume.</summary>
     public string? Volume { get; init; }
 
     /// <summary>The pin's LSN, the end of the durable WAL, or that of the record with the <see cref="Digest"/>.</summary>
     public string? Lsn { get; init; }
 
-    /// <summary>Of a WAL record; null when the WAL ends before the LSN that was asked for.</summary>
+    /// <summary>The digest of a WAL record; null when the WAL ends before the LSN that was asked for.</summary>
     public string? Digest { get; init; }
 
     /// <summary>Where PostgreSQL listens. Its superuser needs no password there.</summary>
@@ -24,7 +23,6 @@ public sealed record ReaderAnswer
     /// <summary>The number in the name of PostgreSQL's socket.</summary>
     public int Port { get; init; }
 
-    /// <summary>PostgreSQL's superuser.</summary>
     public string? User { get; init; }
 
     /// <summary>WAL from the slot's restart LSN, as storage has it, to the end; null without the slot.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Redoubt.Control.Streams;
 
-/// <summary>Where a reader's socket can be. PostgreSQL listens in a folder beside it, and such paths end at 107 bytes.</summary>
+/// <summary>Chooses and validates a reader's socket path. PostgreSQL listens in a folder beside it; such paths end at 107 bytes.</summary>
 public static class ReaderSocketPath
 {
     /// <summary>What <see cref="IsValid"/> asks for.</summary>

@@ -25,8 +25,12 @@ public sealed record SqlTableName(string Schema, string Name)
     {
         int at = 0;
         var table = Read(text, ref at);
-        return at == text.Length ? table
-            : throw Invalid(text, "it goes on after the name; put a name with such characters in double quotes");
+        if (at != text.Length)
+        {
+            throw Invalid(text, "it goes on after the name; put a name with such characters in double quotes");
+        }
+
+        return table;
     }
 
     /// <summary>As <see cref="Parse"/>; false for what is no name.</summary>
@@ -78,8 +82,12 @@ public sealed record SqlTableName(string Schema, string Name)
 
         at++;
         string second = ReadPart(text, ref at);
-        return at < text.Length && text[at] == '.' ? throw Invalid(text, "it has more than two parts; write SCHEMA.TABLE")
-            : new SqlTableName(first, second);
+        if (at < text.Length && text[at] == '.')
+        {
+            throw Invalid(text, "it has more than two parts; write SCHEMA.TABLE");
+        }
+
+        return new SqlTableName(first, second);
     }
 
     private static string ReadPart(string text, ref int at)
@@ -87,11 +95,14 @@ public sealed record SqlTableName(string Schema, string Name)
         SkipSpace(text, ref at);
         string part = at < text.Length && text[at] == '"' ? ReadQuoted(text, ref at) : ReadPlain(text, ref at);
         SkipSpace(text, ref at);
-        return part.Length == 0 ? throw Invalid(text, "a name is missing; write TABLE or SCHEMA.TABLE")
-            : part.Contains('\0', StringComparison.Ordinal) ? throw Invalid(text, "it has a NUL character")
-            : Encoding.UTF8.GetByteCount(part) > LongestIdentifierBytes
-                ? throw Invalid(text, $"PostgreSQL's names have at most {LongestIdentifierBytes} bytes")
-            : part;
+        return part switch
+        {
+            "" => throw Invalid(text, "a name is missing; write TABLE or SCHEMA.TABLE"),
+            _ when part.Contains('\0', StringComparison.Ordinal) => throw Invalid(text, "it has a NUL character"),
+            _ when Encoding.UTF8.GetByteCount(part) > LongestIdentifierBytes =>
+                throw Invalid(text, $"PostgreSQL's names have at most {LongestIdentifierBytes} bytes"),
+            _ => part,
+        };
     }
 
     private static string ReadQuoted(string text, ref int at)
@@ -99,6 +110,7 @@ public sealed record SqlTableName(string Schema, string Name)
         var part = new StringBuilder();
         for (at++; at < text.Length; at++)
         {
+            // A doubled quote stands for one quote, and a single one ends the name.
             if (text[at] == '"' && (++at == text.Length || text[at] != '"'))
             {
                 return part.ToString();

@@ -5,13 +5,11 @@ namespace Redoubt.Control.Streams;
 /// <summary>What a change stream publishes, and where. Its process gets it as JSON in <c>REDOUBT_STREAM</c>.</summary>
 public sealed record StreamDefinition
 {
-    /// <summary>The user's name for it.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Tells it from an earlier stream of the same name.</summary>
+    /// <summary>Distinguishes the stream from an earlier one of the same name.</summary>
     public required Guid Id { get; init; }
 
-    /// <summary>The database whose changes it publishes.</summary>
     public required string Database { get; init; }
 
     /// <summary>Names as in SQL, with or without a schema. Empty: all tables, also those created later.</summary>

@@ -8,7 +8,7 @@ namespace Redoubt.Control.Streams;
 /// </summary>
 public static class StreamFormats
 {
-    /// <summary>That of release 0.2.0.</summary>
+    /// <summary>The format of release 0.2.0.</summary>
     public const int First = 1;
 
     /// <summary>The highest that this release reads.</summary>

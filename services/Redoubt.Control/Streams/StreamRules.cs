@@ -7,8 +7,8 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Streams;
 
 /// <summary>
-/// What a <see cref="StreamDefinition"/> must satisfy, as far as that can be told without its database and its destination.
-/// Each method returns null, or one sentence without a final period.
+/// Validates a <see cref="StreamDefinition"/>, as far as that is possible without its database and its destination. Each method returns
+/// null, or one sentence without a final period.
 /// </summary>
 public static class StreamRules
 {
@@ -50,45 +50,46 @@ public static class StreamRules
         ? "SASL PLAIN without TLS would send the password in clear text; turn TLS on, or use SCRAM-SHA-512"
         : null;
 
-    /// <summary>For a stream's name.</summary>
     public static string? NameProblem(string name) =>
         name is { Length: > 0 and <= LongestName } and not (['-', ..] or [.., '-'])
         && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-') ? null
         : $"{UserText.Quote(name ?? "")} is not a valid stream name; use at most {LongestName} lower-case letters, digits and inner '-'";
 
-    /// <summary>For the name of a database, which is taken as it is.</summary>
+    /// <summary>Checks a database name, which is taken literally.</summary>
     public static string? DatabaseProblem(string database) =>
         database is { Length: > 0 } && !database.Contains('\0', StringComparison.Ordinal)
         && Encoding.UTF8.GetByteCount(database) <= SqlTableName.LongestIdentifierBytes ? null
         : $"{UserText.Quote(database ?? "")} is not a valid database name; it has 1 to {SqlTableName.LongestIdentifierBytes} bytes";
 
-    /// <summary>For what the topics' names begin with.</summary>
     public static string? PrefixProblem(string prefix) =>
         prefix is { Length: > 0 and <= LongestPrefix } && char.IsAsciiLetterOrDigit(prefix[0])
         && prefix.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') ? null
         : $"{UserText.Quote(prefix ?? "")} is not a valid topic prefix; use at most {LongestPrefix} letters, digits, '.', '_' and '-', "
             + "beginning with a letter or a digit";
 
-    /// <summary>For <c>HOST:PORT</c>, with an IPv6 address in brackets.</summary>
+    /// <summary>Checks <c>HOST:PORT</c>, with an IPv6 address in brackets.</summary>
     public static string? BrokerProblem(string broker)
     {
         int colon = broker?.LastIndexOf(':') ?? -1;
-        return colon > 0 && IsHost(broker![..colon])
-            && ushort.TryParse(broker.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
-            && port > 0 ? null
+        if (colon > 0 && IsHost(broker![..colon])
+            && ushort.TryParse(broker.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0)
+        {
+            return null;
+        }
 
-            // What has an '@' may have a password before it.
-            : broker?.Contains('@', StringComparison.Ordinal) == true ? "A broker's address takes no user or password; write HOST:PORT"
+        // An address with an '@' may have a password before it, so it is not quoted.
+        return broker?.Contains('@', StringComparison.Ordinal) == true
+            ? "A broker's address takes no user or password; write HOST:PORT"
             : $"{UserText.Quote(broker ?? "")} is not a broker's address; write HOST:PORT, such as kafka:9092";
     }
 
-    /// <summary>For <see cref="StreamDefinition.Tables"/>.</summary>
     public static string? TablesProblem(IEnumerable<string> tables)
     {
         try
         {
-            return tables.Select(table => SqlTableName.Parse(table ?? "")).GroupBy(table => table).FirstOrDefault(same => same.Count() > 1)
-                is { } twice ? $"The table {UserText.Quote(twice.Key.ToString())} is named twice" : null;
+            var parsed = tables.Select(table => SqlTableName.Parse(table ?? ""));
+            var twice = parsed.GroupBy(table => table).FirstOrDefault(same => same.Count() > 1);
+            return twice is null ? null : $"The table {UserText.Quote(twice.Key.ToString())} is named twice";
         }
         catch (FormatException e)
         {
@@ -96,12 +97,10 @@ public static class StreamRules
         }
     }
 
-    /// <summary>For <see cref="StreamDefinition.SnapshotRequests"/>.</summary>
     public static string? SnapshotRequestsProblem(IReadOnlyDictionary<string, string>? requests) =>
         requests?.Keys.Where(key => key != StreamDefinition.AllTables).Select(key => TablesProblem([key])).OfType<string>().FirstOrDefault()
             is { } problem ? $"A snapshot is requested for a wrong name. {problem}" : null;
 
-    /// <summary>For <see cref="StreamDefinition.Kafka"/>.</summary>
     public static string? KafkaProblem(KafkaTarget kafka) => kafka switch
     {
         { Brokers: null or [] } => "A stream to Kafka needs at least one broker",

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Upgrades;
 
-/// <summary>What the agent of a branch of a newer major version says about that upgrade. The volume keeps the last one.</summary>
+/// <summary>The progress and result of a major upgrade, as the agent of its branch reports them. The volume keeps the last one.</summary>
 public sealed record UpgradeReport
 {
     /// <summary>The major version of the data that it starts from.</summary>

@@ -16,7 +16,6 @@ public readonly record struct Duration(TimeSpan Length, string? Warning = null)
         (TimeSpan.TicksPerMillisecond, "ms"), (TimeSpan.TicksPerMicrosecond, "us"),
     ];
 
-    /// <summary>Reads a duration.</summary>
     /// <param name="bareUnit">What a number without a unit counts, for options that have always taken one. Null: only 0 needs none.</param>
     /// <exception cref="FormatException">It is no duration; the message quotes the text and says what to write.</exception>
     public static Duration Parse(string text, TimeSpan? bareUnit = null)
@@ -40,7 +39,6 @@ public readonly record struct Duration(TimeSpan Length, string? Warning = null)
         return length == TimeSpan.Zero ? "0" : string.Create(CultureInfo.InvariantCulture, $"{length.Ticks / ticks}{name}");
     }
 
-    /// <inheritdoc/>
     public override string ToString() => Format(Length);
 
     private static Duration OfBareNumber(uint number, TimeSpan? bareUnit)

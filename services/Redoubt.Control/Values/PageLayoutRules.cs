@@ -4,8 +4,8 @@ namespace Redoubt.Control.Values;
 
 /// <summary>Which page copies and shards a volume can have. The custom resource has the same rules.</summary>
 /// <param name="Prefix">What stands before each name where the user writes it.</param>
-/// <param name="PageCopies">Name of the setting, as the next.</param>
-/// <param name="PageShards">See above.</param>
+/// <param name="PageCopies">The name of the setting for page copies.</param>
+/// <param name="PageShards">The name of the setting for page shards.</param>
 public sealed record PageLayoutRules(string Prefix, string PageCopies, string PageShards)
 {
     /// <summary>In the words of the command line.</summary>
@@ -19,11 +19,14 @@ public sealed record PageLayoutRules(string Prefix, string PageCopies, string Pa
     {
         string held = Prefix + PageCopies, shards = Prefix + PageShards;
         bool isDivided = copies == PageLayouts.Copies && pageCopies == PageLayouts.Holders;
-        return pageCopies is not (null or 3 or 6) ? $"{held} {pageCopies} is not possible; use 6 or 3"
-            : pageShards is not (1 or 2) ? $"{shards} {pageShards} is not possible; use 1 or 2"
-            : pageCopies > copies ? $"{held} {pageCopies} is more than {Prefix}copies {copies}; leave it out"
-            : pageShards > 1 && !isDivided ? $"{shards} {pageShards} needs {held} 3 and {Prefix}copies 6"
-            : isDivided && groups > 1 ? $"{held} 3 needs {Prefix}groups 1, not {groups}; use {held} 6 with several protection groups"
-            : null;
+        return (pageCopies, pageShards) switch
+        {
+            (not (null or 3 or 6), _) => $"{held} {pageCopies} is not possible; use 6 or 3",
+            (_, not (1 or 2)) => $"{shards} {pageShards} is not possible; use 1 or 2",
+            _ when pageCopies > copies => $"{held} {pageCopies} is more than {Prefix}copies {copies}; leave it out",
+            (_, > 1) when !isDivided => $"{shards} {pageShards} needs {held} 3 and {Prefix}copies 6",
+            _ when isDivided && groups > 1 => $"{held} 3 needs {Prefix}groups 1, not {groups}; use {held} 6 with several protection groups",
+            _ => null,
+        };
     }
 }

@@ -26,9 +26,12 @@ public static partial class PointInTime
 
         try
         {
-            return Relative().Match(text.Trim()) is { Success: true } relative ? Before(now, relative.Groups["interval"], text)
-                : UnixTime().Match(text.Trim()) is { Success: true } unix ? AfterUnixEpoch(unix.Groups[1].Value)
-                : new Timestamp(text, now).Read();
+            return text.Trim() switch
+            {
+                var trimmed when Relative().Match(trimmed) is { Success: true } match => Before(now, match.Groups["interval"], text),
+                var trimmed when UnixTime().Match(trimmed) is { Success: true } match => AfterUnixEpoch(match.Groups[1].Value),
+                _ => new Timestamp(text, now).Read(),
+            };
         }
         catch (ArgumentOutOfRangeException)
         {

@@ -5,7 +5,6 @@ internal static class PostgresClock
 {
     private static readonly DateTimeOffset Epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>This machine's.</summary>
     public static long Now => Of(DateTimeOffset.UtcNow);
 
     /// <summary>Rounded down.</summary>

@@ -51,7 +51,8 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
     {
         var g = compact.Groups;
         string date = g["date"].Success ? g["date"].Value : $"{g["y"]}-{g["mo"]}-{g["d"]}";
-        return g["s"].Success ? $"{date} {g["h"]}:{g["m"]}:{g["s"]}" : g["h"].Success ? $"{date} {g["h"]}:{g["m"]}" : date;
+        string seconds = g["s"].Success ? $":{g["s"]}" : "";
+        return g["h"].Success ? $"{date} {g["h"]}:{g["m"]}{seconds}" : date;
     }
 
     private static int Number(Group digits) => digits.Success ? Number(digits.Value) : 0;
@@ -68,12 +69,13 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
     private Match? Take(Regex pattern)
     {
         var match = pattern.Match(_rest);
-        if (match.Success)
+        if (!match.Success)
         {
-            _rest = $"{_rest[..match.Index]} {_rest[(match.Index + match.Length)..]}";
+            return null;
         }
 
-        return match.Success ? match : null;
+        _rest = $"{_rest[..match.Index]} {_rest[(match.Index + match.Length)..]}";
+        return match;
     }
 
     private TimeZoneInfo? TakeZoneName() => Take(ZoneName()) is not { } name ? null
@@ -90,7 +92,12 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         if (g["half"].Success)
         {
             bool afternoon = g["half"].Value is "p" or "P";
-            hour = hour <= 12 ? (hour % 12) + (afternoon ? 12 : 0) : afternoon ? hour : throw PointInTime.NoTime(text);
+            hour = (hour, afternoon) switch
+            {
+                ( <= 12, _) => (hour % 12) + (afternoon ? 12 : 0),
+                (_, true) => hour,
+                _ => throw PointInTime.NoTime(text),
+            };
         }
 
         // As in PostgreSQL: rounded to microseconds, and both a leap second and 24:00:00 are the start of what follows.
@@ -175,11 +182,13 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
     }
 
     /// <summary>Month first, as PostgreSQL's default <c>DateStyle</c> has it, and only where day first cannot mean another day.</summary>
-    private DateTime YearLast(int first, int second, int year) =>
-        first == second || second > 12 ? new DateTime(year, first, second)
-        : first > 12 ? throw Refuse($"has the day first; write the date as {Iso(new DateTime(year, second, first))}")
-        : throw Refuse($"is ambiguous; write the date as {Iso(new DateTime(year, second, first))} (in {English.GetMonthName(second)}) "
-            + $"or {Iso(new DateTime(year, first, second))} (in {English.GetMonthName(first)})");
+    private DateTime YearLast(int first, int second, int year) => first switch
+    {
+        _ when first == second || second > 12 => new DateTime(year, first, second),
+        > 12 => throw Refuse($"has the day first; write the date as {Iso(new DateTime(year, second, first))}"),
+        _ => throw Refuse($"is ambiguous; write the date as {Iso(new DateTime(year, second, first))} (in {English.GetMonthName(second)}) "
+            + $"or {Iso(new DateTime(year, first, second))} (in {English.GetMonthName(first)})"),
+    };
 
     private FormatException Refuse(string why) => new($"{UserText.Quote(text)} {why}.");
 

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Values;
 
-/// <summary>A user's text inside a message.</summary>
+/// <summary>Quotes and escapes a user's text for messages and shell commands.</summary>
 public static class UserText
 {
     private const int Longest = 80;
@@ -15,6 +15,10 @@ public static class UserText
             : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     /// <summary>On one line, and without control characters.</summary>
-    public static string Escape(string text) =>
-        string.Concat(text.Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()));
+    public static string Escape(string text) => string.Concat(text.Select(c => c switch
+    {
+        '\n' => "\\n",
+        _ when char.IsControl(c) => $"\\x{(int)c:x2}",
+        _ => c.ToString(),
+    }));
 }

@@ -8,7 +8,7 @@ internal abstract record BenchOption(string Name, string Description, string[] P
 {
     public abstract Option Create();
 
-    /// <summary>What <see cref="Create"/> has made for the parsed command.</summary>
+    /// <summary>Finds the option that <see cref="Create"/> has made for the parsed command.</summary>
     public Option In(ParseResult parsed) => parsed.CommandResult.Command.Options.Single(option => option.Name == Name);
 }
 

@@ -3,7 +3,7 @@ using Redoubt.CommandLine;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>One round of a benchmark: how its sides are made, what the user has asked for, and the report that gets its rows.</summary>
+/// <summary>One round of a benchmark: the options of its sides, the parsed command line, and the report that gets its rows.</summary>
 internal sealed record BenchRun(BenchOptions Options, ParseResult Arguments, BenchReport Report, CancellationToken Cancellation)
 {
     /// <summary>Which repetition of the benchmark this is, from 0.</summary>

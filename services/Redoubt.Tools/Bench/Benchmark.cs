@@ -1,7 +1,7 @@
 namespace Redoubt.Tools.Bench;
 
 /// <summary>Declares a subcommand of <c>bench</c>. <c>BenchmarkCommand</c> runs it and prints its report.</summary>
-/// <param name="Name">Of the subcommand and of its report.</param>
+/// <param name="Name">The name of the subcommand and of its report.</param>
 /// <param name="RunAsync">Measures one round, and adds rows to that round's report.</param>
 internal sealed record Benchmark(string Name, Func<BenchRun, Task> RunAsync)
 {
@@ -19,7 +19,7 @@ internal sealed record Benchmark(string Name, Func<BenchRun, Task> RunAsync)
     /// <summary>The default of <c>--copies</c>.</summary>
     public int Copies { get; init; } = 6;
 
-    /// <summary>Without it, there is no option about the sides, such as <c>--tls</c>.</summary>
+    /// <summary>Whether it starts clusters itself. If not, it has no option about the sides, such as <c>--tls</c>.</summary>
     public bool StartsSides { get; init; } = true;
 
     /// <summary>It chooses the copies, groups and shards itself, so there is no option for them.</summary>

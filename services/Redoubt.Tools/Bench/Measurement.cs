@@ -34,7 +34,7 @@ internal abstract class Measurement(BenchRun run)
         }
     }
 
-    /// <summary>Ends the benchmark unless the disk has so many MiB free. The error advises to lower the given options.</summary>
+    /// <summary>Ends the benchmark unless the disk has this many MiB free. The error advises to lower the given options.</summary>
     protected static void RequireFree(long mib, string options)
     {
         long free = NativeFile.Room(RepositoryLayout.Home).Free >> 20;
@@ -85,7 +85,6 @@ internal abstract class Measurement(BenchRun run)
         BenchSql.UntilDoneAsync(side.ConnectionString, sql, deadline, Cancellation);
 
     /// <summary>Runs <c>redoubt</c> on a cluster whose control socket is served, and times it with its start.</summary>
-    /// <exception cref="CliException">It has failed.</exception>
     protected async Task<(double Seconds, string Output)> CommandAsync(BenchCluster cluster, string[] arguments)
     {
         string[] line = [RepositoryLayout.CommandLine, .. arguments, "--dir", cluster.Paths.Folder];

@@ -16,7 +16,7 @@ internal sealed class PauseProbe(NpgsqlConnection connection, params string[] fa
 
     private readonly List<long> _acknowledged = [];
 
-    /// <summary>Commits until a commit that began after the operation has succeeded.</summary>
+    /// <summary>Commits rows until a commit succeeds that began after the operation had ended.</summary>
     /// <returns>The longest time between two commits.</returns>
     public async Task<TimeSpan> RunAsync(Task operation, TimeSpan thinkTime, CancellationToken cancellation)
     {
@@ -27,7 +27,11 @@ internal sealed class PauseProbe(NpgsqlConnection connection, params string[] fa
             bool isLast = operation.IsCompleted;
             try
             {
-                await (connection.State == ConnectionState.Open ? Task.CompletedTask : connection.OpenAsync(cancellation));
+                if (connection.State != ConnectionState.Open)
+                {
+                    await connection.OpenAsync(cancellation);
+                }
+
                 _acknowledged.Add(await connection.ScalarAsync<long>("INSERT INTO commits DEFAULT VALUES RETURNING id", cancellation));
             }
             catch (NpgsqlException) when (fallbacks.Length > 0 && sinceCommit.Elapsed < Deadline)
@@ -49,7 +53,9 @@ internal sealed class PauseProbe(NpgsqlConnection connection, params string[] fa
     }
 
     /// <summary>Whether a server has every row that was acknowledged.</summary>
-    public async Task<bool> IsCompleteAsync(string server, CancellationToken cancellation) =>
-        (await BenchSql.QueryAsync<long[]>(server, "SELECT array_agg(id) FROM commits", cancellation)).ToHashSet() is var stored
-        && stored.IsSupersetOf(_acknowledged) && _acknowledged.Distinct().Count() == _acknowledged.Count;
+    public async Task<bool> IsCompleteAsync(string server, CancellationToken cancellation)
+    {
+        long[] stored = await BenchSql.QueryAsync<long[]>(server, "SELECT array_agg(id) FROM commits", cancellation);
+        return stored.ToHashSet().IsSupersetOf(_acknowledged) && _acknowledged.Distinct().Count() == _acknowledged.Count;
+    }
 }

@@ -22,7 +22,6 @@ internal static class Programs
     public static async Task<long> DiskUsageAsync(IEnumerable<string> folders, CancellationToken cancellation) =>
         await DiskUsage.OfAsync(folders, cancellation) ?? throw new CliException("du has printed no total.");
 
-    /// <returns>Its output.</returns>
     /// <exception cref="CliException">It is not installed, or has failed.</exception>
     public static async Task<string> RunAsync(string name, string[] arguments, CancellationToken cancellation = default)
     {

@@ -54,14 +54,18 @@ internal sealed class StorageCopies(BenchCluster cluster)
     /// <summary>Waits until no page store has changed its size for a while: no flush or compaction runs.</summary>
     public async Task QuietAsync(CancellationToken cancellation)
     {
-        var (clock, changed, sizes) = (Stopwatch.StartNew(), TimeSpan.Zero, PageBytes());
+        var clock = Stopwatch.StartNew();
+        var changed = TimeSpan.Zero;
+        long[] sizes = PageBytes();
         while (clock.Elapsed - changed < Rest)
         {
             ThrowIfLate(clock, "end their compactions");
             await Task.Delay(250, cancellation);
-            if (PageBytes() is var now && !now.SequenceEqual(sizes))
+            long[] now = PageBytes();
+            if (!now.SequenceEqual(sizes))
             {
-                (changed, sizes) = (clock.Elapsed, now);
+                changed = clock.Elapsed;
+                sizes = now;
             }
         }
     }
@@ -69,8 +73,7 @@ internal sealed class StorageCopies(BenchCluster cluster)
     /// <summary>Waits until all copies answer, with states of the first group that meet a condition.</summary>
     /// <param name="what">What they are to do, for the error.</param>
     /// <param name="condition">Gets the states by copy.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <param name="pauseMs">Between two looks.</param>
+    /// <param name="pauseMs">The pause between two polls.</param>
     public async Task<SegmentState[]> UntilAsync(
         string what, Func<SegmentState[], bool> condition, CancellationToken cancellation, int pauseMs = 50)
     {
@@ -79,7 +82,8 @@ internal sealed class StorageCopies(BenchCluster cluster)
         var readers = members.ConvertAll(Connect);
         try
         {
-            for (var clock = Stopwatch.StartNew(); ; await Task.Delay(pauseMs, cancellation))
+            var clock = Stopwatch.StartNew();
+            while (true)
             {
                 SegmentState[] states = [.. (await Task.WhenAll(members.Select((_, copy) => AskAsync(copy)))).OfType<SegmentState>()];
                 if (states.Length == members.Count && condition(states))
@@ -88,6 +92,7 @@ internal sealed class StorageCopies(BenchCluster cluster)
                 }
 
                 ThrowIfLate(clock, what);
+                await Task.Delay(pauseMs, cancellation);
             }
         }
         finally

@@ -2,7 +2,7 @@ using Redoubt.Local.Children;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>Sides that exist at the same time are measured one after the other. The order alternates, so that a drift hits all.</summary>
+/// <summary>Measures sides that exist at the same time one after the other. The order alternates, so that a drift affects all.</summary>
 /// <remarks>Rounds count from 0. <c>announce</c> is called as a round begins.</remarks>
 internal static class Turns
 {
@@ -27,7 +27,7 @@ internal static class Turns
         return results;
     }
 
-    /// <summary>The same, while all other sides are suspended. Given <c>measured</c>, only the first so many get turns.</summary>
+    /// <summary>Like <see cref="TakeAsync"/>, with all other sides suspended. Only the first <c>measured</c> sides get turns.</summary>
     public static Task<List<T>[]> TakeAloneAsync<TSide, T>(
         List<TSide> sides, int rounds, Func<TSide, int, Task<T>> turn, Action<int>? announce = null, int? measured = null)
         where TSide : class, IBenchSide

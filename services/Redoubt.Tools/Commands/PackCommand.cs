@@ -3,7 +3,7 @@ using Redoubt.CommandLine;
 
 namespace Redoubt.Tools.Commands;
 
-/// <summary><c>./redoubt pack</c>.</summary>
+/// <summary><c>./redoubt pack</c>: builds the files of a release.</summary>
 internal static class PackCommand
 {
     public static Command Create()

@@ -24,8 +24,11 @@ internal sealed class LoadChart
 
     public LoadChart(LoadReport report, Screen screen)
     {
-        (_report, _screen) = (report, screen);
+        _report = report;
+        _screen = screen;
         _columns = Math.Max(screen.Points, report.Total.Count);
+
+        // The scale is the smallest round number for each tick at which the peak still fits.
         double least = Math.Max(report.Total.Max() ?? 0, 0.2) * RowsPerTick / Rows;
         double magnitude = Math.Pow(10, Math.Floor(Math.Log10(least)));
         _perRow = RoundNumbers.First(number => number * magnitude >= least * 0.9999) * magnitude / RowsPerTick;
@@ -71,8 +74,10 @@ internal sealed class LoadChart
     /// <summary>A cell shows the band at its middle. Colors allow eighths at the top. No load is rounded to nothing.</summary>
     private (char Glyph, string? Style) Cell(int point, int row)
     {
-        double total = _report.Total[point] ?? 0, filled = Math.Min(1, (total / _perRow) - row);
-        int eighths = _screen.HasColor ? (int)Math.Round(filled * 8) : filled >= 0.5 ? 8 : 0;
+        double total = _report.Total[point] ?? 0;
+        double filled = Math.Min(1, (total / _perRow) - row);
+        int wholeCell = filled >= 0.5 ? 8 : 0;
+        int eighths = _screen.HasColor ? (int)Math.Round(filled * 8) : wholeCell;
         eighths = row == 0 && total > 0 ? Math.Max(1, eighths) : eighths;
         if (eighths <= 0 || _report.Series.Count == 0)
         {
@@ -132,18 +137,21 @@ internal sealed class LoadChart
                 return ticks;
             }
 
-            ticks[(int)ColumnOf(time)] = Figures.Time(time, every < 60 ? "HH:mm:ss" : second % Day == 0 ? "MMM d" : "HH:mm");
+            string format = second % Day == 0 ? "MMM d" : "HH:mm";
+            ticks[(int)ColumnOf(time)] = Figures.Time(time, every < 60 ? "HH:mm:ss" : format);
         }
     }
 
     private string Line(string label, (char Glyph, string? Style)[] cells)
     {
         var line = new StringBuilder(_screen.Dim(label));
-        for (int start = 0, end; start < cells.Length; start = end)
+        int start = 0;
+        while (start < cells.Length)
         {
             string? style = cells[start].Style;
-            end = Array.FindIndex(cells, start, cell => cell.Style != style) is >= 0 and var next ? next : cells.Length;
-            line.Append(_screen.Styled(style, string.Concat(cells[start..end].Select(cell => cell.Glyph))));
+            char[] run = [.. cells.Skip(start).TakeWhile(cell => cell.Style == style).Select(cell => cell.Glyph)];
+            line.Append(_screen.Styled(style, new string(run)));
+            start += run.Length;
         }
 
         return line.ToString().TrimEnd(' ');

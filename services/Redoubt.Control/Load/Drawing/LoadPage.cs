@@ -17,7 +17,11 @@ public sealed class LoadPage
     private readonly LoadReport _report;
     private readonly Screen _screen;
 
-    private LoadPage(LoadReport report, Screen screen) => (_report, _screen) = (report, screen);
+    private LoadPage(LoadReport report, Screen screen)
+    {
+        _report = report;
+        _screen = screen;
+    }
 
     /// <summary>Asks for as many points as fit the screen, and returns the command's output.</summary>
     internal static async Task<string> RenderAsync(
@@ -31,7 +35,6 @@ public sealed class LoadPage
 
     /// <summary>The report as lines of text.</summary>
     /// <param name="subject">Completes "Load of".</param>
-    /// <param name="screen">What it is drawn on.</param>
     public static string Draw(LoadReport report, string subject, Screen screen)
     {
         var page = new LoadPage(report, screen);

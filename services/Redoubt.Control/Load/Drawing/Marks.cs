@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Load.Drawing;
 
-/// <summary>What stands for a band or a gap, in the chart and in its legend.</summary>
+/// <summary>The glyphs and colors of series and gaps, in the chart and in its legend.</summary>
 internal static class Marks
 {
     /// <summary>Neighbors differ in weight, so that the bands can be told apart without color.</summary>

@@ -4,7 +4,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Load.Drawing;
 
-/// <summary>What a report is drawn on.</summary>
+/// <summary>The width and color support of the output, and how text is fitted and styled for it.</summary>
 /// <param name="Width">Columns of the terminal; null: the output is a pipe or a file, and no text is cut.</param>
 /// <param name="HasColor">Whether ANSI colors are written.</param>
 public sealed record Screen(int? Width, bool HasColor)
@@ -30,7 +30,7 @@ public sealed record Screen(int? Width, bool HasColor)
     internal string Fit(string text, int column)
     {
         var line = new StringBuilder();
-        int room = Width is { } width ? Math.Max(Narrowest, width) - column - 1 : int.MaxValue;
+        int columnsLeft = Width is { } width ? Math.Max(Narrowest, width) - column - 1 : int.MaxValue;
         foreach (var rune in string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)).EnumerateRunes())
         {
             string shown = Rune.GetUnicodeCategory(rune)
@@ -39,8 +39,8 @@ public sealed record Screen(int? Width, bool HasColor)
                 : UserText.Escape(rune.ToString());
 
             // From the CJK radicals on, nearly everything takes two columns.
-            room -= rune.Value >= 0x2E80 ? Math.Max(2, shown.Length) : shown.Length;
-            if (room < 0)
+            columnsLeft -= rune.Value >= 0x2E80 ? Math.Max(2, shown.Length) : shown.Length;
+            if (columnsLeft < 0)
             {
                 return line.Append('…').ToString();
             }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How the backup of a branch is, on both platforms.</summary>
+/// <summary>The state of a branch's backup, on both platforms.</summary>
 public sealed record BranchBackupStatus
 {
     /// <summary>The branch's scripts have not run, so nothing is archived.</summary>

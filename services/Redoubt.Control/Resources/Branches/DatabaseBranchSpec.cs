@@ -3,7 +3,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a branch shall be.</summary>
+/// <summary>The desired state of a branch.</summary>
 public sealed record DatabaseBranchSpec
 {
     /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a branch is. Each operation is recorded here before storage hears of it.</summary>
+/// <summary>The observed state of a branch. Each operation is recorded here before it is sent to storage.</summary>
 public sealed record DatabaseBranchStatus
 {
     /// <summary>One of <see cref="BranchPhases"/>.</summary>
@@ -29,7 +29,7 @@ public sealed record DatabaseBranchStatus
     /// <summary>Where it left its parent.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
-    /// <summary>Of a branch whose point was refused as too old: the earliest LSN that storage had.</summary>
+    /// <summary>For a branch whose point was refused as too old: the earliest LSN that storage had.</summary>
     [JsonPropertyName("earliestLsn")] public string? EarliestLsn { get; set; }
 
     /// <summary>Major version of its volume; null: that of the cluster's.</summary>
@@ -58,10 +58,10 @@ public sealed record DatabaseBranchStatus
     /// <summary>Scripts of the volume, its ancestors' included.</summary>
     [JsonPropertyName("scripts")] public int? Scripts { get; init; }
 
-    /// <summary>True once all have run.</summary>
+    /// <summary>True once all scripts have run.</summary>
     [JsonPropertyName("scriptsDone")] public bool? ScriptsDone { get; init; }
 
-    /// <summary>Why one has failed.</summary>
+    /// <summary>Why a script has failed.</summary>
     [JsonPropertyName("scriptError")] public string? ScriptError { get; init; }
 
     /// <summary>What the gateways tell its clients, before they authenticate; null: they are served.</summary>

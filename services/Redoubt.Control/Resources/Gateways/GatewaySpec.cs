@@ -15,7 +15,7 @@ public sealed class GatewaySpec
     /// <summary>Number of pods.</summary>
     [JsonPropertyName("instances")] public int Instances { get; set; } = 2;
 
-    /// <summary>Of each container.</summary>
+    /// <summary>Requests and limits of each gateway container.</summary>
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; set; }
 
     /// <summary>How long the primary sleeps before its pod is deleted, or <see cref="Never"/>.</summary>

@@ -5,7 +5,9 @@ namespace Redoubt.Control.Resources;
 /// <summary>The state of a cluster's gateways.</summary>
 public sealed record GatewayStatus
 {
-    /// <summary>On a cluster, by its users: each new value replaces the gateways. On a gateway: the value that it was made with.</summary>
+    /// <summary>
+    /// Users set it on a cluster, and each new value replaces the gateways. A gateway has the value that it was made with.
+    /// </summary>
     public const string RestartAnnotation = "redoubt.dev/restart-gateways";
 
     /// <summary><c>host:port</c> for clients.</summary>

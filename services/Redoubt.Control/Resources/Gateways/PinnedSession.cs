@@ -11,13 +11,11 @@ public sealed record PinnedSession
     /// <summary>Name of the branch; null for the cluster itself.</summary>
     [JsonPropertyName("branch")] public string? Branch { get; init; }
 
-    /// <summary>Name of the database.</summary>
     [JsonPropertyName("database")] public string? Database { get; init; }
 
     /// <summary>The role that logged in.</summary>
     [JsonPropertyName("role")] public string? Role { get; init; }
 
-    /// <summary>Its <c>application_name</c>.</summary>
     [JsonPropertyName("application")] public string? Application { get; init; }
 
     /// <summary>Completes the sentence "The session is pinned because".</summary>

@@ -8,7 +8,6 @@ public sealed record PoolReport
     /// <summary>Name of the branch; null for the cluster itself.</summary>
     [JsonPropertyName("branch")] public string? Branch { get; init; }
 
-    /// <summary>Name of the database.</summary>
     [JsonPropertyName("database")] public string? Database { get; init; }
 
     /// <summary>The role that logged in.</summary>
@@ -20,13 +19,13 @@ public sealed record PoolReport
     /// <summary>Shared backends; those of pinned sessions do not count.</summary>
     [JsonPropertyName("backends")] public int Backends { get; init; }
 
-    /// <summary>Those of them that are in a transaction or a statement.</summary>
+    /// <summary>Shared backends that are in a transaction or a statement.</summary>
     [JsonPropertyName("busy")] public int Busy { get; init; }
 
     /// <summary>Sessions that wait for a backend.</summary>
     [JsonPropertyName("waiting")] public int Waiting { get; init; }
 
-    /// <summary>How long the first of them has waited, ms.</summary>
+    /// <summary>How long the first waiting session has waited, ms.</summary>
     [JsonPropertyName("longestWaitMs")] public long LongestWaitMs { get; init; }
 
     /// <summary>Sessions that keep a backend to themselves.</summary>

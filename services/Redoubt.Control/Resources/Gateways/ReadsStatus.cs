@@ -18,16 +18,24 @@ public sealed record ReadsStatus
     /// <summary>Reads that the primary has answered in the same time.</summary>
     [JsonPropertyName("onPrimary")] public long OnPrimary { get; init; }
 
-    /// <summary>Those by the reason why they stayed there; null without any.</summary>
+    /// <summary>The reads of <see cref="OnPrimary"/> by the reason why they stayed there; null without any.</summary>
     [JsonPropertyName("reasons")] public IDictionary<string, long>? Reasons { get; init; }
 
     /// <summary>Where reads go, as a sentence without its full stop.</summary>
     [JsonPropertyName("message")] public string? Message { get; init; }
 
     /// <summary>One line for people, without its full stop.</summary>
-    public string Summary() => OnReplicas + OnPrimary == 0 ? Message ?? ""
-        : string.Create(CultureInfo.InvariantCulture, $"{Message}; replicas have answered {OnReplicas} of {OnReplicas + OnPrimary} reads")
+    public string Summary()
+    {
+        long total = OnReplicas + OnPrimary;
+        if (total == 0)
+        {
+            return Message ?? "";
+        }
+
+        return string.Create(CultureInfo.InvariantCulture, $"{Message}; replicas have answered {OnReplicas} of {total} reads")
             + (Reasons is null ? "" : $" (on the primary: {string.Join(", ", Reasons.OrderByDescending(r => r.Value).Select(Describe))})");
+    }
 
     private static string Describe(KeyValuePair<string, long> reason) =>
         string.Create(CultureInfo.InvariantCulture, $"{reason.Key} {reason.Value}");

@@ -5,15 +5,21 @@ namespace Redoubt.Control.Resources;
 /// <summary>Whether the primary sleeps, and what an operator must remember about it.</summary>
 public sealed record SleepStatus
 {
-    /// <summary>On a cluster, by its users: each new value asks the primary to sleep, once.</summary>
+    /// <summary>Users set it on a cluster. Each new value asks the primary to sleep, once.</summary>
     public const string SleepAnnotation = "redoubt.dev/sleep";
 
-    /// <summary>On a cluster, by its users: each new value wakes the primary, once.</summary>
+    /// <summary>Users set it on a cluster. Each new value wakes the primary, once.</summary>
     public const string WakeAnnotation = "redoubt.dev/wake";
 
-    /// <summary>The rest in a word. It is always there: server-side apply turns an object that loses all its fields into null.</summary>
+    /// <summary>The state in one word. It is always set: server-side apply turns an object that loses all its fields into null.</summary>
     [JsonPropertyName("state")]
-    public string State => WakingSince is not null ? "Waking" : ReleasedPod is not null ? "Released" : Since is null ? "Awake" : "Sleeping";
+    public string State => this switch
+    {
+        { WakingSince: not null } => "Waking",
+        { ReleasedPod: not null } => "Released",
+        { Since: not null } => "Sleeping",
+        _ => "Awake",
+    };
 
     /// <summary>UTC: when it fell asleep; null while it is awake.</summary>
     [JsonPropertyName("since")] public DateTime? Since { get; init; }

@@ -16,6 +16,6 @@ internal sealed class PoolClaim : IKubernetesObject<V1ObjectMeta>, IJsonOnDeseri
     [JsonPropertyName("spec")] public PoolClaimSpec Spec { get; set; } = new();
     [JsonPropertyName("status")] public PoolClaimStatus? Status { get; set; }
 
-    /// <summary>A status that was restored with the claim is another's, and would lead to its copy.</summary>
+    /// <summary>Drops a status that was restored from a backup: it belongs to another claim, and would lead to that claim's copy.</summary>
     public void OnDeserialized() => Status = Status?.ClaimUid == Metadata.Uid ? Status : null;
 }

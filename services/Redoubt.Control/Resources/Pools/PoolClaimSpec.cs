@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The cluster writes the pool, the size and the run. The pool binds it here, because backups drop a status.</summary>
+/// <summary>The spec of a claim. The cluster writes pool, size and run. The pool binds it here, because backups drop a status.</summary>
 internal sealed record PoolClaimSpec
 {
     [JsonPropertyName("pool")] public string Pool { get; init; } = "";

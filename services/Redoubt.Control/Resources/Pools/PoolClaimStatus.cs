@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What the pool says about a copy.</summary>
+/// <summary>The state of a claim's copy, as the pool reports it.</summary>
 internal sealed record PoolClaimStatus
 {
     [JsonPropertyName("claimUid")] public string? ClaimUid { get; init; }

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a <see cref="StoragePool"/> shall be. Its definition describes the fields.</summary>
+/// <summary>The desired state of a <see cref="StoragePool"/>. Its custom resource definition describes the fields.</summary>
 internal sealed record StoragePoolSpec
 {
     [JsonPropertyName("nodes")] public int Nodes { get; init; } = 6;

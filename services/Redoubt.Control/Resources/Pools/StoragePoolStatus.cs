@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a <see cref="StoragePool"/> is.</summary>
+/// <summary>The observed state of a <see cref="StoragePool"/>.</summary>
 internal sealed record StoragePoolStatus
 {
     [JsonPropertyName("phase")] public string? Phase { get; init; }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>To a copy in a pool what a pod is to a dedicated one.</summary>
+/// <summary>One run of a copy in a pool, with its variables and files. It is the counterpart of a dedicated copy's pod.</summary>
 internal sealed record TenantRun
 {
     [JsonPropertyName("id")] public long Id { get; init; }

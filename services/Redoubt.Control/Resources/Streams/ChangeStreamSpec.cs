@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a change stream shall publish, and where.</summary>
+/// <summary>The desired state of a change stream: what it publishes, and where.</summary>
 public sealed record ChangeStreamSpec
 {
     /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>
@@ -38,7 +38,7 @@ public sealed record ChangeStreamSpec
     /// <summary>Null with <see cref="Kafka"/>.</summary>
     [JsonPropertyName("folder")] public StreamFolderSpec? Folder { get; init; }
 
-    /// <summary>Of the container that publishes.</summary>
+    /// <summary>Requests and limits of the container that publishes.</summary>
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; init; }
 
     [JsonPropertyName("reader")] public StreamReaderSpec Reader { get; init; } = new();

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>What a change stream does. Its true position is in its destination.</summary>
+/// <summary>The observed state of a change stream. The authoritative position is in its destination.</summary>
 public sealed record ChangeStreamStatus
 {
     /// <summary>The phase of a stream whose slot is yet to be dropped.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The last attempt at a major upgrade. Each id is recorded here before storage hears of it.</summary>
+/// <summary>The last attempt at a major upgrade. Each id is recorded here before it is sent to storage.</summary>
 public sealed record UpgradeStatus
 {
     /// <summary>Reasons of the conditions <c>Degraded</c> and <c>MajorUpgrade</c>.</summary>
@@ -46,6 +46,6 @@ public sealed record UpgradeStatus
     /// <inheritdoc cref="Upgrades.UpgradeReport.Output"/>
     [JsonPropertyName("output")] public string? Output { get; init; }
 
-    /// <summary>Of the last upgrade that has switched. It outlasts later attempts.</summary>
+    /// <summary>The rollback data of the last upgrade that has switched. It outlasts later attempts.</summary>
     [JsonPropertyName("rollback")] public RollbackStatus? Rollback { get; init; }
 }

@@ -5,7 +5,7 @@ using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench.Archiving;
 
-/// <summary>A restore of what an archive holds a fixed time after a bulk load, whether a base backup has followed or not.</summary>
+/// <summary>Measures a restore of the archive as it is a fixed time after a bulk load, whether or not a base backup has followed.</summary>
 internal sealed class BulkLoadBench(BenchRun run, int mib, TimeSpan afterLoad) : Measurement(run)
 {
     public async Task RunAsync()
@@ -50,7 +50,8 @@ internal sealed class BulkLoadBench(BenchRun run, int mib, TimeSpan afterLoad) :
     /// <returns>MB of table pages a second.</returns>
     private async Task<double> LoadAsync(BenchCluster cluster)
     {
-        var (bytes, clock) = ((long)mib << 20, Stopwatch.StartNew());
+        long bytes = (long)mib << 20;
+        var clock = Stopwatch.StartNew();
         await ArchiveBench.LoadAsync(Options, cluster, bytes, Cancellation);
         return bytes / 1e6 / clock.Elapsed.TotalSeconds;
     }

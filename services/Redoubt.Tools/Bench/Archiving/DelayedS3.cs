@@ -22,7 +22,6 @@ internal sealed class DelayedS3 : IAsyncDisposable
     private readonly TimeSpan _delay;
     private readonly Task _serving;
 
-    /// <param name="delay">Of each answer.</param>
     public DelayedS3(TimeSpan delay)
     {
         _delay = delay;
@@ -33,7 +32,6 @@ internal sealed class DelayedS3 : IAsyncDisposable
         _serving = ServeAsync();
     }
 
-    /// <summary>What it serves.</summary>
     public MemoryStore Objects { get; } = new();
 
     /// <summary>The archive's URL for one client.</summary>
@@ -42,7 +40,6 @@ internal sealed class DelayedS3 : IAsyncDisposable
     /// <summary>Requests that the client with this bucket has made.</summary>
     public long RequestsOf(string bucket) => _requests.GetValueOrDefault(bucket);
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         _listener.Close();
@@ -73,7 +70,8 @@ internal sealed class DelayedS3 : IAsyncDisposable
             _requests.AddOrUpdate(path[1], 1, (_, count) => count + 1);
             await Task.Delay(_delay);
             var (status, body) = await DoAsync(context.Request, path.Length > 2 ? path[2] : "");
-            (context.Response.StatusCode, context.Response.ContentLength64) = ((int)status, body.Count);
+            context.Response.StatusCode = (int)status;
+            context.Response.ContentLength64 = body.Count;
             await context.Response.OutputStream.WriteAsync(body);
             context.Response.Close();
         }

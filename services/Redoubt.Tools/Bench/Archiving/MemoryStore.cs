@@ -9,7 +9,6 @@ internal sealed class MemoryStore : IObjectStore
     private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (byte[] Contents, DateTimeOffset Written)> _objects = [];
 
-    /// <inheritdoc/>
     public Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation)
     {
         lock (_gate)
@@ -21,7 +20,6 @@ internal sealed class MemoryStore : IObjectStore
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation)
     {
         lock (_gate)
@@ -31,7 +29,6 @@ internal sealed class MemoryStore : IObjectStore
         }
     }
 
-    /// <inheritdoc/>
     public IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, CancellationToken cancellation) =>
         List(prefix, after, int.MaxValue).ToAsyncEnumerable();
 
@@ -49,14 +46,14 @@ internal sealed class MemoryStore : IObjectStore
         }
     }
 
-    /// <inheritdoc/>
     public Task<IReadOnlyList<string>> FoldersAsync(CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>(Folders(""));
 
     /// <summary>Names of the folders directly below a prefix.</summary>
     public List<string> Folders(string prefix)
     {
         var folders = new List<string>();
-        for (string after = ""; List(prefix, after, 1) is [var next];)
+        string after = "";
+        while (List(prefix, after, 1) is [var next])
         {
             int slash = next.Name.IndexOf('/', prefix.Length);
             after = slash < 0 ? next.Name : next.Name[..(slash + 1)] + char.MaxValue;
@@ -69,7 +66,6 @@ internal sealed class MemoryStore : IObjectStore
         return folders;
     }
 
-    /// <inheritdoc/>
     public Task DeleteAsync(string name, CancellationToken cancellation)
     {
         lock (_gate)
@@ -81,7 +77,6 @@ internal sealed class MemoryStore : IObjectStore
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         // Nothing is open.

@@ -58,7 +58,8 @@ internal sealed class RegionsBench(BenchRun run) : Measurement(run)
     {
         using var load = new PgBench(from.ConnectionString).StartAtRate(Clients, LongestSeconds, Rate);
         await Task.Delay(Settle, Cancellation);
-        var (demoting, pause) = (from.Supervisor.Host.Peer.DemoteAsync(isForced: false), Stopwatch.StartNew());
+        var demoting = from.Supervisor.Host.Peer.DemoteAsync(isForced: false);
+        var pause = Stopwatch.StartNew();
         while (!demoting.IsFaulted && await TryCommitAsync(from))
         {
             pause.Restart();

@@ -3,7 +3,7 @@ using Redoubt.Archive;
 
 namespace Redoubt.Tools.Bench.Archiving;
 
-/// <summary>The requests that a cluster and its follower make of the store, counted at the store and scaled to 30 days.</summary>
+/// <summary>Counts the requests of a cluster and of its standby cluster at the object store, and scales them to 30 days.</summary>
 internal sealed class RequestsBench(BenchRun run, TimeSpan latency) : Measurement(run)
 {
     private const string Source = "source";
@@ -38,7 +38,8 @@ internal sealed class RequestsBench(BenchRun run, TimeSpan latency) : Measuremen
         async Task CountAsync(string state, Func<Task> work)
         {
             Say($"counting requests for {Options.Seconds} s, {state}");
-            var (bySource, byFollower, clock) = (store.RequestsOf(Source), store.RequestsOf(Follower), Stopwatch.StartNew());
+            long bySource = store.RequestsOf(Source), byFollower = store.RequestsOf(Follower);
+            var clock = Stopwatch.StartNew();
             while (clock.Elapsed.TotalSeconds < Options.Seconds)
             {
                 await Task.WhenAll(work(), Task.Delay(CommitEvery, Cancellation));

@@ -64,7 +64,7 @@ internal sealed class SmallCommitsBench(BenchRun run, int commits, TimeSpan late
         return archive;
     }
 
-    /// <summary>Stores group 0's log after a base as a writer would have that met each commit in a second of its own.</summary>
+    /// <summary>Rewrites group 0's WAL after a base backup as one object for each commit, as if the commits were a second apart.</summary>
     private async Task CutAtCommitsAsync(VolumeArchive archive, BaseManifest start)
     {
         var pieces = await LogReader.ReadAsync(archive, 0, start.GroupEnd, ulong.MaxValue, ReadAhead.Default, Cancellation)

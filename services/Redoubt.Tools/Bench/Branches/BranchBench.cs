@@ -2,7 +2,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Tools.Bench.Branches;
 
-/// <summary>What a branch costs: time, space, and the parent's throughput.</summary>
+/// <summary><c>bench branch</c>: measures what a branch costs in time, in space, and in its parent's throughput.</summary>
 internal sealed class BranchBench(BenchRun run) : Measurement(run)
 {
     private const string Create = "create", Space = "space", Idle = "idle";
@@ -43,7 +43,7 @@ internal sealed class BranchBench(BenchRun run) : Measurement(run)
             (Idle, new IdleBranchesBench(Run, Value(Branches), Value(Rounds)).RunAsync));
     }
 
-    /// <summary>The scale at which pgbench's tables take about so many MiB.</summary>
+    /// <summary>The scale at which pgbench's tables take about this many MiB.</summary>
     public static int ScaleOf(int mib) => Math.Max(1, (int)Math.Round(mib / MiBPerScale));
 
     /// <summary>Asks the cluster's supervisor, as the command line does.</summary>

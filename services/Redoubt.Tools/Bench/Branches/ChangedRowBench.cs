@@ -4,7 +4,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Tools.Bench.Branches;
 
-/// <summary>What a branch with one changed row takes on a copy's disk, against the size of its database.</summary>
+/// <summary>Measures the disk space of a branch with one changed row, against the size of its database.</summary>
 internal sealed class ChangedRowBench(BenchRun run, int mib) : Measurement(run)
 {
     private const double MiB = 1 << 20;

@@ -9,7 +9,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.Branches;
 
-/// <summary>The time to a new branch and to its first answer at one size, against <c>CREATE DATABASE</c> and a stock start.</summary>
+/// <summary>Times a new branch and its first answer at one size, against <c>CREATE DATABASE</c> and a stock server's start.</summary>
 internal sealed class CreationBench(BenchRun run, int mib, int rounds)
     : Measurement(run.With("max_wal_size", "2GB").With("maintenance_work_mem", "256MB"))
 {
@@ -80,10 +80,13 @@ internal sealed class CreationBench(BenchRun run, int mib, int rounds)
     private int CopiesThatFit()
     {
         long freeMiB = NativeFile.Room(RepositoryLayout.Home).Free >> 20;
-        return ((int[])[Options.Copies, 3, 1]).Where(copies => copies <= Options.Copies)
-            .FirstOrDefault(copies => ((long)mib * ((copies * DiskPerCopy) + 1)) + (3 * CacheMiB) < freeMiB) is > 0 and var fitting
+        int[] candidates = [Options.Copies, 3, 1];
+        int fitting = candidates.FirstOrDefault(copies => copies <= Options.Copies && NeededMiB(copies) < freeMiB);
+        return fitting > 0
             ? fitting
             : throw new CliException($"{mib} MiB do not fit the {freeMiB} MiB that are free in {RepositoryLayout.Home}; lower --mb.");
+
+        long NeededMiB(int copies) => ((long)mib * ((copies * DiskPerCopy) + 1)) + (3 * CacheMiB);
     }
 
     /// <returns>

@@ -2,7 +2,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Tools.Bench.Branches;
 
-/// <summary>The commits of two clusters with the same history, of which one has idle branches. They take turns.</summary>
+/// <summary>Compares the commit rates of two clusters with the same history, of which one has idle branches. They take turns.</summary>
 internal sealed class IdleBranchesBench(BenchRun run, int branches, int rounds) : Measurement(run)
 {
     private const int Clients = 16;

@@ -20,13 +20,13 @@ internal sealed class AccountsTable(BenchCluster cluster, Action<string> say)
     private static readonly TimeSpan IdleDeadline = TimeSpan.FromMinutes(1);
     private int _fillFactor;
 
-    /// <summary>pgbench's; 0 before the first load.</summary>
+    /// <summary>pgbench's scale factor; 0 before the first load.</summary>
     public int Scale { get; private set; }
 
     /// <summary>Pages of the table without its index.</summary>
     public long Pages { get; private set; }
 
-    /// <summary>Loads a table of about so many MiB, unless that is what there is, and waits until storage has nothing left to do.</summary>
+    /// <summary>Loads a table of about this many MiB unless it is already loaded, and waits until storage is idle.</summary>
     public async Task EnsureAsync(int mib, int fillFactor, CancellationToken cancellation)
     {
         int scale = Math.Max(1, (int)Math.Round(mib / HeapMiBOfScale * fillFactor / 100));
@@ -39,7 +39,9 @@ internal sealed class AccountsTable(BenchCluster cluster, Action<string> say)
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale, cancellation, fillFactor);
         await BenchSql.ExecuteAsync(cluster.ConnectionString, "CHECKPOINT", cancellation);
         const string Size = "SELECT pg_relation_size('pgbench_accounts') / current_setting('block_size')::int";
-        (Scale, _fillFactor, Pages) = (scale, fillFactor, await BenchSql.QueryAsync<long>(cluster.ConnectionString, Size, cancellation));
+        Pages = await BenchSql.QueryAsync<long>(cluster.ConnectionString, Size, cancellation);
+        Scale = scale;
+        _fillFactor = fillFactor;
         await UntilStorageIsIdleAsync(cancellation);
     }
 

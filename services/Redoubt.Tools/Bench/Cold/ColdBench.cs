@@ -3,7 +3,7 @@ using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Cold;
 
-/// <summary>What an empty or too small cache costs. The baseline is the same cluster with the pages on the compute's disk.</summary>
+/// <summary><c>bench cold</c>: measures the cost of an empty or too small cache, against the same cluster with a warm one.</summary>
 internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buffers", "32MB").With("autovacuum", "off"))
 {
     /// <summary>What every row is compared with.</summary>
@@ -34,8 +34,7 @@ internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buf
     {
         if (Run.Parts is [Scan] && Run.IsGiven(Seconds))
         {
-            throw new CliException(
-                "A scan takes as long as it takes; leave out --seconds, and set its size with --mb.", CliException.WrongUsage);
+            throw CliException.Usage("A scan takes as long as it takes; leave out --seconds, and set its size with --mb.");
         }
 
         await using var cluster = await StartRedoubtAsync();

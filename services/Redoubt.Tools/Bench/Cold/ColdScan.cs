@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Cold;
 
-/// <summary>A sequential scan after the compute's disk was wiped, and the same scan again from that disk.</summary>
+/// <summary>Times a sequential scan after the compute's disk was wiped, and the same scan again from that disk.</summary>
 internal sealed class ColdScan(BenchRun run, BenchCluster cluster, AccountsTable accounts) : Measurement(run)
 {
     private const int Rounds = 3;

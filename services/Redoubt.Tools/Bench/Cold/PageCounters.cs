@@ -12,7 +12,6 @@ internal readonly record struct PageCounters(double Misses, double Fetched, doub
     public static PageCounters operator -(PageCounters a, PageCounters b) =>
         new(a.Misses - b.Misses, a.Fetched - b.Fetched, a.Warmed - b.Warmed, a.Evicted - b.Evicted);
 
-    /// <summary>Takes them from an agent's metrics.</summary>
     public static PageCounters Of(IReadOnlyDictionary<string, double> metrics)
     {
         double Sum(string name) => MetricsText.Sum(metrics, name) ?? 0;

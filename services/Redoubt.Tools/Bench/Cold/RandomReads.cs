@@ -2,7 +2,7 @@ using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Cold;
 
-/// <summary>Reads by primary key through a full cache that is much smaller than the table, and the same with all of it cached.</summary>
+/// <summary>Measures reads by primary key through a full cache that is much smaller than the table, and with all of it cached.</summary>
 internal sealed class RandomReads(BenchRun run, BenchCluster cluster, AccountsTable accounts) : Measurement(run)
 {
     private const int LeastCacheMiB = 128;
@@ -46,7 +46,8 @@ internal sealed class RandomReads(BenchRun run, BenchCluster cluster, AccountsTa
 
     private void AddThroughput(ReadTurn cold, ReadTurn warm)
     {
-        var (cost, misses) = (cold.Cost, cold.Cost.Pages.Misses);
+        var cost = cold.Cost;
+        double misses = cost.Pages.Misses;
         double postgresWarm = warm.Cost.PostgresUs / warm.Transactions;
         double postgres = cost.PostgresUs - (postgresWarm * cold.Transactions);
         Report.Add(Many, "tps", cold.Tps, warm.Tps, ColdBench.Peer);

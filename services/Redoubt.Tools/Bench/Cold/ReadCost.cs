@@ -3,19 +3,15 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Cold;
 
-/// <summary>What the cluster used in an interval.</summary>
-/// <param name="Seconds">Its length.</param>
+/// <summary>The CPU time and the page counters of a cluster over an interval.</summary>
 /// <param name="StorageUs">CPU time of all storage processes.</param>
-/// <param name="AgentUs">CPU time of the agent.</param>
 /// <param name="PostgresUs">CPU time of all of PostgreSQL's processes.</param>
 /// <param name="Pages">The agent's counters.</param>
 internal sealed record ReadCost(double Seconds, double StorageUs, double AgentUs, double PostgresUs, PageCounters Pages)
 {
-    /// <summary>CPU time of all three.</summary>
     public double TotalUs => StorageUs + AgentUs + PostgresUs;
 
-    /// <summary>Begins an interval.</summary>
-    /// <returns>What ends it.</returns>
+    /// <summary>Begins an interval, and returns the function that ends it.</summary>
     public static async Task<Func<Task<ReadCost>>> BeginAsync(BenchCluster cluster, CancellationToken cancellation)
     {
         var roots = await cluster.ProcessesAsync();

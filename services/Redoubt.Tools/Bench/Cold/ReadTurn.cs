@@ -3,8 +3,8 @@ using Redoubt.Local;
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>Reads by primary key, measured between two progress lines of pgbench while all its sessions work.</summary>
-/// <param name="Transactions">In that interval.</param>
-/// <param name="Seconds">Its length by pgbench's clock.</param>
+/// <param name="Transactions">The transactions in that interval.</param>
+/// <param name="Seconds">The interval's length by pgbench's clock.</param>
 /// <param name="Cost">What the cluster used meanwhile.</param>
 internal sealed record ReadTurn(double Transactions, double Seconds, ReadCost Cost)
 {
@@ -18,12 +18,8 @@ internal sealed record ReadTurn(double Transactions, double Seconds, ReadCost Co
     /// <summary>Pages that a transaction asked the agent for.</summary>
     public double MissesEach => Cost.Pages.Misses / Transactions;
 
-    /// <param name="cluster">Has pgbench's tables.</param>
-    /// <param name="clients">How many read.</param>
-    /// <param name="scale">The rows of so many units of the scale are read.</param>
-    /// <param name="seconds">Length of the measurement.</param>
-    /// <param name="evictedFirst">The lead-in lasts a second, and until the agent has evicted so many pages.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="scale">How many units of pgbench's scale are read.</param>
+    /// <param name="evictedFirst">The warm-up lasts a second, and until the agent has evicted this many pages.</param>
     public static async Task<ReadTurn> RunAsync(
         BenchCluster cluster, int clients, int scale, int seconds, long evictedFirst, CancellationToken cancellation)
     {
@@ -42,7 +38,8 @@ internal sealed record ReadTurn(double Transactions, double Seconds, ReadCost Co
             }
             else if (evictedFirst == 0 || (await cluster.PagesAsync(cancellation)).Evicted >= evictedFirst)
             {
-                (end, began) = (await ReadCost.BeginAsync(cluster, cancellation), progress.AtSeconds);
+                end = await ReadCost.BeginAsync(cluster, cancellation);
+                began = progress.AtSeconds;
             }
 
             last = progress.AtSeconds;

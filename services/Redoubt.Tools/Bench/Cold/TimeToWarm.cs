@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Redoubt.Tools.Bench.Cold;
 
-/// <summary>How long a compute with a wiped disk takes to reach its earlier throughput, with self-warming and without.</summary>
+/// <summary>Times how long a compute with a wiped disk takes to reach its earlier throughput, with and without self-warming.</summary>
 internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTable accounts) : Measurement(run)
 {
     private const double WarmShare = 0.8;
@@ -13,7 +13,7 @@ internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTab
     private static readonly TimeSpan SaveDeadline = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>So much of the table is about <c>--mb</c> together with its part of the index.</summary>
+    /// <summary>The part of the table, in units of scale, that takes about <c>--mb</c> together with its part of the index.</summary>
     private int Scale => Math.Clamp((int)Math.Round(Value(ColdBench.Size) / MiBOfScale), 1, accounts.Scale);
 
     public async Task RunAsync()
@@ -39,7 +39,8 @@ internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTab
     {
         async Task<double?> SavesAsync() => MetricsText.Sum(await cluster.MetricsAsync(Cancellation), "redoubt_working_set_saves_total");
         double? before = await SavesAsync();
-        for (var clock = Stopwatch.StartNew(); before is not null && clock.Elapsed < SaveDeadline && await SavesAsync() == before;)
+        var clock = Stopwatch.StartNew();
+        while (before is not null && clock.Elapsed < SaveDeadline && await SavesAsync() == before)
         {
             await Task.Delay(PollEvery, Cancellation);
         }
@@ -60,7 +61,8 @@ internal sealed class TimeToWarm(BenchRun run, BenchCluster cluster, AccountsTab
         {
             await foreach (var progress in run.ProgressAsync(Cancellation))
             {
-                curve.Add(clock.Elapsed.TotalSeconds, lastTps = progress.Tps);
+                lastTps = progress.Tps;
+                curve.Add(clock.Elapsed.TotalSeconds, lastTps);
                 if (curve.WarmAt is not null)
                 {
                     break;

@@ -18,7 +18,7 @@ internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
         static BenchOptions WithBuffers(BenchOptions side, int? mib) => mib is null ? side : side.With("shared_buffers", $"{mib}MB");
     }
 
-    /// <param name="memory">Of each server; null: any amount.</param>
+    /// <param name="memory">The memory of each server; null: unlimited.</param>
     /// <param name="measure">Gets a side that is new and empty.</param>
     public async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(MemoryBudget? memory, Func<IBenchSide, Task<T>> measure)
     {

@@ -2,7 +2,7 @@ using Redoubt.Tools.Bench.Disks;
 
 namespace Redoubt.Tools.Bench.Costs;
 
-/// <summary>What an idle second, a loaded MB and a transaction take of all servers together.</summary>
+/// <summary><c>bench cost</c>: measures what all servers together use for an idle second, a loaded MB and a transaction.</summary>
 internal sealed class CostBench(BenchRun run) : Measurement(run)
 {
     private const int Clients = 8;

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Tools.Bench.Costs;
 
-/// <summary>What the servers of one side have sent each other over the TCP connections that are open, with headers.</summary>
+/// <summary>Counts the bytes that the servers of one side have sent each other over their open TCP connections, with headers.</summary>
 internal sealed partial class ServerTraffic
 {
     /// <summary>Ethernet, IPv4, and TCP with timestamps.</summary>
@@ -11,8 +11,8 @@ internal sealed partial class ServerTraffic
 
     private readonly Dictionary<(long From, long To), (string Zone, long Bytes)> _sockets = [];
 
-    /// <param name="listing">Of <c>ss</c>, a socket a line.</param>
-    /// <param name="zones">Of the servers' processes, by id.</param>
+    /// <param name="listing">The output of <c>ss</c>, with one socket on each line.</param>
+    /// <param name="zones">The zone of each server process, by process ID.</param>
     public ServerTraffic(string listing, IReadOnlyDictionary<int, string> zones)
     {
         foreach (var socket in Socket().Matches(listing).AsEnumerable())

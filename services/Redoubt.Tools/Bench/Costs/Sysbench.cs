@@ -5,7 +5,7 @@ using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Costs;
 
-/// <summary>One of sysbench's tests, uniform over tables of about so many 10^6 bytes with their indexes.</summary>
+/// <summary>Runs one of sysbench's tests, uniformly over tables that take about <c>megabytes</c> (10^6 bytes) with indexes.</summary>
 internal sealed partial class Sysbench(string connectionString, string test, int megabytes, CancellationToken cancellation) : IWorkload
 {
     public const string WriteOnly = "oltp_write_only", PointSelect = "oltp_point_select";

@@ -4,13 +4,13 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Costs;
 
-/// <summary>What all servers of one side have used for some work.</summary>
+/// <summary>The CPU time, disk I/O, network traffic and memory that all servers of one side have used for some work.</summary>
 /// <param name="Units">How much work it was.</param>
-/// <param name="Roles">CPU time.</param>
-/// <param name="Disks">The primary's first.</param>
-/// <param name="NetworkBytes">Between the servers.</param>
-/// <param name="ZoneBytes">Of those, between zones.</param>
-/// <param name="MemoryMiB">At the end.</param>
+/// <param name="Roles">CPU time by role.</param>
+/// <param name="Disks">The counters of each server's disk, the primary's first.</param>
+/// <param name="NetworkBytes">Bytes sent between the servers.</param>
+/// <param name="ZoneBytes">The part of those bytes that went between zones.</param>
+/// <param name="MemoryMiB">Memory at the end of the work.</param>
 internal sealed record WorkCost(
     double Units, Dictionary<string, RoleUsage> Roles, DiskCounters[] Disks, long NetworkBytes, long ZoneBytes, double MemoryMiB)
 {
@@ -23,9 +23,12 @@ internal sealed record WorkCost(
         int firstCopy = side is StockCluster ? 0 : 1;
         var zoned = servers.Select((server, i) => server with { Role = _ => ClusterDefinition.ZoneOf(Math.Max(0, i - firstCopy)) })
             .ToList();
-        var (traffic, disks, usage) = (await TrafficAsync(), side.Disks.Count(), UsageSnapshot.Take(servers));
+        var traffic = await TrafficAsync();
+        var disks = side.Disks.Count();
+        var usage = UsageSnapshot.Take(servers);
         double units = await work();
-        var (used, sent) = (UsageSnapshot.Take(servers), await TrafficAsync());
+        var used = UsageSnapshot.Take(servers);
+        var sent = await TrafficAsync();
         return new WorkCost(
             units, UsageSnapshot.Between(usage, used), [.. side.Disks.Count().Zip(disks, (now, then) => now - then)],
             sent.BytesSince(traffic, onlyBetweenZones: false), sent.BytesSince(traffic, onlyBetweenZones: true), used.MemoryMiB());

@@ -4,7 +4,7 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Disks;
 
-/// <summary>Shows with fio that the limits hold, on a disk like the servers'.</summary>
+/// <summary>Verifies with fio that the disk limits are enforced, on a disk like the servers'.</summary>
 internal static class LimitProof
 {
     private const int Seconds = 2;

@@ -12,7 +12,8 @@ internal sealed class LoopDisk : IAsyncDisposable
 
     private LoopDisk(string folder, string device)
     {
-        (Folder, _attributes) = (folder, $"/sys/block/{Path.GetFileName(device)}");
+        Folder = folder;
+        _attributes = $"/sys/block/{Path.GetFileName(device)}";
         Group = new ServerGroup(File.ReadAllText($"{_attributes}/dev").Trim());
     }
 

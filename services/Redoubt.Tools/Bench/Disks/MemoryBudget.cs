@@ -19,7 +19,6 @@ internal sealed record MemoryBudget(int RedoubtPercent, int StockPercent)
 
     /// <summary>Limits the servers of a side, and runs its work.</summary>
     /// <param name="side">Its PostgreSQL has just started: a buffer counts for the cgroup of the process that touches it first.</param>
-    /// <param name="work">The load and the measurements.</param>
     /// <exception cref="CliException">A server has run out of memory or has restarted.</exception>
     public async Task<T> WithinAsync<T>(IBenchSide side, Func<Task<T>> work)
     {

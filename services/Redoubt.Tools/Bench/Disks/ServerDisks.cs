@@ -43,7 +43,7 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives each server so much memory in all, with what it has already.</summary>
+    /// <summary>Limits each server's total memory, including what it already uses.</summary>
     /// <param name="servers">They are idle.</param>
     /// <param name="totalMiB">For a server's processes, shared buffers and file cache.</param>
     /// <param name="buffersMiB">How much of that a server's shared buffers can take from the file cache.</param>
@@ -59,7 +59,9 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
         }
     }
 
-    /// <summary>Comes before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.</summary>
+    /// <summary>
+    /// Lifts the disk limits. Call it before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.
+    /// </summary>
     public void Unthrottle() => _disks.ForEach(disk => disk.Group.Unthrottle());
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));

@@ -18,7 +18,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
     private readonly string _folder =
         $"{(IsUnified ? Root : $"{Root}/memory{OwnMemoryGroup()}")}/redoubt-bench-{Environment.ProcessId}-{device.Replace(':', '-')}";
 
-    /// <summary>A process enters by writing its id there.</summary>
+    /// <summary>The file into which a process ID is written to move that process into the cgroup.</summary>
     public string Members => $"{_folder}/cgroup.procs";
 
     /// <summary>How many processes the kernel has killed at the memory limit.</summary>
@@ -27,12 +27,10 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
     /// <summary>The shared memory that counts against the limit.</summary>
     public double SharedMiB => Counter("memory.stat", "shmem") / 1048576.0;
 
-    /// <param name="limits">Of the device.</param>
     /// <param name="memory">
     /// What the processes may take beyond what they have now, with the file cache, and the most that the file cache can have. Null leaves
     /// the limit as it is.
     /// </param>
-    /// <param name="pids">The server's.</param>
     /// <exception cref="CliException">The kernel does not allow it.</exception>
     public void Limit(DiskLimits limits, (int MoreMiB, int FileCacheMiB)? memory, IEnumerable<int> pids)
     {

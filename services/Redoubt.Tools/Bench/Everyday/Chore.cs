@@ -1,10 +1,10 @@
 namespace Redoubt.Tools.Bench.Everyday;
 
 /// <summary>A piece of ordinary work, in a schema that is empty before its setup.</summary>
-/// <param name="Name">Its <c>--part</c>.</param>
-/// <param name="Setup">Not timed.</param>
-/// <param name="Sql">A transaction.</param>
-/// <param name="Times">How often that runs.</param>
+/// <param name="Name">Its name for <c>--part</c>.</param>
+/// <param name="Setup">SQL that runs first and is not timed.</param>
+/// <param name="Sql">The transaction that is timed.</param>
+/// <param name="Times">How often the transaction runs.</param>
 internal sealed record Chore(string Name, string Setup, string Sql, int Times)
 {
     private const string Empty = "CREATE TABLE t (id serial PRIMARY KEY, n int, body text)";

@@ -3,7 +3,6 @@ namespace Redoubt.Tools.Bench.Failover;
 /// <summary>Turns the rounds of <c>bench failover</c> into its report.</summary>
 internal static class FailoverReport
 {
-    /// <summary>The name of a part's row.</summary>
     public static string NameOf(string part) => Describe(part).Name;
 
     /// <summary>Adds a row for each fault: the median of its rounds beside the time that Kubernetes needed for the same fault.</summary>

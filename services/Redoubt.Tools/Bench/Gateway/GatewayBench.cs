@@ -3,7 +3,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>What the gateway and sleep cost, against stock PostgreSQL, PgBouncer, and a client without the gateway.</summary>
+/// <summary><c>bench gateway</c>: measures the gateway and sleep against stock PostgreSQL, PgBouncer, and a direct client.</summary>
 internal sealed class GatewayBench(BenchRun run) : Measurement(run)
 {
     private const string Wake = "wake";
@@ -70,10 +70,13 @@ internal sealed class GatewayBench(BenchRun run) : Measurement(run)
         }
     }
 
+    /// <summary>The values of <c>usesTls</c> to measure: without TLS, and then with it unless it is off.</summary>
+    public static bool[] TlsModes(BenchOptions options) => options.WithoutTls ? [false] : [false, true];
+
     /// <summary>The port on which the cluster's gateway takes clients.</summary>
     public static int PortOf(BenchCluster cluster) => new Uri(cluster.Status.Endpoints!.Gateway!).Port;
 
-    /// <summary>Gives the gateway a new process, and returns its id. One that has served before would fill memory that it has.</summary>
+    /// <summary>Restarts the gateway and returns its process ID. A process that has served before would reuse memory that it has.</summary>
     public static async Task<int> RestartAsync(BenchCluster cluster, bool usesTls, CancellationToken cancellation)
     {
         await cluster.KillAsync(ClusterPaths.GatewayRole);

@@ -21,11 +21,8 @@ internal sealed class IdleClients : IAsyncDisposable
         _source = builder.Build();
     }
 
-    /// <summary>Opens them, and returns the growth of the proxy's resident memory for each, KiB.</summary>
-    /// <param name="pid">Of the proxy.</param>
-    /// <param name="count">How many.</param>
+    /// <summary>Opens the connections, and returns by how many KiB each has grown the resident memory of the proxy <c>pid</c>.</summary>
     /// <param name="sql">What each runs once; null: nothing.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="CliException">Not all could be opened.</exception>
     public async Task<double> OpenAsync(int pid, int count, string? sql, CancellationToken cancellation)
     {
@@ -52,7 +49,6 @@ internal sealed class IdleClients : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         foreach (var connection in _open)

@@ -1,11 +1,11 @@
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>The resident memory that a client costs who has logged in and sends nothing, in the gateway and in PgBouncer.</summary>
+/// <summary>Measures the resident memory of a client that has logged in and sends nothing, in the gateway and in PgBouncer.</summary>
 internal sealed class IdleConnections(BenchRun run, BenchCluster cluster, int count) : Measurement(run)
 {
     public async Task RunAsync()
     {
-        foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
+        foreach (bool usesTls in GatewayBench.TlsModes(Options))
         {
             Say($"connections: opening {count}{(usesTls ? " with TLS" : "")}");
             string gateway = GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls);

@@ -6,10 +6,10 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>The memory and the CPU time of a cluster that sleeps.</summary>
+/// <summary>Measures the memory and the CPU time of a sleeping cluster.</summary>
 internal sealed partial class IdleCost(BenchRun run, BenchCluster cluster) : Measurement(run)
 {
-    /// <summary>The measurement lasts so many times <c>--seconds</c>: by default one poll of a peer.</summary>
+    /// <summary>The measurement lasts this many times <c>--seconds</c>: by default one poll of a peer.</summary>
     private const int Periods = 40;
 
     /// <summary>Storage moves its horizon a minute after the writer has left, and then collects and flushes once.</summary>

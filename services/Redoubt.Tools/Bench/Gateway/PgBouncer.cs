@@ -10,10 +10,10 @@ namespace Redoubt.Tools.Bench.Gateway;
 /// <summary>The gateway's baseline: PgBouncer in front of the same server.</summary>
 internal sealed class PgBouncer : IAsyncDisposable
 {
-    /// <summary>What a report calls it.</summary>
+    /// <summary>Its name in a report.</summary>
     public const string Name = "PgBouncer, session mode";
 
-    /// <summary>What a report calls one with a pool size.</summary>
+    /// <summary>Its name in a report when it has a pool size.</summary>
     public const string PoolName = "PgBouncer, transaction mode";
 
     private const string DebianProgram = "/usr/sbin/pgbouncer";
@@ -29,19 +29,15 @@ internal sealed class PgBouncer : IAsyncDisposable
     /// <summary>Its path; null when it is not installed.</summary>
     public static string? Program => Tool.Find("pgbouncer") ?? (File.Exists(DebianProgram) ? DebianProgram : null);
 
-    /// <summary>Where clients connect.</summary>
     public int Port { get; } = FreePorts.Take(1)[0];
 
-    /// <summary>Its process id.</summary>
     public int Pid => _process!.Id;
 
     /// <summary>Whether its transaction mode keeps the protocol's named statements, as it does from version 1.21 on.</summary>
     public bool KeepsStatements { get; private init; }
 
     /// <summary>Starts it and waits until it answers; null when it is not installed.</summary>
-    /// <param name="cluster">Has the server and the certificate.</param>
     /// <param name="usesTls">Toward clients and toward the server, as the gateway does for a client that uses TLS.</param>
-    /// <param name="cancellation">Gives up.</param>
     /// <param name="poolSize">Backends in transaction mode; null: session mode.</param>
     /// <exception cref="CliException">It does not start.</exception>
     public static async Task<PgBouncer?> StartAsync(
@@ -70,7 +66,6 @@ internal sealed class PgBouncer : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_process is not null)
@@ -134,14 +129,14 @@ internal sealed class PgBouncer : IAsyncDisposable
 
         string[] command = [.. account.Prefix(diesWithUs: true), program, configuration];
         _process = await Spawner.StartAsync(command[0], command[1..], _folder, new Dictionary<string, string>(), ownSession: true);
-        var said = _process.StandardError.ReadToEndAsync(CancellationToken.None);
+        var errors = _process.StandardError.ReadToEndAsync(CancellationToken.None);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         string address = GatewayBench.ConnectionString(Port, usesTls);
         var answered = BenchSql.UntilDoneAsync(address, "SELECT 1", TimeSpan.FromMinutes(1), stop.Token);
-        if (await Task.WhenAny(answered, said) == said)
+        if (await Task.WhenAny(answered, errors) == errors)
         {
             await stop.CancelAsync();
-            throw new CliException($"PgBouncer did not start: {(await said).Trim().Split('\n')[^1]}");
+            throw new CliException($"PgBouncer did not start: {(await errors).Trim().Split('\n')[^1]}");
         }
 
         await answered;

@@ -1,8 +1,6 @@
-using Redoubt.Local.Clusters;
-
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>Many clients on few backends: the gateway's pool and PgBouncer's transaction mode, each with its idle clients.</summary>
+/// <summary>Measures many clients on few backends, in the gateway's pool and in PgBouncer's transaction mode, with idle clients.</summary>
 internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients) : Measurement(run)
 {
     private const int Backends = 20;
@@ -19,7 +17,7 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
         var plain = cluster.Supervisor.Host.Spec;
         await cluster.Supervisor.Host.SetGatewayAsync(plain.WithOption("gateway.pool.size", Backends));
-        foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
+        foreach (bool usesTls in GatewayBench.TlsModes(Options))
         {
             await CompareAsync(usesTls);
         }

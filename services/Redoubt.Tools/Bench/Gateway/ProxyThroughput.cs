@@ -8,7 +8,7 @@ internal sealed class ProxyThroughput(BenchRun run, BenchCluster cluster) : Meas
     public async Task RunAsync()
     {
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
-        foreach (bool usesTls in Options.WithoutTls ? [false] : new[] { false, true })
+        foreach (bool usesTls in GatewayBench.TlsModes(Options))
         {
             await using var bouncer = await PgBouncer.StartAsync(cluster, usesTls, Cancellation);
             int[] ports = bouncer is null ? [GatewayBench.PortOf(cluster)] : [GatewayBench.PortOf(cluster), bouncer.Port];

@@ -1,5 +1,4 @@
 using Redoubt.Control.Gateway;
-using Redoubt.Local.Clusters;
 
 namespace Redoubt.Tools.Bench.Gateway;
 

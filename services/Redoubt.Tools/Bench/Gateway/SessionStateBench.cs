@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using Npgsql;
-using Redoubt.Local.Clusters;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>What handovers cost when sessions have much state, or different state.</summary>
+/// <summary>Measures the cost of handing a pooled backend from session to session, when they have much or different state.</summary>
 internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Measurement(run)
 {
     private const int Texts = 1500;
@@ -73,9 +72,10 @@ internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Me
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(clients.Select(async statement =>
         {
-            for (; clock.Elapsed.TotalSeconds < 1; Interlocked.Increment(ref done))
+            while (clock.Elapsed.TotalSeconds < 1)
             {
                 await statement.ExecuteScalarAsync(Cancellation);
+                Interlocked.Increment(ref done);
             }
         }));
         return done / clock.Elapsed.TotalSeconds;

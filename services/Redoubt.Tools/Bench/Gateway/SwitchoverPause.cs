@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>The longest time between two commits of a client during a switchover, with the gateway and without it.</summary>
+/// <summary>Measures a client's longest time between two commits during a switchover, with the gateway and without it.</summary>
 internal sealed class SwitchoverPause(BenchRun run, BenchCluster cluster, int rounds) : Measurement(run)
 {
     private static readonly TimeSpan Think = TimeSpan.FromMilliseconds(5);

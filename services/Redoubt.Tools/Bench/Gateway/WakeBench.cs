@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>The time from a client's request to its first answer while the database sleeps, against a stock server's start.</summary>
+/// <summary>Times a client's first answer from a sleeping database, against a stock server's start.</summary>
 internal sealed class WakeBench(BenchRun run, BenchCluster cluster, int wakes, int slowRounds) : Measurement(run)
 {
     /// <summary>Creates what the clients read.</summary>

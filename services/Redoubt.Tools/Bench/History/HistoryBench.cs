@@ -5,7 +5,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.History;
 
-/// <summary>The history commands as a user runs them, and what a history window costs.</summary>
+/// <summary><c>bench history</c>: times the history commands as a user runs them, and measures what a history window costs.</summary>
 internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal_size", "512MB"))
 {
     /// <summary>Runs of a measurement. A row is their median.</summary>

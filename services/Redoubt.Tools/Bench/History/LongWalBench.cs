@@ -7,7 +7,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.History;
 
-/// <summary><c>history</c> and branches at random times in a window with much WAL, and what that window takes on a copy's disk.</summary>
+/// <summary>Times <c>history</c> and branches at random times in a window with much WAL, and measures that window's size on disk.</summary>
 internal sealed class LongWalBench(BenchRun run, int mib) : Measurement(run)
 {
     private const int Branches = 5, SmallCommits = 100;
@@ -32,7 +32,8 @@ internal sealed class LongWalBench(BenchRun run, int mib) : Measurement(run)
         await ExecuteAsync(server, Schema);
         string mistake = await CommitAsync(server, "DELETE FROM orders", Cancellation);
         await cluster.CatchUpAsync(Cancellation);
-        var (stored, from) = (await StoredBytesAsync(cluster, Cancellation), await LogEndAsync(cluster));
+        double stored = await StoredBytesAsync(cluster, Cancellation);
+        long from = await LogEndAsync(cluster);
         var (times, end) = await WriteAsync(cluster, from + ((long)mib << 20));
         await cluster.SettleAsync(Cancellation);
         Report.Add("stored per byte of WAL, bulk load", "bytes", (await StoredBytesAsync(cluster, Cancellation) - stored) / (end - from));
@@ -76,8 +77,9 @@ internal sealed class LongWalBench(BenchRun run, int mib) : Measurement(run)
                 """;
             await ExecuteAsync(cluster, batch);
             times.Add(DateTimeOffset.UtcNow);
+            end = await LogEndAsync(cluster);
         }
-        while ((end = await LogEndAsync(cluster)) < until);
+        while (end < until);
         return (times, end);
     }
 

@@ -9,7 +9,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.History;
 
-/// <summary>Undo of a DELETE and recovery of a dropped table, against point-in-time recovery of a second stock server.</summary>
+/// <summary>Times the undo of a DELETE and the recovery of a dropped table, against point-in-time recovery of a stock server.</summary>
 /// <param name="mib">Size of the table that the rows are deleted from.</param>
 /// <param name="rows">How many are deleted.</param>
 /// <param name="tableMiB">Size of the table that is dropped; 0: none is.</param>
@@ -90,7 +90,8 @@ internal sealed class MistakeBench(BenchRun run, int mib, int rows, int tableMiB
         string dump = PostgresBinaries.RequireClient("pg_dump", Options.Postgres);
         Say($"filling a stock server with {mib} MiB");
         await using var stock = await StartStockAsync();
-        var (live, server) = (stock.Primary, stock.ConnectionString);
+        var live = stock.Primary;
+        string server = stock.ConnectionString;
         await FillAsync(server);
         string expected = await SumAsync(server, Deleted);
         await live.StopAsync(fast: true, Cancellation);

@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
-using Redoubt.Local.Clusters;
 using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.History;
 
-/// <summary>Commits and cold reads of a cluster with a full window, against one without a window.</summary>
+/// <summary>Measures commits and cold reads of a cluster with a full history window, against one without a window.</summary>
 internal sealed class WindowBench(BenchRun run, int fillSeconds, int? limitMiB, int turns) : Measurement(run)
 {
     private const int Clients = 16, HorizonAgeMs = 2_000, ShortestWindowSeconds = 60;
@@ -25,7 +24,11 @@ internal sealed class WindowBench(BenchRun run, int fillSeconds, int? limitMiB, 
 
         Say($"filling the window with {fillSeconds} s of pgbench on both sides");
         await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).InitializeAsync(Options.Scale, Cancellation)));
-        await (limitMiB is { } mib ? FillToLimitAsync(sides, mib) : Task.CompletedTask);
+        if (limitMiB is { } mib)
+        {
+            await FillToLimitAsync(sides, mib);
+        }
+
         await Task.WhenAll(sides.Select(side => side.SettleAsync(Cancellation)));
         await Task.WhenAll(sides.Select(side => new PgBench(side.ConnectionString).TransactionsAsync(Clients, fillSeconds, Cancellation)));
         await Task.WhenAll(sides.Select(side => side.CatchUpAsync(Cancellation)));

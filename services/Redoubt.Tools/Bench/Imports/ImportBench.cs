@@ -112,9 +112,10 @@ internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_leve
         const string Balanced = "SELECT (SELECT sum(abalance) FROM pgbench_accounts) = (SELECT sum(delta) FROM pgbench_history)";
         const string History = "SELECT count(*) FROM pgbench_history";
         string fenced = $"{As(source.ConnectionString, "postgres")};Options=-c local_preload_libraries=";
-        return await writer.IsCompleteAsync(target, Cancellation) && await QueryAsync<bool>(target, Balanced)
-            && await QueryAsync<long>(target, History)
-                == await QueryAsync<long>(fenced, History)
+        bool isComplete = await writer.IsCompleteAsync(target, Cancellation)
+            && await QueryAsync<bool>(target, Balanced)
+            && await QueryAsync<long>(target, History) == await QueryAsync<long>(fenced, History);
+        return isComplete
             ? new Figures(copySeconds, (await pause).TotalSeconds, cutoverSeconds)
             : throw new CliException("The cluster lacks a row that the source has acknowledged; please report it.");
     }

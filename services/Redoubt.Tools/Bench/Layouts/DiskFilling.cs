@@ -4,13 +4,13 @@ using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Layouts;
 
-/// <summary>What a cluster on small disks holds when it refuses more rows.</summary>
+/// <summary>Fills a cluster on small disks, and records what it holds when it refuses more rows.</summary>
 /// <param name="DataMiB">Committed input of COPY.</param>
 /// <param name="PageMiB">The largest page store.</param>
 /// <param name="FreeMiB">Free space on the fullest disk.</param>
 internal sealed record DiskFilling(double DataMiB, double PageMiB, double FreeMiB)
 {
-    /// <summary>A transaction has this share of a disk, which is the figure's resolution.</summary>
+    /// <summary>One transaction loads this fraction of a disk, which is the resolution of the result.</summary>
     private const int StepsInDisk = 64;
 
     /// <summary>Loads a new cluster until it answers SQLSTATE 53100 even after a rest, in which it removes WAL and compacts.</summary>
@@ -19,7 +19,8 @@ internal sealed record DiskFilling(double DataMiB, double PageMiB, double FreeMi
         await using var disks = await MemoryDisks.MountAsync(options.Copies, diskMiB);
         await using var cluster = await BenchCluster.StartAsync(options, cancellation, prepare: disks.LinkInto);
         await BenchSql.ExecuteAsync(cluster.ConnectionString, CopyRows.Table, cancellation);
-        for (bool hasRested = false; ;)
+        bool hasRested = false;
+        while (true)
         {
             try
             {

@@ -57,9 +57,21 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         }
 
         var buffered = Options.With("shared_buffers", CommitBench.SharedBuffers);
-        await (Has(Load, Rebuild, Update) ? OnNewClustersAsync(Options.Settings, BulkAsync) : Task.CompletedTask);
-        await (Has(Commit) ? OnNewClustersAsync(buffered.Settings, CommitsAsync) : Task.CompletedTask);
-        await (Has(Capacity) && obstacle is null ? CapacityAsync() : Task.CompletedTask);
+        if (Has(Load, Rebuild, Update))
+        {
+            await OnNewClustersAsync(Options.Settings, BulkAsync);
+        }
+
+        if (Has(Commit))
+        {
+            await OnNewClustersAsync(buffered.Settings, CommitsAsync);
+        }
+
+        if (Has(Capacity) && obstacle is null)
+        {
+            await CapacityAsync();
+        }
+
         if (Value(Rounds) > 1 && Run.Parts is not [Capacity])
         {
             Report.Notes.Add($"Times and rates are the medians of {Value(Rounds)} turns, with the lowest and the highest in brackets.");
@@ -71,8 +83,12 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         }
     }
 
-    private static string NameOf(BenchOptions layout) =>
-        layout.PageCopies is null ? Peer : layout.PageShards > 1 ? "two shards" : "one shard";
+    private static string NameOf(BenchOptions layout) => layout switch
+    {
+        { PageCopies: null } => Peer,
+        { PageShards: > 1 } => "two shards",
+        _ => "one shard",
+    };
 
     private async Task OnNewClustersAsync(IReadOnlyDictionary<string, string> settings, Func<Task> measure)
     {

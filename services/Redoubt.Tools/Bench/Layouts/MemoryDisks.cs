@@ -9,7 +9,7 @@ internal sealed class MemoryDisks : IAsyncDisposable
 {
     private readonly List<string> _folders = [];
 
-    /// <summary>Why so many disks of this size cannot be had, as a clause; null when they can.</summary>
+    /// <summary>Why these disks cannot be mounted, as a clause; null when they can.</summary>
     public static async Task<string?> ObstacleAsync(int count, int mib)
     {
         long mostMiB = (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20) / 2 / count;
@@ -29,7 +29,6 @@ internal sealed class MemoryDisks : IAsyncDisposable
         }
     }
 
-    /// <summary>Mounts them.</summary>
     /// <exception cref="CliException">This user cannot.</exception>
     public static async Task<MemoryDisks> MountAsync(int count, int mib)
     {
@@ -61,7 +60,6 @@ internal sealed class MemoryDisks : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         foreach (string folder in _folders)

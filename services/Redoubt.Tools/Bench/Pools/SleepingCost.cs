@@ -3,7 +3,7 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Pools;
 
-/// <summary>What a pool's nodes take for sleeping databases, and what as many idle sets of stock servers would.</summary>
+/// <summary>Measures what a pool's nodes use for sleeping databases, against as many idle sets of stock servers.</summary>
 internal sealed class SleepingCost(BenchRun run) : Measurement(run)
 {
     private const int MostSets = 5;
@@ -46,7 +46,8 @@ internal sealed class SleepingCost(BenchRun run) : Measurement(run)
     /// <returns>Proportional memory, disk and CPU time.</returns>
     private async Task<double[]> CostAsync(IReadOnlyList<ProcessRoot> roots, IEnumerable<string> folders)
     {
-        var (before, seconds) = (UsageSnapshot.Take(roots), IdlePeriods * Options.Seconds);
+        var before = UsageSnapshot.Take(roots);
+        int seconds = IdlePeriods * Options.Seconds;
         await Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
         var after = UsageSnapshot.Take(roots);
         double memory = after.MemoryMiB();

@@ -9,7 +9,7 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Pools;
 
-/// <summary>Databases of three copies in a pool of three nodes, beside dedicated storage and stock servers.</summary>
+/// <summary>Measures databases of three copies in a pool of three nodes, against dedicated storage and stock servers.</summary>
 internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
 {
     private const int Copies = 3;
@@ -38,13 +38,13 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
         }
 
         int databases = Value(Databases);
-        var life = new PoolLife(_pool, Cancellation);
-        await life.PrepareAsync("bench", Copies, overcommit: null);
+        var lifecycle = new PoolLife(_pool, Cancellation);
+        await lifecycle.PrepareAsync("bench", Copies, overcommit: null);
         using var stop = new CancellationTokenSource();
         var supervising = new PoolSupervisor(_pool).RunAsync(stop.Token);
         try
         {
-            var nodes = (await life.AwaitNodesAsync()).Processes;
+            var nodes = (await lifecycle.AwaitNodesAsync()).Processes;
             await CreateSleepersAsync(databases);
             await new SleepingCost(Run).MeasureAsync(nodes, databases);
             Report.Notes.Add($"Copies that were not parked at the end of the sleep: {await CountUnparkedAsync()}.");
@@ -144,7 +144,8 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
     private async Task<double> CopyAsync(BenchCluster cluster, Task until)
     {
         await ExecuteAsync(cluster, $"DROP TABLE IF EXISTS load; {CopyRows.Table}");
-        var (bytes, clock) = (0L, Stopwatch.StartNew());
+        long bytes = 0;
+        var clock = Stopwatch.StartNew();
         do
         {
             await CopyRows.SendAsync(cluster.ConnectionString, CopyBytes, Cancellation);

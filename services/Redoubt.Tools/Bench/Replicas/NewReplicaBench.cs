@@ -2,7 +2,7 @@ using Redoubt.Tools.Bench.Cold;
 
 namespace Redoubt.Tools.Bench.Replicas;
 
-/// <summary>The lag of a replica from its first answer on, when it holds no pages, beside a new stock standby that holds all.</summary>
+/// <summary>Measures the lag of a new replica from its first answer on, while it has no pages, against a new stock standby.</summary>
 internal sealed class NewReplicaBench(BenchRun run, int scale, int rate) : Measurement(run)
 {
     private const int Clients = 8;

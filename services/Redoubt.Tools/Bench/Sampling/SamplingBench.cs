@@ -7,7 +7,7 @@ using Redoubt.Verify;
 
 namespace Redoubt.Tools.Bench.Sampling;
 
-/// <summary>What the load history costs: two clusters run at the same time, one with sampling and one without.</summary>
+/// <summary>Measures the cost of the load history: two clusters run at the same time, one with sampling and one without.</summary>
 /// <remarks>The sessions sleep or wait for a lock. Sessions that work would drown the difference in noise.</remarks>
 internal sealed class SamplingBench(BenchRun run) : Measurement(run)
 {
@@ -57,9 +57,10 @@ internal sealed class SamplingBench(BenchRun run) : Measurement(run)
             var before = Array.ConvertAll(sides, side => UsageSnapshot.Take(side));
             var clock = Stopwatch.StartNew();
             await Task.Delay(TimeSpan.FromSeconds(Options.Seconds), Cancellation);
-            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side)))
-                .ToList();
+            var used = sides.Zip(before, (side, then) => UsageSnapshot.Between(then, UsageSnapshot.Take(side))).ToList();
             double seconds = clock.Elapsed.TotalSeconds;
+
+            // A session that has already ended has failed; awaiting it throws its error.
             await (sessions.Find(session => session.IsCompleted) ?? Task.CompletedTask);
             foreach (var (name, role) in ((string, string)[])
                 [("agent", Roles.Agent), ("sampling backend", Roles.WalSenders), ("storage, all copies", Roles.Storage)])

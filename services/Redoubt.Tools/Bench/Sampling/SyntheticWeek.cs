@@ -6,8 +6,7 @@ using Redoubt.Load.Samples;
 namespace Redoubt.Tools.Bench.Sampling;
 
 /// <summary>One copy's load history of a week with 100 sessions always active, in real files.</summary>
-/// <param name="path">Its folder.</param>
-/// <param name="time">The week ends at its present.</param>
+/// <param name="time">The week ends at this clock's current time.</param>
 internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
 {
     public const int Sessions = 100;
@@ -15,10 +14,9 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
     private readonly LoadFolder _folder = new(path, time);
     private readonly Random _random = new(56);
 
-    /// <summary>In blocks of 4 KiB.</summary>
+    /// <summary>The size of its files, each rounded up to a block of 4 KiB.</summary>
     public long Bytes => new DirectoryInfo(path).GetFiles().Sum(file => (file.Length + 4095) / 4096 * 4096);
 
-    /// <summary>Writes the week.</summary>
     /// <param name="isHostile">
     /// Statements are 1 KiB of noise, new every hour, and 15 replicas join for the last 70 minutes.
     /// Otherwise 50 statements of 200 bytes stay.

@@ -7,21 +7,22 @@ using Redoubt.Tools.Bench.Archiving;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>Brings about the base backups of a benchmark's cluster.</summary>
+/// <summary>Triggers base backups of a benchmark's cluster, and counts the pages that they read.</summary>
 internal sealed partial class BaseBackups(BenchRun run, BenchCluster cluster, VolumeArchive archive) : Measurement(run)
 {
     private const int BaseMiB = 16, WalPerVolume = 256;
     private static readonly TimeSpan MoreWalAfter = TimeSpan.FromSeconds(10), Longest = TimeSpan.FromMinutes(30);
 
-    /// <summary>With this setting, little WAL makes one due.</summary>
+    /// <summary>Settings with which little WAL makes a base backup due.</summary>
     public static Dictionary<string, int> Tuning => new() { ["REDOUBT_ARCHIVE_BASE_MB"] = BaseMiB };
 
-    /// <summary>Writes WAL that changes no page until a base backup has all commits so far.</summary>
-    /// <param name="mib">The size of the database.</param>
+    /// <summary>Writes WAL that changes no page until a base backup has all commits so far. The database has <c>mib</c> MiB.</summary>
     public async Task TakeAsync(int mib)
     {
         ulong end = (ulong)await LogEndAsync(cluster);
-        var (planner, clock, fillAt) = (new RestorePlanner(archive), Stopwatch.StartNew(), TimeSpan.Zero);
+        var planner = new RestorePlanner(archive);
+        var clock = Stopwatch.StartNew();
+        var fillAt = TimeSpan.Zero;
         while (!(await planner.CompleteBasesAsync(Cancellation)).Exists(at => at >= end))
         {
             Require(clock.Elapsed < Longest, "No base backup was written within half an hour");

@@ -3,12 +3,14 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>Without a history window: when a dropped table's space returns, and whether a store levels off under hot updates.</summary>
+/// <summary>
+/// Measures when a dropped table's space returns, and whether hot updates let a store level off, without a history window.
+/// </summary>
 internal sealed class GarbageBench(BenchRun run, int denseMiB) : Measurement(run)
 {
     private const int Clients = 4, Periods = 6;
 
-    /// <summary>So much of the table's size must return.</summary>
+    /// <summary>The share of the table's size that must return.</summary>
     private const double Returned = 0.9;
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 

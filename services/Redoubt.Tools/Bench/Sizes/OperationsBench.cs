@@ -13,7 +13,9 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>Starts, undo, backup, restore and idle cost of one database that has a history window and an archive in a folder.</summary>
+/// <summary>
+/// Measures starts, undo, backup, restore and idle cost of one database with a history window and an archive in a folder.
+/// </summary>
 internal sealed class OperationsBench(BenchRun run) : Measurement(run)
 {
     private const string Query = "SELECT n FROM sparse WHERE id = 1", Change = "UPDATE sparse SET n = n + 1 WHERE id = 1";
@@ -99,7 +101,8 @@ internal sealed class OperationsBench(BenchRun run) : Measurement(run)
 
     private async Task MeasureIdleAsync(BenchCluster cluster)
     {
-        var (period, processes) = (TimeSpan.FromSeconds(Options.Seconds), await cluster.ProcessesAsync());
+        var period = TimeSpan.FromSeconds(Options.Seconds);
+        var processes = await cluster.ProcessesAsync();
         int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
         UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)]);
 

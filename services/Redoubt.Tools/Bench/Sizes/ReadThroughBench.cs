@@ -8,7 +8,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>An undo and the reads of a restored cluster, whose pages are only in an object store that is 30 ms away.</summary>
+/// <summary>Times an undo and the reads of a restored cluster, whose pages are only in an object store with 30 ms of latency.</summary>
 internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement(run)
 {
     private const int Rows = 10_000, Bases = 10, ColdRows = 15;
@@ -40,7 +40,8 @@ internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement
         await using var cluster = await StartRedoubtAsync(Options with { Tuning = tuning }, CacheMiB, archive: s3.UrlFor("own"));
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
         var archive = new VolumeArchive(s3.Objects, new ObjectSeal(), cluster.Volume.ToString("D"));
-        var (server, backups) = (cluster.ConnectionString, new BaseBackups(Run, cluster, archive));
+        string server = cluster.ConnectionString;
+        var backups = new BaseBackups(Run, cluster, archive);
         var data = new SizedData(Run, server);
         await data.CreateSparseAsync(mib);
         await data.CreateDenseAsync(denseMiB);

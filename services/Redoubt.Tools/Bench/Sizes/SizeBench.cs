@@ -2,7 +2,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>What depends on the size of a database. Each size is compared with the first, so a ratio of 1 means not at all.</summary>
+/// <summary><c>bench size</c>: measures what depends on a database's size. A ratio of 1 to the first size means no dependence.</summary>
 internal sealed class SizeBench(BenchRun run) : Measurement(run.With("max_wal_size", "512MB"))
 {
     private const string Pages = "pages", Tables = "tables", Garbage = "garbage", Archive = "archive";

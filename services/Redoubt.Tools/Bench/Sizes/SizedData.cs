@@ -29,7 +29,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
         }
     }
 
-    /// <summary>Appends so many pages to <c>sparse</c>.</summary>
+    /// <summary>Appends this many pages to <c>sparse</c>.</summary>
     public Task AppendAsync(int pages) => RunAsync($"INSERT INTO sparse (note) SELECT repeat('x', 400) FROM generate_series(1, {pages})");
 
     /// <summary>Creates <c>dense</c>, whose pages are full and do not compress.</summary>

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>Rows a second of the first snapshot, and of the stream and <c>pg_recvlogical</c> when each works off the same WAL.</summary>
+/// <summary>Measures the rows a second of a stream's first snapshot, and of a backlog of WAL against <c>pg_recvlogical</c>.</summary>
 internal sealed class BacklogBench(BenchRun run) : Measurement(run)
 {
     private const int LargeTransaction = 1000;

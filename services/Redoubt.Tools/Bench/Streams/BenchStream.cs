@@ -25,7 +25,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         new StreamDefinition { Name = Name, Id = Guid.NewGuid(), Database = "postgres", TopicPrefix = Name, Folder = _folder },
         cancellation);
 
-    /// <summary>Does a drill to the stream's process.</summary>
+    /// <summary>Runs a drill, such as stop or start, on the stream's process.</summary>
     public Task DrillAsync(string kind) => cluster.Supervisor.Drills.RunAsync(kind, $"stream-{Name}", 0);
 
     /// <exception cref="CliException">It has stopped.</exception>
@@ -93,6 +93,5 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _control.DisposeAsync();
 }

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>The time from sending a single-row transaction until its event is durable in the folder.</summary>
+/// <summary>Times a single-row transaction from when it is sent until its event is durable in the folder.</summary>
 internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
 {
     private const int WarmUpSeconds = 2;

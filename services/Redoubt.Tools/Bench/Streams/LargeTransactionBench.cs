@@ -3,7 +3,7 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>The memory of a stream and of its reader while they publish one large transaction.</summary>
+/// <summary>Measures the memory of a stream and of its reader while they publish one large transaction.</summary>
 internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement(run)
 {
     /// <summary>A row has a note of 1 KiB, which PostgreSQL neither compresses nor moves out of line.</summary>

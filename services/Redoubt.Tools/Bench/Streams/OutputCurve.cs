@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>How much a consumer had put out at which time.</summary>
+/// <summary>A consumer's cumulative output over time.</summary>
 /// <param name="Points">Seconds since the start and the amount, at each growth.</param>
 internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> Points)
 {
@@ -20,12 +20,16 @@ internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> 
         List<(double, long)> points = [];
         var clock = Stopwatch.StartNew();
         var working = work();
-        for (long last = 0; ; await Task.Delay(5, cancellation))
+        long last = 0;
+        while (true)
         {
+            // Read before the amount, so that the last point has all of the output.
             bool isDone = working.IsCompleted;
-            if (amount() is var now && now > last)
+            long now = amount();
+            if (now > last)
             {
-                points.Add((clock.Elapsed.TotalSeconds, last = now));
+                points.Add((clock.Elapsed.TotalSeconds, now));
+                last = now;
             }
 
             if (isDone)
@@ -33,6 +37,8 @@ internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> 
                 await working;
                 return new OutputCurve(points);
             }
+
+            await Task.Delay(5, cancellation);
         }
     }
 

@@ -15,7 +15,6 @@ internal sealed class RecvLogical : IDisposable
     private readonly Process _process;
     private readonly Task<string> _errors;
 
-    /// <summary>Starts to read a slot.</summary>
     public RecvLogical(BenchCluster cluster, string slot)
     {
         var primary = new NpgsqlConnectionStringBuilder(cluster.ConnectionString);
@@ -61,7 +60,6 @@ internal sealed class RecvLogical : IDisposable
             ? $"{Program} failed: {_errors.GetAwaiter().GetResult().Split('\n')[0]}"
             : "This kernel has no /proc/PID/io, which the benchmark needs; run it on another machine.");
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _process.Kill();

@@ -3,7 +3,7 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>A change stream into a folder: its throughput, latency and memory, and its cost to the primary.</summary>
+/// <summary><c>bench stream</c>: measures a change stream's throughput, latency and memory, and its cost to the primary.</summary>
 internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_level", "logical"))
 {
     /// <summary>The table of all parts but <see cref="Cost"/>.</summary>
@@ -55,8 +55,6 @@ internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_leve
         $"INSERT INTO orders SELECT g, g % 100000, g % 100000 / 100.0, now(), repeat(md5(g::text), {noteParts}) "
         + $"FROM generate_series({first}, {last}) g";
 
-    /// <summary>Waits for a condition.</summary>
-    /// <exception cref="CliException">It did not come.</exception>
     public static Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellation)
     {
         string failure = $"The benchmark waited {Deadline.TotalMinutes:0} minutes for {what}; report this as a bug.";

@@ -13,7 +13,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Tools.Bench.Upgrades;
 
-/// <summary>The pause of a major upgrade of a database with 100 tables, at several sizes, against stock <c>pg_upgrade --link</c>.</summary>
+/// <summary>Measures the pause of a major upgrade with 100 tables, at several sizes, against stock <c>pg_upgrade --link</c>.</summary>
 internal sealed class UpgradeBench(BenchRun run) : Measurement(run)
 {
     private const int Tables = 100, PagesPerMiB = 128;
@@ -117,11 +117,13 @@ internal sealed class UpgradeBench(BenchRun run) : Measurement(run)
         await using var insert = new NpgsqlCommand(Insert, session);
         var request = new UpgradeRequest(UpgradeVerb.Start) { Postgres = Target, Bin = bin };
         var upgrade = UpgradeClient.RunAsync(cluster.Paths, request, Say, Cancellation);
-        var (longest, commits) = (TimeSpan.Zero, 0L);
+        var longest = TimeSpan.Zero;
+        long commits = 0;
         for (bool isLast = false; !isLast; commits++)
         {
             await Task.Delay(Think, Cancellation);
-            (isLast, long began) = (upgrade.IsCompleted, Stopwatch.GetTimestamp());
+            isLast = upgrade.IsCompleted;
+            long began = Stopwatch.GetTimestamp();
             _ = await insert.ExecuteNonQueryAsync(Cancellation);
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
         }

@@ -32,7 +32,6 @@ internal sealed class ZoneNetwork : IDisposable
         return LatencyFigures.Of(_roundTripsMs);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         EndProbe();
