@@ -9,10 +9,8 @@ namespace Redoubt;
 public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed, Exception? inner = null)
     : Exception(advice is null ? cause : $"{cause.TrimEnd('.')}; {advice}", inner)
 {
-    /// <summary>Exit status of a command that failed.</summary>
     public const int Failed = 1;
 
-    /// <summary>Exit status of a command that was called wrongly.</summary>
     public const int WrongUsage = 2;
 
     /// <summary>A failure whose sentence has no separate advice.</summary>

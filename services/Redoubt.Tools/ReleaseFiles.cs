@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Redoubt.Control.Values;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 

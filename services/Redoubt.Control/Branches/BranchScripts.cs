@@ -9,7 +9,6 @@ namespace Redoubt.Control.Branches;
 /// </summary>
 public sealed partial record BranchScripts(IReadOnlyList<BranchScript> Scripts)
 {
-    /// <exception cref="JsonException">It is no such document.</exception>
     public static BranchScripts Parse(string text) =>
         JsonSerializer.Deserialize(text, ScriptsJson.Default.BranchScripts) is { Scripts: not null } scripts
             ? scripts

@@ -54,19 +54,15 @@ public sealed record ComputeEnvironment
 
     public required int Port { get; init; }
 
-    /// <summary>PostgreSQL's <c>listen_addresses</c>.</summary>
     public required string ListenAddresses { get; init; }
 
-    /// <summary>File with PostgreSQL parameters.</summary>
     public required string ParametersFile { get; init; }
 
-    /// <summary>File with client authentication rules.</summary>
     public required string HbaFile { get; init; }
 
     /// <summary>Folder with PostgreSQL's server certificate.</summary>
     public string? ServerTlsDir { get; init; }
 
-    /// <summary>File with the superuser's password.</summary>
     public string? SuperuserPasswordFile { get; init; }
 
     public string? AppDatabase { get; init; }
@@ -80,7 +76,6 @@ public sealed record ComputeEnvironment
     /// <summary>File with the declared roles, databases and extensions.</summary>
     public required string DeclaredFile { get; init; }
 
-    /// <summary>Folder with a password file for each declared role.</summary>
     public string? RolePasswordsDir { get; init; }
 
     /// <summary>How far scans are read ahead at most, in MiB.</summary>

@@ -22,7 +22,6 @@ public sealed record StorageEnvironment
     /// <summary>URL of an archive that is not written, and from which a lost shard is restored.</summary>
     public string? RepairArchive { get; init; }
 
-    /// <summary>File with the archive's encryption key.</summary>
     public string? ArchiveKeyFile { get; init; }
 
     /// <summary>Length of the PITR window; 0 keeps everything.</summary>

@@ -13,7 +13,6 @@ public sealed record StreamEnvironment
     /// <summary><c>host:port</c> of a gateway, which wakes a sleeping cluster.</summary>
     public string? Gateway { get; init; }
 
-    /// <summary>File with the superuser's password.</summary>
     public string? SuperuserPasswordFile { get; init; }
 
     /// <summary>Folder whose <c>ca.crt</c> verifies the primary.</summary>

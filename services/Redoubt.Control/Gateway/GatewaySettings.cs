@@ -41,7 +41,6 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
             Reads = spec.Gateway?.ReadsInForce() ?? GatewayReads.Primary,
         };
 
-    /// <exception cref="JsonException">It is no such document.</exception>
     public static GatewaySettings Parse(string text) =>
         JsonSerializer.Deserialize(text, SettingsJson.Default.GatewaySettings) is { Gateways: not null } settings
             ? settings

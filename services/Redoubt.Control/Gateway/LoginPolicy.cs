@@ -15,7 +15,6 @@ public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int Failure
     private static readonly string[] OfCiphers =
         ["ssl_ciphers", "ssl_tls13_ciphers", "ssl_ecdh_curve", "ssl_groups", "ssl_dh_params_file"];
 
-    /// <summary>The policy of a server with default parameters.</summary>
     public static LoginPolicy Default { get; } = new(AllowsTls12: true, AllowsTls13: true, FailureDelayMs: 0, ReportsFailures: false);
 
     /// <summary>A parameter that a gateway cannot apply, and that makes it admit nobody; null: there is none.</summary>

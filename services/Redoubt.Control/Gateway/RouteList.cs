@@ -14,16 +14,12 @@ namespace Redoubt.Control.Gateway;
 /// <param name="Routes">Ordered by name.</param>
 public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
 {
-    /// <summary>Path of the request.</summary>
     public const string Path = "/routes";
 
-    /// <summary>The longest body that a gateway takes.</summary>
     public const int MaxBytes = 4 << 20;
 
-    /// <summary>The most routes that a gateway takes.</summary>
     public const int MaxRoutes = 10_000;
 
-    /// <exception cref="JsonException">It is no such document.</exception>
     public static RouteList Parse(ReadOnlySpan<byte> body) =>
         JsonSerializer.Deserialize(body, RoutesJson.Default.RouteList) is { Routes: not null } list
             ? list
@@ -32,7 +28,6 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
     /// <summary>Identifies a request's body.</summary>
     public static string Hash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 
-    /// <summary>The bytes that the signature covers.</summary>
     /// <param name="nonce">From the gateway's status. It changes with every list that the gateway accepts.</param>
     public static byte[] SignedBytes(string nonce, ReadOnlySpan<byte> body) =>
         Encoding.UTF8.GetBytes($"redoubt routes 1\n{nonce}\n{Hash(body)}");

@@ -5,9 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Control.History;
 
-/// <summary>
-/// The unparsed options of a history command, for both command lines. Each member is named after its option; null: not given.
-/// </summary>
+/// <summary>The unparsed options of a history command, for both command lines. A null member is not given.</summary>
 /// <param name="Verb">The command. A command line offers only the options of its verb.</param>
 public sealed record HistoryArguments(HistoryVerb Verb)
 {

@@ -10,7 +10,7 @@ namespace Redoubt.Control.History;
 /// <summary>A cluster's history window, from the reports of its copies. A point counts when a write quorum can pin it.</summary>
 /// <param name="Status">For <c>status.history</c>.</param>
 /// <param name="IsKept">The condition <see cref="ConditionTypes.HistoryWindow"/>; null: unknown.</param>
-/// <param name="Reason">The condition's reason: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
+/// <param name="Reason">Its reason: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
 /// <param name="Message">The condition's message. It has no figure that changes with each report.</param>
 public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Reason, string Message)
 {
@@ -38,6 +38,7 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
             MaxBytes = reports.Min(r => (long?)r.MaxBytes),
         };
         var counting = reports.Where(r => r.FromLsn is not null).OrderBy(r => Lsn.Parse(r.FromLsn!).Value).ToList();
+
         // A point is usable when enough copies of every set reach back to it: the holders of each shard, and a write quorum.
         var sets = holders.Select(shard => shard.OfType<HistoryReport>().Where(r => r.FromLsn is not null).ToList())
             .Select(shard => (Reports: shard, Needed: Math.Clamp(shard.Count, 1, PageLayouts.Holders - 1)))

@@ -9,7 +9,6 @@ public enum ImportMilestone
     /// <summary>Nothing is changed on either server.</summary>
     None,
 
-    /// <summary>The copy has begun.</summary>
     Begun,
 
     /// <summary>The cutover has passed its point of no return.</summary>

@@ -59,7 +59,6 @@ public sealed record ImportOrder
     public string? ClusterAddress { get; init; }
 
     /// <summary>Parses the file's text; null when it is empty.</summary>
-    /// <exception cref="JsonException">It is no such document.</exception>
     public static ImportOrder? Parse(string text) =>
         string.IsNullOrWhiteSpace(text) ? null : JsonSerializer.Deserialize(text, ImportJson.Default.ImportOrder);
 

@@ -21,7 +21,6 @@ public static class ImportPhases
     /// <summary>The target applies the source's changes. A refused cutover returns here.</summary>
     public const string Following = "Following";
 
-    /// <summary>The cutover runs.</summary>
     public const string CuttingOver = "CuttingOver";
 
     /// <summary>The target takes writes, and the old server follows it.</summary>
@@ -36,7 +35,6 @@ public static class ImportPhases
     /// <summary>It cannot go on by itself; <see cref="ImportReport.Problem"/> says why, and whether a new request resumes it.</summary>
     public const string Failed = "Failed";
 
-    /// <summary>A cancel runs.</summary>
     public const string Cancelling = "Cancelling";
 
     /// <summary>Nothing is left on the source.</summary>

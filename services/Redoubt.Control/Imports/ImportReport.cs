@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.Imports;
 
 /// <summary>
-/// The agent's answer to an <see cref="ImportOrder"/>, in the primary's <c>/status</c>. It is null without an order, and for a moment after
+/// The agent's answer to an <see cref="ImportOrder"/>, in the primary's <c>/status</c>. It is null without an order, and briefly after
 /// a start or failover. It answers the present order only when <see cref="Id"/> and <see cref="Request"/> are that order's. No member holds
 /// a password.
 /// </summary>
@@ -18,7 +18,7 @@ public sealed record ImportReport
     /// <summary>One of <see cref="ImportPhases"/>.</summary>
     public required string Phase { get; init; }
 
-    /// <summary>The last durable <see cref="ImportMilestone"/>; null: the phase tells it.</summary>
+    /// <summary>The last durable <see cref="ImportMilestone"/>; null: the phase implies it.</summary>
     public string? Reached { get; init; }
 
     /// <summary>The other server, as <c>Conninfo.ToString</c> shows it.</summary>
@@ -33,13 +33,11 @@ public sealed record ImportReport
     /// <summary>The error that it keeps retrying, or that has failed it; null when there is none.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>What the last check found.</summary>
     public IReadOnlyList<ImportFinding>? Findings { get; init; }
 
     /// <summary>Sentences that the user must see, such as roles without a password or a commit on the source after the cutover.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    /// <summary>The databases that it copies.</summary>
     public IReadOnlyList<string>? Databases { get; init; }
 
     /// <summary>Estimated size of the tables on the source, in bytes.</summary>

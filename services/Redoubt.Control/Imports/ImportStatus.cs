@@ -20,7 +20,7 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.Phase"/>
     [JsonPropertyName("phase")] public string? Phase { get; init; }
 
-    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase tells it.</summary>
+    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase implies it.</summary>
     [JsonPropertyName("reached")] public string? Reached { get; init; }
 
     /// <inheritdoc cref="ImportReport.Server"/>

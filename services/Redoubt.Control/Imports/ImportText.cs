@@ -27,7 +27,6 @@ public static class ImportText
         return string.Join("; ", parts.OfType<string>()) is [_, ..] details ? $"{status.Phase}: {details}" : status.Phase!;
     }
 
-    /// <summary>The lines of the full status.</summary>
     public static IEnumerable<string> Page(this ImportStatus status)
     {
         string?[] lines =

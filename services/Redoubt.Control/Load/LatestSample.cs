@@ -4,7 +4,6 @@ namespace Redoubt.Control.Load;
 /// <param name="Time">The end of the sampled second.</param>
 public sealed record LatestSample(string Instance, DateTimeOffset Time)
 {
-    /// <summary>Sessions that were active.</summary>
     public int Active { get; init; }
 
     /// <summary>Active sessions that waited for a lock.</summary>
@@ -14,7 +13,7 @@ public sealed record LatestSample(string Instance, DateTimeOffset Time)
     public int ContendedSeconds { get; init; }
 
     /// <summary>
-    /// Of its blockers, the one that was waited for most. The times are those of its series of samples, which pauses only between the
+    /// The blocker that was waited for most. The times are those of its series of samples, which pauses only between the
     /// attempts of clients that retry. In such a pause nobody may be <see cref="Waiting"/>.
     /// </summary>
     public LockBlocker? Blocker { get; init; }

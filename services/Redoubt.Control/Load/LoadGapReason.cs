@@ -6,7 +6,6 @@ public enum LoadGapReason
     /// <summary>It is before the history's start, or sampling was off.</summary>
     NotRecorded,
 
-    /// <summary>The database slept.</summary>
     Asleep,
 
     /// <summary>One primary ended, and another took over.</summary>

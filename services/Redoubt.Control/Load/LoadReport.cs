@@ -12,7 +12,6 @@ public sealed record LoadReport
     /// <summary>The time that one point covers.</summary>
     public required int StepSeconds { get; init; }
 
-    /// <summary>What <see cref="Series"/> is split by.</summary>
     public required LoadDimension By { get; init; }
 
     /// <summary>The average over the seconds that were sampled.</summary>
@@ -39,7 +38,6 @@ public sealed record LoadReport
     /// <summary>A sentence for each thing that the report lacks.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>Commits, connections, CPU time and cache hits.</summary>
     public LoadMetrics? Metrics { get; init; }
 
     /// <summary>What the computes do now; null when the range has an end.</summary>

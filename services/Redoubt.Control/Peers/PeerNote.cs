@@ -12,9 +12,7 @@ internal sealed record PeerNote(string Role, long Term, string? Peer, TermRecord
     /// <summary>The role in the last note of a cluster whose peer is removed.</summary>
     public const string Left = "Left";
 
-    /// <summary>
-    /// A value that a primary chooses before a handover, and that its standby repeats. It proves freshness without a clock.
-    /// </summary>
+    /// <summary>A primary chooses it before a handover, and its standby repeats it. That proves freshness without a clock.</summary>
     public string? Challenge { get; init; }
 
     /// <summary>The LSN up to which a standby has the WAL.</summary>

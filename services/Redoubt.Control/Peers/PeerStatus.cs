@@ -19,7 +19,7 @@ public sealed record PeerStatus(
     /// <summary>How far the standby is behind.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; init; }
 
-    /// <summary>The loss of the primary's region would lose at most the commits of so many seconds, if its archive survives.</summary>
+    /// <summary>The loss of the primary's region would lose at most the commits of this many seconds, if its archive survives.</summary>
     [JsonPropertyName("atRiskSeconds")] public long? AtRiskSeconds { get; init; }
 
     /// <summary>Whether the cluster's own archive has <see cref="Record"/>.</summary>

@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Control.Peers;
 
 /// <summary>
-/// Says which volume of two peer clusters takes writes from an LSN on. It is a <see cref="KeptFile"/>, so both have it at the same LSN. A
-/// volume that it does not name, such as a clone or a branch, ignores it (docs/decisions/0286).
+/// Records which volume of two peer clusters takes writes from an LSN on. It is a <see cref="KeptFile"/>, so both have it at the same LSN.
+/// A volume that it does not name, such as a clone or a branch, ignores it (docs/decisions/0286).
 /// </summary>
 /// <param name="Term">Rises with each change of the primary. The first term has no record in the WAL.</param>
 /// <param name="Standbys">The volumes that may take no writes, the last primary first.</param>

@@ -25,7 +25,6 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
         $"SQL has changed what the manifest or a Secret sets, and that stays until they change: {string.Join("; ", changes)}";
 
     /// <summary>The inverse of <see cref="ToJson"/>.</summary>
-    /// <exception cref="JsonException">The text is no such document.</exception>
     public static DeclaredObjects Parse(string json)
     {
         var declared = JsonSerializer.Deserialize(json, DeclaredJson.Default.DeclaredObjects) ?? throw new JsonException("It is null.");

@@ -3,7 +3,6 @@ namespace Redoubt.Control.Postgres;
 /// <summary>Session settings with which the agent and change streams connect, so that a user's own settings do not apply.</summary>
 public static class NeutralSession
 {
-    /// <summary>The settings that both need.</summary>
     public static IReadOnlyList<(string Name, string Value)> Settings { get; } =
     [
         ("role", "none"),

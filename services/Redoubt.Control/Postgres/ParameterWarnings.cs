@@ -58,7 +58,6 @@ public static class ParameterWarnings
         new("syslog_split_messages", Always, NoLogFiles),
     ];
 
-    /// <summary>The parameters that may get a warning.</summary>
     public static IEnumerable<string> Names => Rules.Select(r => r.Name);
 
     /// <summary>A <see cref="Sentence"/> for each parameter that deserves one.</summary>

@@ -17,7 +17,6 @@ public sealed record AgentOrder(string Action, long Turn = 0)
     /// <summary>Write dirty pages now, so that a promotion that follows is short.</summary>
     public const string Prepare = "prepare";
 
-    /// <summary>Become the primary.</summary>
     public const string Promote = "promote";
 
     /// <summary>Sleep now, without waiting for the idle time. The request lapses after 10 s; the status says what prevents it.</summary>

@@ -24,7 +24,6 @@ public sealed class DatabaseSnapshotStatus
     /// <summary>The snapshot's id in that volume.</summary>
     [JsonPropertyName("pin")] public string? Pin { get; set; }
 
-    /// <summary>Generation of the spec that this describes.</summary>
     [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; set; }
 
     /// <summary><c>Ready</c>, and <c>Reconciling</c> or <c>Stalled</c> while that is false.</summary>

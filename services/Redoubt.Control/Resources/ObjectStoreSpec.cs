@@ -24,7 +24,6 @@ public class ObjectStoreSpec
     /// <summary>Secret whose <c>ca.crt</c> has the CA of the server's certificate; null: a public one.</summary>
     [JsonPropertyName("caSecretName")] public string? CaSecretName { get; set; }
 
-    /// <summary>Whether it is in Azure Blob Storage.</summary>
     public bool IsAzure() => Url.StartsWith("azure://", StringComparison.Ordinal);
 
     /// <summary>The URL that storage opens, with endpoint and region behind a <c>?</c>.</summary>

@@ -15,7 +15,6 @@ public sealed class SnapshotScheduleStatus
     /// <summary>What is wrong with it, or <c>Active</c>.</summary>
     [JsonPropertyName("message")] public string? Message { get; set; }
 
-    /// <summary>Generation of the spec that this describes.</summary>
     [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; set; }
 
     /// <summary><c>Ready</c>, and <c>Reconciling</c> or <c>Stalled</c> while that is false.</summary>

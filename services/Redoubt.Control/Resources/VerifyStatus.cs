@@ -23,9 +23,7 @@ public sealed record VerifyStatus
     /// <summary>The end of the archive when the running test restore began. It has to reach this LSN.</summary>
     [JsonPropertyName("expectedLsn")] public string? ExpectedLsn { get; init; }
 
-    /// <summary>The last test restore that ended.</summary>
     [JsonPropertyName("last")] public VerifyResult? Last { get; init; }
 
-    /// <summary>When a test restore last succeeded.</summary>
     [JsonPropertyName("lastSuccessTime")] public DateTime? LastSuccessTime { get; init; }
 }

@@ -22,7 +22,7 @@ public sealed record LocatedTarget(
     /// <summary>Why the base backup may have wrong rows; null when nothing speaks against it.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>For the archive's end: says that an in-place restore has replaced the volume; null when none has.</summary>
+    /// <summary>For the archive's end: a notice that an in-place restore has replaced the volume; null when none has.</summary>
     public string? Superseded { get; init; }
 
     /// <summary>Reads a termination message; null when it is something else.</summary>

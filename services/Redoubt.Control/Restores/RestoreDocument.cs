@@ -67,7 +67,6 @@ public sealed record RestoreDocument
     /// <summary>A restore that has copied all pages.</summary>
     public static RestoreDocument Finished(string volume) => new() { Volume = volume, Done = true };
 
-    /// <exception cref="JsonException">They are no such document.</exception>
     public static RestoreDocument Parse(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize(json, RestoreJson.Default.RestoreDocument) ?? throw new JsonException("It is not a JSON object.");
 

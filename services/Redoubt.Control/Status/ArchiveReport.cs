@@ -14,13 +14,11 @@ public sealed record ArchiveReport
     /// <summary>Commit time of the newest archived transaction; group 0 only.</summary>
     public DateTimeOffset? LastCommit { get; init; }
 
-    /// <summary>Whether this copy writes the archive.</summary>
     public bool IsWriter { get; init; }
 
     /// <summary>For how many milliseconds durable WAL has waited to be archived.</summary>
     public long LagMs { get; init; }
 
-    /// <summary>Bytes written to the archive.</summary>
     public long Bytes { get; init; }
 
     /// <summary>LSN of the newest base backup, without which nothing can be restored.</summary>

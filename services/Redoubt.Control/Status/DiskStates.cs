@@ -3,7 +3,6 @@ namespace Redoubt.Control.Status;
 /// <summary>Free space on the disk of a storage process.</summary>
 public static class DiskStates
 {
-    /// <summary>Enough space is free.</summary>
     public const string Ample = "ample";
 
     /// <summary>Space is low: page versions are kept for a shorter time.</summary>

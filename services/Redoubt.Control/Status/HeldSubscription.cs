@@ -10,7 +10,7 @@ public sealed record HeldSubscription(string Database, string Name)
     /// <summary>Whether it has lost its slot name and its connection. An earlier release only disabled it.</summary>
     public bool Detached { get; init; }
 
-    /// <summary>Says which subscriptions are held back and how to release them, without a final full stop.</summary>
+    /// <summary>Describes which subscriptions are held back and how to release them, without a final full stop.</summary>
     /// <param name="held">At least one.</param>
     public static string Describe(IReadOnlyList<HeldSubscription> held)
     {

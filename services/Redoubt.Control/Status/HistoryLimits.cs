@@ -3,7 +3,6 @@ namespace Redoubt.Control.Status;
 /// <summary>What can shorten a history window. The names are also reasons of its condition.</summary>
 public static class HistoryLimits
 {
-    /// <summary>It has reached its size limit.</summary>
     public const string Size = "SizeLimit";
 
     /// <summary>The volume is running out of free space.</summary>

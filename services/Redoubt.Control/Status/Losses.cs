@@ -3,7 +3,6 @@ namespace Redoubt.Control.Status;
 /// <summary>The values of <c>survives</c> in a status: the largest loss after which commits go on and all data can be read.</summary>
 internal static class Losses
 {
-    /// <summary>Any one zone.</summary>
     public const string Zone = "Zone";
 
     /// <summary>Any one node, but not every zone.</summary>

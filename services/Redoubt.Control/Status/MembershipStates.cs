@@ -12,7 +12,6 @@ public static class MembershipStates
     /// <summary>It has started, and does not count until others have confirmed that its disk was not rolled back.</summary>
     public const string Checking = "checking";
 
-    /// <summary>A membership change is in progress.</summary>
     public const string Changing = "changing";
 
     /// <summary>It joined under an older release and has no configuration yet.</summary>

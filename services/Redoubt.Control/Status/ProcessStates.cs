@@ -21,7 +21,6 @@ public static class ProcessStates
     /// <summary>Storage applies the WAL of an archive, or reads a snapshot, before it serves.</summary>
     public const string Restoring = "restoring";
 
-    /// <summary>The process serves.</summary>
     public const string Ready = "ready";
 
     /// <summary>The primary's agent has stopped an idle PostgreSQL, and starts it when a client needs it.</summary>

@@ -6,7 +6,7 @@ public static class PromotionStates
     /// <summary>It writes its dirty pages for a switchover, and still serves.</summary>
     public const string Preparing = "preparing";
 
-    /// <summary>It has written them a moment ago, reaches a write quorum, and still serves.</summary>
+    /// <summary>It has just written its dirty pages, reaches a write quorum, and still serves.</summary>
     public const string Prepared = "prepared";
 
     /// <summary>It takes the volume. New connections get SQLSTATE 57P03 until it is the primary.</summary>

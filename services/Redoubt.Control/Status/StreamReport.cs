@@ -15,6 +15,5 @@ public sealed record StreamReport
     /// <summary>The LSN up to which the segment has applied WAL to pages.</summary>
     public string? AppliedLsn { get; init; }
 
-    /// <summary>Whether the WAL stream is open.</summary>
     public bool Connected { get; init; }
 }

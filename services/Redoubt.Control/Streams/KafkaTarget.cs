@@ -12,10 +12,8 @@ public sealed record KafkaTarget
     /// <summary>The PEM key of <see cref="CertificateFile"/>.</summary>
     public const string KeyFile = "tls.key";
 
-    /// <summary>The SASL user.</summary>
     public const string UserFile = "username";
 
-    /// <summary>The SASL password.</summary>
     public const string PasswordFile = "password";
 
     public const int DefaultMaxEventBytes = 1 << 20;

@@ -11,7 +11,6 @@ public static class ReaderSocketPath
 
     private const string Name = "reader.sock";
 
-    /// <summary>Whether a reader can listen there.</summary>
     public static bool IsValid(string path) =>
         Path.IsPathRooted(path) && Path.GetFileName(path).Length > 0 && Encoding.UTF8.GetByteCount(path) <= 100
         && Path.GetDirectoryName(path) is { } folder && Encoding.UTF8.GetByteCount(folder) <= 76 && folder.AsSpan().IndexOfAny(",:\"") < 0;

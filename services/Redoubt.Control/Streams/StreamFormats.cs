@@ -14,7 +14,6 @@ public static class StreamFormats
     /// <summary>The highest that this release reads.</summary>
     public const int Current = 2;
 
-    /// <summary>The format that a definition needs.</summary>
     public static int Of(StreamDefinition stream) => stream switch
     {
         { DecimalHandling: not null } or { SkipTruncates: true } => 2,

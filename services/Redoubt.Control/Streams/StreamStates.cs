@@ -9,7 +9,6 @@ public static class StreamStates
     /// <summary>It publishes the existing rows of tables.</summary>
     public const string Snapshotting = "Snapshotting";
 
-    /// <summary>It publishes changes.</summary>
     public const string Streaming = "Streaming";
 
     /// <summary>The destination or the database is unavailable; it continues by itself.</summary>

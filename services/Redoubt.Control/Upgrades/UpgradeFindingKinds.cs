@@ -33,7 +33,6 @@ public static class UpgradeFindingKinds
     /// <summary>Anything else that the user should know, such as extensions that have a newer version.</summary>
     public const string Notice = "Notice";
 
-    /// <summary>Those that need the user's consent.</summary>
     public static IReadOnlyList<string> NeedingConsent { get; } =
         [Branches, Streams, Standbys, PointInTimeReplicas, Slots, StoredText, Unlogged, LongPause];
 }

@@ -18,7 +18,6 @@ public sealed record UpgradeReport
     /// <summary>The errors, warnings, reports and scripts of pg_upgrade, at most 16 KiB; null when it has none.</summary>
     public string? Output { get; init; }
 
-    /// <summary>What it has found in the database.</summary>
     public IReadOnlyList<UpgradeFinding>? Findings { get; init; }
 
     /// <summary>Milliseconds of each stage that a real upgrade spends inside its pause.</summary>

@@ -12,7 +12,6 @@ public static class UpgradeStages
     /// <summary>It reads the catalogs, sequences and transaction logs.</summary>
     public const string Fetching = "fetching";
 
-    /// <summary>pg_upgrade runs.</summary>
     public const string Upgrading = "upgrading";
 
     /// <summary>It writes the new catalogs to the branch.</summary>

@@ -16,7 +16,6 @@ internal sealed record Benchmark(string Name, Func<BenchRun, Task> RunAsync)
     /// <summary>The default of a <c>--rounds</c> that repeats the whole benchmark; null: it runs once.</summary>
     public int? Repetitions { get; init; }
 
-    /// <summary>The default of <c>--copies</c>.</summary>
     public int Copies { get; init; } = 6;
 
     /// <summary>Whether it starts clusters itself. If not, it has no option about the sides, such as <c>--tls</c>.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 

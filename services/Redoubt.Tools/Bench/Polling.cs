@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench;
 

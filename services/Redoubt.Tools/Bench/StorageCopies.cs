@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Verify;
 using Redoubt.Protocol;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Commands;
 using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Zones;

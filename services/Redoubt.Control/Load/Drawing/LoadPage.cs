@@ -33,7 +33,6 @@ public sealed class LoadPage
         return arguments.IsJson ? Json(report) : Draw(report, subject, screen);
     }
 
-    /// <summary>The report as lines of text.</summary>
     /// <param name="subject">Completes "Load of".</param>
     public static string Draw(LoadReport report, string subject, Screen screen)
     {

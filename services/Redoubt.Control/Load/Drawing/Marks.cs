@@ -6,7 +6,7 @@ internal static class Marks
     /// <summary>Neighbors differ in weight, so that the bands can be told apart without color.</summary>
     private const string Patterns = "█░▓▒#o=+%*x@";
 
-    /// <summary>Of the 256 colors, those that show on light and on dark backgrounds.</summary>
+    /// <summary>The terminal colors (of 256) that show on light and on dark backgrounds.</summary>
     private static readonly int[] Colors = [33, 208, 35, 168, 178, 99, 37, 131, 106, 213, 75, 160];
 
     /// <summary>The character and the SGR parameters of a series.</summary>

@@ -14,7 +14,7 @@ public sealed record BranchBackupStatus
     /// <summary>Commits reach the archive and can be restored.</summary>
     public const string Restorable = "restorable";
 
-    /// <summary><see cref="Message"/> says why they do not.</summary>
+    /// <summary>Commits do not reach the archive; <see cref="Message"/> has the reason.</summary>
     public const string Failing = "failing";
 
     /// <summary>The backup is turned off, or the volume is gone. The archive stays.</summary>

@@ -41,7 +41,6 @@ public sealed record DatabaseBranchStatus
     /// <summary>Null: the volume has its parent's version.</summary>
     [JsonPropertyName("upgrade")] public BranchUpgradeStatus? Upgrade { get; init; }
 
-    /// <summary>When the volume was made.</summary>
     [JsonPropertyName("createdAt")] public DateTime? CreatedAt { get; init; }
 
     [JsonPropertyName("expiresAt")] public DateTime? ExpiresAt { get; init; }
@@ -58,10 +57,8 @@ public sealed record DatabaseBranchStatus
     /// <summary>Scripts of the volume, its ancestors' included.</summary>
     [JsonPropertyName("scripts")] public int? Scripts { get; init; }
 
-    /// <summary>True once all scripts have run.</summary>
     [JsonPropertyName("scriptsDone")] public bool? ScriptsDone { get; init; }
 
-    /// <summary>Why a script has failed.</summary>
     [JsonPropertyName("scriptError")] public string? ScriptError { get; init; }
 
     /// <summary>What the gateways tell its clients, before they authenticate; null: they are served.</summary>

@@ -12,7 +12,6 @@ public sealed class GatewaySpec
     /// <summary>Whether the gateways of the cluster's StoragePool serve it; null: it has its own.</summary>
     [JsonPropertyName("shared")] public bool? Shared { get; set; }
 
-    /// <summary>Number of pods.</summary>
     [JsonPropertyName("instances")] public int Instances { get; set; } = 2;
 
     /// <summary>Requests and limits of each gateway container.</summary>

@@ -5,9 +5,7 @@ namespace Redoubt.Control.Resources;
 /// <summary>The state of a cluster's gateways.</summary>
 public sealed record GatewayStatus
 {
-    /// <summary>
-    /// Users set it on a cluster, and each new value replaces the gateways. A gateway has the value that it was made with.
-    /// </summary>
+    /// <summary>Users set it on a cluster; each new value replaces the gateways. A gateway has the value it was made with.</summary>
     public const string RestartAnnotation = "redoubt.dev/restart-gateways";
 
     /// <summary><c>host:port</c> for clients.</summary>
@@ -16,7 +14,6 @@ public sealed record GatewayStatus
     /// <summary><c>NAMESPACE/NAME</c> of the StoragePool to whose gateways the endpoint leads; null: to its own.</summary>
     [JsonPropertyName("storagePool")] public string? StoragePool { get; init; }
 
-    /// <summary>Gateways that accept connections.</summary>
     [JsonPropertyName("readyInstances")] public int ReadyInstances { get; init; }
 
     /// <summary>Gateways that run with an earlier image or pod spec.</summary>

@@ -8,7 +8,6 @@ public sealed record RollbackStatus
     /// <summary>Name of the DatabaseSnapshot with the old version's last state.</summary>
     [JsonPropertyName("snapshot")] public string Snapshot { get; init; } = "";
 
-    /// <summary>The old version.</summary>
     [JsonPropertyName("version")] public int Version { get; init; }
 
     /// <summary>The <see cref="PostgresSpec.Image"/> that it ran with; null: none.</summary>

@@ -56,7 +56,7 @@ internal sealed class BulkLoadBench(BenchRun run, int mib, TimeSpan afterLoad) :
         return bytes / 1e6 / clock.Elapsed.TotalSeconds;
     }
 
-    /// <summary>Says how far the archive has kept up with the load.</summary>
+    /// <summary>A note on how far the archive has kept up with the load.</summary>
     private async Task<string> BacklogAsync(VolumeArchive archive, BenchCluster cluster)
     {
         double end = await LogEndAsync(cluster);

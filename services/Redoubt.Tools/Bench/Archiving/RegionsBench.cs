@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Archive;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Archiving;
 

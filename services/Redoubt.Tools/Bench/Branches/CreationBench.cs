@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Npgsql;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;

@@ -1,12 +1,10 @@
 using Redoubt.CommandLine;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary><c>bench cold</c>: measures the cost of an empty or too small cache, against the same cluster with a warm one.</summary>
 internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buffers", "32MB").With("autovacuum", "off"))
 {
-    /// <summary>What every row is compared with.</summary>
     public const string Peer = "the same cluster, warm";
 
     private const string Scan = "scan";

@@ -1,5 +1,3 @@
-using Redoubt.Local;
-
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>Measures reads by primary key through a full cache that is much smaller than the table, and with all of it cached.</summary>

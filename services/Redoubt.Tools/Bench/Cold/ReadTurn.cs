@@ -1,5 +1,3 @@
-using Redoubt.Local;
-
 namespace Redoubt.Tools.Bench.Cold;
 
 /// <summary>Reads by primary key, measured between two progress lines of pgbench while all its sessions work.</summary>

@@ -8,7 +8,6 @@ internal sealed class WarmingCurve(double targetTps, int stay)
     private int _streak;
     private double _streakBegan;
 
-    /// <summary>Throughput of the first second.</summary>
     public double? FirstTps { get; private set; }
 
     /// <summary>When the first second of the streak at the target ended; null until the streak is long enough.</summary>

@@ -1,4 +1,3 @@
-using Redoubt.Local;
 using Redoubt.Processes;
 using Redoubt.Tools.Bench.Disks;
 

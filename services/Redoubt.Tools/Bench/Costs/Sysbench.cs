@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Costs;
 

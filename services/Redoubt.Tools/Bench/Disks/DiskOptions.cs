@@ -1,5 +1,4 @@
 using Redoubt.CommandLine;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Disks;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Disks;

@@ -1,4 +1,3 @@
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Disks;

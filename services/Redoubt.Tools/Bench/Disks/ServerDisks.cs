@@ -34,7 +34,6 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 
     public DiskCounters[] Count() => [.. _disks.Select(disk => disk.Count())];
 
-    /// <summary>Puts the limits of the disks in force.</summary>
     public void Limit(IReadOnlyList<ProcessRoot> servers)
     {
         foreach (var (disk, server) in _disks.Zip(servers))
@@ -59,9 +58,7 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Lifts the disk limits. Call it before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.
-    /// </summary>
+    /// <summary>Lifts the disk limits before the servers stop: an fsync on a slow disk can outlast the wait after SIGKILL.</summary>
     public void Unthrottle() => _disks.ForEach(disk => disk.Group.Unthrottle());
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Disks;
 

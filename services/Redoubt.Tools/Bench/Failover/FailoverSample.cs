@@ -26,6 +26,5 @@ internal sealed record FailoverSample(string Part, double Seconds, double GapSec
     /// <summary>All faults, in the order in which they run.</summary>
     public static IReadOnlyList<string> Parts { get; } = [Switchover, PodDeleted, NodeCutOff, NodePoweredOff, NodeWithOperator];
 
-    /// <summary>Whether the part loses a whole node.</summary>
     public static bool LosesNode(string part) => part is NodeCutOff or NodePoweredOff or NodeWithOperator;
 }

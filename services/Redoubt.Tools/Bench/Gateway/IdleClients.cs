@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Npgsql;
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Gateway;

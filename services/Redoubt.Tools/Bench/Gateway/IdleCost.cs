@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Gateway;

@@ -1,6 +1,5 @@
 using Npgsql;
 using Redoubt.Control.Status;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Layouts;
 

@@ -1,4 +1,3 @@
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 

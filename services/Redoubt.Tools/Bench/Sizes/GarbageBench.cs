@@ -3,9 +3,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>
-/// Measures when a dropped table's space returns, and whether hot updates let a store level off, without a history window.
-/// </summary>
+/// <summary>Measures when a dropped table's space returns, and whether a store levels off under hot updates (no history window).</summary>
 internal sealed class GarbageBench(BenchRun run, int denseMiB) : Measurement(run)
 {
     private const int Clients = 4, Periods = 6;

@@ -13,9 +13,7 @@ using static Redoubt.Tools.Bench.History.HistoryBench;
 
 namespace Redoubt.Tools.Bench.Sizes;
 
-/// <summary>
-/// Measures starts, undo, backup, restore and idle cost of one database with a history window and an archive in a folder.
-/// </summary>
+/// <summary>Measures starts, undo, backup, restore and idle cost of a database with a history window and an archive in a folder.</summary>
 internal sealed class OperationsBench(BenchRun run) : Measurement(run)
 {
     private const string Query = "SELECT n FROM sparse WHERE id = 1", Change = "UPDATE sparse SET n = n + 1 WHERE id = 1";

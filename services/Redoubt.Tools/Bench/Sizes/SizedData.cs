@@ -50,7 +50,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
         await copy.CompleteAsync(Cancellation);
     }
 
-    /// <summary>Creates a schema for each tenant, with so many empty tables in all.</summary>
+    /// <summary>Creates a schema for each tenant, with this many empty tables in all.</summary>
     public async Task CreateTenantsAsync(int tables)
     {
         foreach (var (tenant, numbers) in Enumerable.Range(0, tables).Chunk(TablesInSchema).Index())

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Redoubt.Control.Streams;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Supervision;

@@ -42,6 +42,6 @@ internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> 
         }
     }
 
-    /// <summary>Rows a second after the start-up, if the whole output is so many rows of like size.</summary>
+    /// <summary>Rows a second after the start-up, if the whole output is this many rows of like size.</summary>
     public double Rate(long rows) => rows * (1 - ((double)First.Amount / Points[^1].Amount)) / (Points[^1].Seconds - First.Seconds);
 }

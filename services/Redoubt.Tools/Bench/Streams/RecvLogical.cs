@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Npgsql;
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Bench.Usage;
 
@@ -39,7 +38,7 @@ internal sealed class RecvLogical : IDisposable
         BenchSql.ExecuteAsync(cluster.ConnectionString, $"SELECT pg_create_logical_replication_slot('{slot}', 'pgoutput')", cancellation);
 
     /// <summary>The bytes that the program writes for all that a slot holds: each message and a newline.</summary>
-    /// <exception cref="CliException">The slot does not hold so many inserts.</exception>
+    /// <exception cref="CliException">The slot does not hold this many inserts.</exception>
     public static async Task<long> OutputBytesAsync(BenchCluster cluster, string slot, long inserts, CancellationToken cancellation)
     {
         long[] held = await BenchSql.QueryAsync<long[]>(

@@ -1,4 +1,3 @@
-using Redoubt.Local;
 using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Streams;
@@ -50,7 +49,7 @@ internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_leve
             (Cost, new PrimaryCostBench(Run, Value(Rounds)).RunAsync));
     }
 
-    /// <summary>Inserts the rows of <see cref="Table"/> between two SQL expressions, with notes of so many times 32 bytes.</summary>
+    /// <summary>Inserts the rows of <see cref="Table"/> between two SQL expressions, with notes of this many times 32 bytes.</summary>
     public static string Insert(string first, string last, int noteParts = 2) =>
         $"INSERT INTO orders SELECT g, g % 100000, g % 100000 / 100.0, now(), repeat(md5(g::text), {noteParts}) "
         + $"FROM generate_series({first}, {last}) g";
