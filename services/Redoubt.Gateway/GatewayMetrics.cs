@@ -48,7 +48,8 @@ public sealed class GatewayMetrics
             "redoubt_gateway_pool_failed_handovers_total", "Handovers that the backend ended instead of confirming.");
         var reads = factory.CreateCounter(
             "redoubt_gateway_reads_total", "Queries while reads are routed, by who answered them: replica or primary.", "server");
-        (ReadsOnReplicas, ReadsOnPrimary) = (reads.WithLabels("replica"), reads.WithLabels("primary"));
+        ReadsOnReplicas = reads.WithLabels("replica");
+        ReadsOnPrimary = reads.WithLabels("primary");
         ReadFallbacks = factory.CreateCounter(
             "redoubt_gateway_read_fallbacks_total",
             "Queries that the primary answered by reason: transaction, mode, mixed, pinned, unflushed, unsuitable, large, error, behind, "
@@ -63,7 +64,6 @@ public sealed class GatewayMetrics
             new HistogramConfiguration { Buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2] });
     }
 
-    /// <summary>These metrics and no others.</summary>
     public CollectorRegistry Registry { get; } = Metrics.NewCustomRegistry();
 
     internal Gauge Sessions { get; }

@@ -17,7 +17,7 @@ internal sealed record GatewayOptions
     /// <summary>The cluster's gateway volume, or the id of the pool whose clusters share the gateway.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>Where a shared gateway keeps its orders; null: it serves one cluster.</summary>
+    /// <summary>The folder in which a shared gateway stores its clusters' settings; null: it serves one cluster.</summary>
     public string? TenantsDir { get; init; }
 
     public required IPEndPoint Listen { get; init; }
@@ -29,10 +29,10 @@ internal sealed record GatewayOptions
 
     public required IPEndPoint HttpListen { get; init; }
 
-    /// <summary>For links to agents; null: they use no TLS.</summary>
+    /// <summary>The certificate for links to agents; null: they use no TLS.</summary>
     public TlsIdentity? Tls { get; init; }
 
-    /// <summary>What clients see; null: TLS is not offered.</summary>
+    /// <summary>The certificate that clients see; null: TLS is not offered.</summary>
     public ServerCertificateFiles? ServerTls { get; init; }
 
     /// <summary>The client ports of all gateways of the cluster.</summary>
@@ -43,10 +43,10 @@ internal sealed record GatewayOptions
 
     public bool JsonLogs { get; init; }
 
-    /// <summary>Sessions, and authenticated clients that wait for a backend.</summary>
+    /// <summary>The limit for sessions plus authenticated clients that wait for a backend.</summary>
     public int MaxClients { get; init; } = 20_000;
 
-    /// <summary>Connections without a startup packet; separately, connections that have sent one and are not authenticated.</summary>
+    /// <summary>The limit for connections without a startup packet, and separately for those that are not authenticated yet.</summary>
     public int MaxLogins { get; init; } = 4096;
 
     /// <summary>The default is <c>MAX_STARTUP_PACKET_LENGTH</c>, libpq/pqcomm.h.</summary>
@@ -58,7 +58,7 @@ internal sealed record GatewayOptions
     /// <summary>The longest message of a client that has logged in. The default is <c>PQ_LARGE_MESSAGE_LIMIT</c>, libpq/libpq.h.</summary>
     public int MaxMessageBytes { get; init; } = Relay.MessageTracker.LargeMessageLimit;
 
-    /// <summary>For the startup packet, for each answer of a client, and for each login to PostgreSQL.</summary>
+    /// <summary>Applies to the startup packet, to each answer of a client, and to each login to PostgreSQL.</summary>
     public TimeSpan LoginTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a client waits for a ready primary.</summary>

@@ -8,7 +8,6 @@ namespace Redoubt.Gateway;
 /// <summary>The clients that have logged in. Any thread may call any member; none may block.</summary>
 internal interface ISessions : IAsyncDisposable
 {
-    /// <summary>How many there are.</summary>
     int Count { get; }
 
     /// <summary>
@@ -23,7 +22,7 @@ internal interface ISessions : IAsyncDisposable
     /// <summary>Called after every change of <see cref="Route.Replicas"/>.</summary>
     void ReplicasChanged(Route route);
 
-    /// <summary>Answers the primary of a route. The caller adds the logins under way.</summary>
+    /// <summary>Reports a route's sessions to its primary. The caller adds the logins under way.</summary>
     Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query);
 
     /// <summary>Drains the sessions of a route, which is not ready any more.</summary>
@@ -42,7 +41,7 @@ internal interface ISessions : IAsyncDisposable
     /// <returns>False when there is no such session.</returns>
     Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);
 
-    /// <summary>Has a pool give up a backend for a login, and waits a while for that. A name of null stands for any.</summary>
+    /// <summary>Makes a pool close a backend for a login's sake, and waits briefly for that. A null role or database means any.</summary>
     /// <returns>False when no pool has such a backend, or when the login is for a pool that has one itself.</returns>
     Task<bool> ShedAsync(BackendConnector wanting, string? role, string? database, CancellationToken cancellation);
 

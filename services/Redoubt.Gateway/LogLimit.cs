@@ -9,7 +9,6 @@ internal sealed class LogLimit
     private long _windowEnd;
     private int _used;
 
-    /// <summary>Whether one more message may be written now.</summary>
     public bool Allows()
     {
         lock (_lock)

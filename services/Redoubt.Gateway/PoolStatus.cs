@@ -3,12 +3,12 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Gateway;
 
-/// <summary>The pools of all routes at one time, without a bound on their number.</summary>
+/// <summary>A snapshot of all pools of all routes.</summary>
 /// <param name="Pools">One for each route, database and role.</param>
 /// <param name="Pinned">In no order.</param>
 internal sealed record PoolStatus(bool IsOn, List<PoolReport> Pools, List<PinnedSession> Pinned)
 {
-    /// <summary>Adds the most telling ones to a report.</summary>
+    /// <summary>Adds the busiest pools and the longest-pinned sessions to a report.</summary>
     public GatewayReport AddTo(GatewayReport report)
     {
         var ordered = Pools.OrderByDescending(pool => (pool.Waiting, pool.Sessions)).ToList();

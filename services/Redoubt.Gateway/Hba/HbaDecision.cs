@@ -10,7 +10,7 @@ internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
     /// <summary>Whether the rule asks for the password in <c>pg_authid</c>.</summary>
     public bool ChecksRolePassword => IsRolePassword(Rule);
 
-    /// <summary>Decides so that the client satisfies every rule that may apply.</summary>
+    /// <summary>Chooses the login method that satisfies every rule that may apply.</summary>
     /// <param name="candidates">From <see cref="HbaMatcher"/>.</param>
     /// <exception cref="RefusedException">A rule rejects it, none admits it, or the gateway cannot do what a rule demands.</exception>
     public static HbaDecision Of(IReadOnlyList<HbaRule?> candidates, RoleLogin login, HbaRequest request)

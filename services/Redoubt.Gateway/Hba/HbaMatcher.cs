@@ -9,12 +9,9 @@ namespace Redoubt.Gateway.Hba;
 /// <summary>Finds the line of pg_hba.conf that applies to a connection, as <c>check_hba</c> does (libpq/hba.c).</summary>
 internal static class HbaMatcher
 {
-    /// <summary>
-    /// The rules of which PostgreSQL would apply one: the first that matches, after those that the gateway cannot evaluate.
-    /// </summary>
+    /// <summary>Lists the rules that may apply: those that the gateway cannot evaluate, then the first certain match.</summary>
     /// <param name="isLocal">Whether PostgreSQL has this machine's network interfaces.</param>
-    /// <param name="cancellation">Ends a DNS lookup.</param>
-    /// <returns>The last is null when no rule is certain to match.</returns>
+    /// <returns>The last element is null when no rule is certain to match.</returns>
     public static async ValueTask<IReadOnlyList<HbaRule?>> MatchAsync(
         IReadOnlyList<HbaRule> rules, HbaRequest request, bool isLocal, CancellationToken cancellation)
     {
@@ -23,7 +20,7 @@ internal static class HbaMatcher
         foreach (var rule in rules)
         {
             bool? type = MatchesType(rule.Type, request.Tls);
-            if (type == false || !(request.Database is null ? rule.Replication : rule.Databases?.Contains(request.Database) ?? true))
+            if (type == false || !MatchesDatabase(rule, request.Database))
             {
                 continue;
             }
@@ -40,7 +37,7 @@ internal static class HbaMatcher
             if (address != false)
             {
                 candidates.Add(rule);
-                if ((type & address) == true)
+                if (type == true && address == true)
                 {
                     return candidates;
                 }
@@ -58,6 +55,9 @@ internal static class HbaMatcher
         "hostgssenc" or "local" => false,
         _ => null,
     };
+
+    private static bool MatchesDatabase(HbaRule rule, string? database) =>
+        database is null ? rule.Replication : rule.Databases?.Contains(database) ?? true;
 
     private static bool? MatchesNetwork(IPAddress address, string network) =>
         network.Split('/') is [var start, var length] && IPAddress.TryParse(start, out var prefix)

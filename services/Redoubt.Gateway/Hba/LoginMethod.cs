@@ -3,7 +3,7 @@ namespace Redoubt.Gateway.Hba;
 /// <summary>How the gateway authenticates a client.</summary>
 internal enum LoginMethod
 {
-    /// <summary>Not at all.</summary>
+    /// <summary>The client needs no password.</summary>
     Trust,
 
     /// <summary>The gateway is the SCRAM server.</summary>

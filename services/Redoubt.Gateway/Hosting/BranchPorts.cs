@@ -12,7 +12,7 @@ internal sealed class BranchPorts(IPAddress address, Func<Socket, string, Task> 
     private readonly Dictionary<(int Port, string Branch), Listener> _listeners = [];
 
     /// <summary>Opens the ports of these routes, and closes all others.</summary>
-    /// <returns>Why one is not open; null: all are.</returns>
+    /// <returns>Why a port could not be opened; null: all are open.</returns>
     public string? Open(IEnumerable<BranchRoute> routes)
     {
         var wanted = routes.Where(route => route.Port is not null).Select(route => (Port: route.Port!.Value, route.Name)).ToHashSet();

@@ -6,7 +6,9 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Delivers cancel requests. One may reach any gateway of the cluster, so an unknown key goes to the others, once.</summary>
+/// <summary>
+/// Delivers cancel requests. A request may reach any gateway, so one with an unknown key is forwarded to the others, once.
+/// </summary>
 internal sealed class CancelRouter(GatewayOptions options, IClusters clusters, GatewayMetrics metrics)
 {
     private const int MaxForwards = 64;

@@ -9,7 +9,7 @@ using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Takes a client from its first byte to its startup packet, and hands it to its cluster.</summary>
+/// <summary>Accepts a client: negotiates TLS, reads the startup packet, and hands the client to its cluster.</summary>
 /// <remarks>
 /// Anybody can open connections, so those without a startup packet and those that are not authenticated have a limit each, at which the
 /// oldest is closed. Silent sockets thus displace only each other.
@@ -21,8 +21,8 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
     private readonly Refusals _refusals = new(metrics, logger);
     private readonly PlaintextRetries _retries = new(options.Peers);
 
-    /// <param name="isForBranch">Whether its port serves only branches.</param>
-    /// <param name="branch">The only one that it serves; null: the client selects one.</param>
+    /// <param name="isForBranch">Whether the client's port serves only branches.</param>
+    /// <param name="branch">The only branch that the port serves; null: the client selects one.</param>
     public async Task ServeAsync(Socket socket, bool isForBranch, string? branch = null)
     {
         var address = Listener.AddressOf(socket.RemoteEndPoint);
@@ -51,7 +51,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         }
     }
 
-    /// <summary>A place's callback. It may run after its connection has ended.</summary>
+    /// <summary>Cancels the oldest connection when a limit is reached. That connection may have ended already.</summary>
     public static void Displace(CancellationTokenSource displaced)
     {
         try
@@ -69,7 +69,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
     {
         using var timeout = new CancellationTokenSource(options.LoginTimeout);
         using var place = _opening.Enter(() => Displace(timeout), out _);
-        var opening = await Opening.ReadAsync(client, options, ShownFor, timeout.Token);
+        var opening = await Opening.ReadAsync(client, options, TlsSettingsFor, timeout.Token);
         if (opening?.Code == RequestCodes.RefusalNotice)
         {
             await _retries.ReceiveAsync(address, opening.Body, timeout.Token);
@@ -91,7 +91,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         return null;
     }
 
-    private (ServerCertificate, LoginPolicy) ShownFor(string serverName) => clusters.NamedBy(serverName).Cluster is { } cluster
+    private (ServerCertificate, LoginPolicy) TlsSettingsFor(string serverName) => clusters.NamedBy(serverName).Cluster is { } cluster
         ? (cluster.Options.ServerTls!.Current, cluster.Routes.Cluster.Policy)
         : (options.ServerTls!.Current, LoginPolicy.Default);
 
@@ -120,7 +120,11 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
         catch (RefusedException e) when (client.Tls is not null)
         {
             // Without TLS, the option alone would select a cluster.
-            await (startup.Cluster is null || cluster is null ? Task.CompletedTask : _retries.ExpectAsync(address, opening.Body, e));
+            if (startup.Cluster is not null && cluster is not null)
+            {
+                await _retries.ExpectAsync(address, opening.Body, e);
+            }
+
             throw Refusals.WithoutRetry(e);
         }
 

@@ -16,15 +16,16 @@ internal sealed class ClusterGateway : IAsyncDisposable
 
     public ClusterGateway(GatewayOptions options, GatewayMetrics metrics, ILogger logger)
     {
-        (Options, Metrics) = (options, metrics);
+        Options = options;
+        Metrics = metrics;
         Routes = new RouteTable(options.Volume, metrics);
         Sessions = new SessionHost(options, metrics, logger);
         Logins = new LoginServer(options, Routes, Sessions, metrics, logger);
         Links = new LinkServer(options, Routes, Sessions, metrics, logger);
         options.Tls?.Tell = logger.CertificateRefused;
         options.ServerTls?.Report = logger.CertificateRefused;
-        metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
-        metrics.Registry.AddBeforeCollectCallback(cancellation => CollectPoolsAsync(metrics, cancellation));
+        metrics.Registry.AddBeforeCollectCallback(Collect);
+        metrics.Registry.AddBeforeCollectCallback(CollectPoolsAsync);
     }
 
     public GatewayOptions Options { get; }
@@ -42,10 +43,13 @@ internal sealed class ClusterGateway : IAsyncDisposable
     /// <summary>Null at a shared gateway, whose branches have no ports of their own.</summary>
     public BranchPorts? Ports { get; set; }
 
-    /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
-    public string State => _isStopping ? ProcessStates.Stopping
-        : Links.HasLinked || Stopwatch.GetElapsedTime(_started) >= Options.StartTimeout ? ProcessStates.Ready
-        : ProcessStates.Starting;
+    /// <summary>Becomes ready even without an agent, because only a client can ask for a released pod.</summary>
+    public string State => _isStopping switch
+    {
+        true => ProcessStates.Stopping,
+        _ when Links.HasLinked || Stopwatch.GetElapsedTime(_started) >= Options.StartTimeout => ProcessStates.Ready,
+        _ => ProcessStates.Starting,
+    };
 
     public GatewayReport Report() => Report(Routes.State);
 
@@ -55,8 +59,8 @@ internal sealed class ClusterGateway : IAsyncDisposable
         return (await GetPoolsAsync(cancellation))?.AddTo(report) ?? report;
     }
 
-    /// <summary>Puts a valid list in force, and ends the sessions of the routes that it removes.</summary>
-    /// <returns>False when the nonce is not the current one; null stands for any.</returns>
+    /// <summary>Applies a valid list of routes, and ends the sessions of the routes that it removes.</summary>
+    /// <returns>False when the nonce is not the current one. A null nonce is always accepted.</returns>
     public bool TakeRoutes(RouteList list, string hash, string? nonce)
     {
         if (Routes.Replace(list, hash, nonce) is not { } removed)
@@ -74,7 +78,6 @@ internal sealed class ClusterGateway : IAsyncDisposable
 
     public void ReportStopping() => _isStopping = true;
 
-    /// <summary>Ends the logins, and then the sessions.</summary>
     public async Task StopAsync(TimeSpan timeout)
     {
         await Logins.EndAsync();
@@ -122,32 +125,32 @@ internal sealed class ClusterGateway : IAsyncDisposable
         return pools.IsCompleted ? await pools : null;
     }
 
-    private async Task CollectPoolsAsync(GatewayMetrics metrics, CancellationToken cancellation)
+    private async Task CollectPoolsAsync(CancellationToken cancellation)
     {
         if (await GetPoolsAsync(cancellation) is { Pools: var pools })
         {
-            metrics.PoolBackends.WithLabels("busy").Set(pools.Sum(pool => pool.Busy));
-            metrics.PoolBackends.WithLabels("idle").Set(pools.Sum(pool => pool.Backends - pool.Busy));
-            metrics.PoolPinned.Set(pools.Sum(pool => pool.Pinned));
-            metrics.PoolWaiting.Set(pools.Sum(pool => pool.Waiting));
-            metrics.PoolLongestWait.Set(pools.Select(pool => pool.LongestWaitMs).DefaultIfEmpty().Max() / 1000.0);
+            Metrics.PoolBackends.WithLabels("busy").Set(pools.Sum(pool => pool.Busy));
+            Metrics.PoolBackends.WithLabels("idle").Set(pools.Sum(pool => pool.Backends - pool.Busy));
+            Metrics.PoolPinned.Set(pools.Sum(pool => pool.Pinned));
+            Metrics.PoolWaiting.Set(pools.Sum(pool => pool.Waiting));
+            Metrics.PoolLongestWait.Set(pools.Select(pool => pool.LongestWaitMs).DefaultIfEmpty().Max() / 1000.0);
         }
     }
 
-    private void Collect(GatewayMetrics metrics)
+    private void Collect()
     {
-        metrics.Sessions.Set(Sessions.Count);
-        metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
-        metrics.ReadReplicas.Set(ServingReplicas().Length);
-        metrics.Branches.Set(Routes.Branches.Count);
+        Metrics.Sessions.Set(Sessions.Count);
+        Metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
+        Metrics.ReadReplicas.Set(ServingReplicas().Length);
+        Metrics.Branches.Set(Routes.Branches.Count);
         if (Options.ServerTls is { } server)
         {
-            metrics.CertificateExpiry.WithLabels("server").Set(server.Current.NotAfter.ToUnixTimeSeconds());
+            Metrics.CertificateExpiry.WithLabels("server").Set(server.Current.NotAfter.ToUnixTimeSeconds());
         }
 
         if (Options.Tls is { } link)
         {
-            metrics.CertificateExpiry.WithLabels("link").Set(link.Current.NotAfter.ToUnixTimeSeconds());
+            Metrics.CertificateExpiry.WithLabels("link").Set(link.Current.NotAfter.ToUnixTimeSeconds());
         }
     }
 }

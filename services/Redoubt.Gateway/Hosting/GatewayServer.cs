@@ -52,7 +52,12 @@ internal sealed class GatewayServer : IAsyncDisposable
 
     public IPEndPoint LinkAddress => _linkPort.Address;
 
-    public string State => _isStopping ? ProcessStates.Stopping : _clusters.IsReady ? ProcessStates.Ready : ProcessStates.Starting;
+    public string State => _isStopping switch
+    {
+        true => ProcessStates.Stopping,
+        _ when _clusters.IsReady => ProcessStates.Ready,
+        _ => ProcessStates.Starting,
+    };
 
     /// <summary>Reports not ready, accepts logins until load balancers have noticed, and then ends the sessions.</summary>
     public async Task StopAsync()

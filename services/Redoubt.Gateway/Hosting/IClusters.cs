@@ -10,7 +10,7 @@ internal interface IClusters
 
     bool IsReady { get; }
 
-    /// <summary>What a client's server name selects; null for each that it does not.</summary>
+    /// <summary>The cluster and the branch that a client's TLS server name selects; each is null if it selects none.</summary>
     (ClusterGateway? Cluster, string? Branch) NamedBy(string serverName);
 
     /// <summary>Whether a client can select <c>NAMESPACE/NAME</c>.</summary>
@@ -21,10 +21,9 @@ internal interface IClusters
     /// <exception cref="RefusedException">They do not select exactly one cluster.</exception>
     ClusterGateway Select(ClusterGateway? named, string? option);
 
-    /// <summary>The cluster of an agent's server name; null: only the operator is admitted.</summary>
+    /// <summary>The cluster that an agent's TLS server name selects; null: only the operator is admitted.</summary>
     ClusterGateway? OfAgent(string serverName);
 
-    /// <summary>Puts the operator's list in force.</summary>
-    /// <returns>Null: this gateway takes none.</returns>
+    /// <summary>Applies the operator's list of clusters. Returns null if this gateway is not shared.</summary>
     TenantListAnswer? Take(TenantList list);
 }

@@ -9,10 +9,10 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Makes the handshake on the link port, and hands an agent to the cluster whose CA has admitted it.</summary>
+/// <summary>Accepts connections on the link port, and hands each agent to the cluster whose CA signed its certificate.</summary>
 internal sealed class LinkAcceptor(GatewayOptions options, IClusters clusters, ILogger logger)
 {
-    // All agents come at once to a new gateway.
+    // All agents connect to a new gateway at once.
     private readonly ConnectionPlaces _handshakes = new(options.TenantsDir is null ? 64 : options.MaxLogins);
     private readonly LogLimit _logLimit = new();
 

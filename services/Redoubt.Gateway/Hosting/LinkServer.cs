@@ -12,7 +12,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Serves the links of agents: it passes their states to the routes, and their requests to the sessions.</summary>
+/// <summary>Serves the links from primaries' agents: passes their states to the routes, and their requests to the sessions.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
 internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
 {
@@ -56,7 +56,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         {
             if (route.IsBranch)
             {
-                // A branch on a lost node gets another pod only when it is wanted, which it is not while this link stands.
+                // A branch on a lost node gets a new pod only after this link has ended, so notice a dead peer quickly.
                 TcpLiveness.Apply(socket, idleSeconds: 2, intervalSeconds: 1, probes: 3);
             }
 
@@ -76,7 +76,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         logger.LinkEnded(first.Name, reason);
     }
 
-    /// <summary>The route that an agent serves as long as its link lasts; null when it may not serve the one that it names.</summary>
+    /// <summary>Returns the route that the agent names; null if the agent may not serve it.</summary>
     private Route? Admit(ComputeState first, Stream stream, AgentLink agent)
     {
         string name = first.Route ?? "";

@@ -12,7 +12,7 @@ using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Takes a client of one cluster from its startup packet to ReadyForQuery, and hands it to the sessions.</summary>
+/// <summary>Logs a client of one cluster in, from its startup packet to ReadyForQuery, and hands it to the sessions.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
 internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
 {
@@ -57,7 +57,8 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
     public async Task EndAsync()
     {
         await _refusing.CancelAsync();
-        for (var waited = Stopwatch.StartNew(); Count > 0 && waited.Elapsed < RefusalsTimeout;)
+        var waited = Stopwatch.StartNew();
+        while (Count > 0 && waited.Elapsed < RefusalsTimeout)
         {
             await Task.Delay(5);
         }

@@ -9,10 +9,10 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Hosting;
 
 /// <summary>
-/// With <c>sslmode=prefer</c>, drivers repeat a refused login without TLS. The retry has no server name, and at the cluster's port it would
-/// lead a branch's client to the cluster. It may reach any gateway, so all remember such a refusal for a moment. Thread-safe.
+/// Refuses the retry without TLS that drivers make after a refused login (<c>sslmode=prefer</c>). The retry has no server name, so at the
+/// cluster's port it would lead a branch's client to the cluster. Thread-safe.
 /// </summary>
-/// <remarks>A notice is a random id and the digest of the client's address and startup packet.</remarks>
+/// <remarks>The retry may reach any gateway, so all get a notice: a random id, and a digest of the address and startup packet.</remarks>
 internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
 {
     private const int Capacity = 1024, IdBytes = 16;
@@ -20,7 +20,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
 
     private readonly List<(byte[] Notice, long At, RefusedException Refusal)> _refusals = [];
 
-    /// <summary>For a refused login that would lead elsewhere without its server name. It must precede the refusal.</summary>
+    /// <summary>Announces a login that would lead elsewhere without its server name. Call it before the refusal is sent.</summary>
     public async Task ExpectAsync(IPAddress address, ReadOnlyMemory<byte> startup, RefusedException refusal)
     {
         byte[] notice = [.. RandomNumberGenerator.GetBytes(IdBytes), .. DigestOf(address, startup.Span)];
@@ -40,7 +40,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
         }
     }
 
-    /// <summary>The refusal that a login without TLS repeats, once for each; null: none.</summary>
+    /// <summary>Removes and returns the refusal of the login that this one repeats; null: it repeats none.</summary>
     public RefusedException? Take(IPAddress address, ReadOnlySpan<byte> startup)
     {
         lock (_refusals)

@@ -12,7 +12,7 @@ internal sealed class Refusals(GatewayMetrics metrics, ILogger logger)
     private static readonly TimeSpan ErrorTimeout = TimeSpan.FromSeconds(1);
     private readonly LogLimit _logLimit = new();
 
-    /// <summary>After AuthenticationOk libpq does not retry without TLS, so its user sees only this error.</summary>
+    /// <summary>Puts AuthenticationOk before the error. libpq then does not retry without TLS, so its user sees only this error.</summary>
     public static RefusedException WithoutRetry(RefusedException refusal) =>
         new(refusal.SqlState, refusal.Message) { Response = [.. ClientPrompt.Request(AuthenticationCodes.Ok, []), .. refusal.Response] };
 

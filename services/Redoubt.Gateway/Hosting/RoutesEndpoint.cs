@@ -7,7 +7,7 @@ using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary><c>PUT /routes</c>. Anybody can reach the status port, so a list counts only with the signature of the cluster's CA.</summary>
+/// <summary>Serves <c>PUT /routes</c>. Anybody can reach the status port, so a list must be signed by the cluster's CA.</summary>
 /// <remarks>Without TLS there is no CA, and every list is taken, as every agent is.</remarks>
 internal sealed class RoutesEndpoint(int maxUploads)
 {
@@ -69,13 +69,15 @@ internal sealed class RoutesEndpoint(int maxUploads)
             return Refuse(StatusCodes.Status400BadRequest, problem);
         }
 
-        // With a port that is in use the routes still count. Their hash is not reported, so the list is sent again.
-        string? closed = gateway.Ports?.Open(list.Routes);
-        if (!gateway.TakeRoutes(list, closed is null ? RouteList.Hash(body) : "", nonce))
+        // If a branch's port is in use, the routes still apply. Their hash is not reported, so the list is sent again.
+        string? portProblem = gateway.Ports?.Open(list.Routes);
+        if (!gateway.TakeRoutes(list, portProblem is null ? RouteList.Hash(body) : "", nonce))
         {
             return Refuse(StatusCodes.Status403Forbidden, NotSigned);
         }
 
-        return closed is null ? Results.Json(gateway.Report(), StatusJson.Gateway) : Refuse(StatusCodes.Status409Conflict, closed);
+        return portProblem is null
+            ? Results.Json(gateway.Report(), StatusJson.Gateway)
+            : Refuse(StatusCodes.Status409Conflict, portProblem);
     }
 }

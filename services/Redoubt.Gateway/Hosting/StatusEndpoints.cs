@@ -5,7 +5,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>/healthz, /readyz, /status and /routes (docs/reference/configuration.md).</summary>
+/// <summary>Serves /healthz, /readyz, /status and /routes (docs/reference/configuration.md).</summary>
 internal static class StatusEndpoints
 {
     private const int MaxWaitSeconds = 300;
@@ -13,12 +13,14 @@ internal static class StatusEndpoints
     public static void MapProbes(this IEndpointRouteBuilder routes, GatewayServer gateway)
     {
         routes.MapGet("/healthz", () => Results.Text("ok\n"));
-        routes.MapGet("/readyz", () => gateway.State is var state && state == ProcessStates.Ready
-            ? Results.Text("ready\n")
-            : Results.Text($"{state}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
+        routes.MapGet("/readyz", () => gateway.State switch
+        {
+            ProcessStates.Ready => Results.Text("ready\n"),
+            var state => Results.Text($"{state}\n", statusCode: StatusCodes.Status503ServiceUnavailable),
+        });
     }
 
-    /// <summary>The routes about the cluster that <paramref name="find"/> gives for a request.</summary>
+    /// <summary>Maps the endpoints of one cluster. <paramref name="find"/> selects the cluster of a request.</summary>
     public static void MapCluster(
         this IEndpointRouteBuilder routes, Func<HttpRequest, ClusterGateway?> find, int maxUploads, CancellationToken stopping)
     {

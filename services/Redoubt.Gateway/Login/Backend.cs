@@ -16,7 +16,7 @@ internal sealed class Backend(Connection connection, Primary primary, CancelKey 
 
     public Connection Connection => connection;
 
-    /// <summary>Where it runs; see <see cref="Route.IsSuperseded"/>.</summary>
+    /// <summary>The server that the backend runs on; see <see cref="Route.IsSuperseded"/>.</summary>
     public Primary Primary => primary;
 
     public int ProcessId => key.ProcessId;
@@ -27,7 +27,7 @@ internal sealed class Backend(Connection connection, Primary primary, CancelKey 
     /// <summary>The body of pgshim's first report; null unless the backend is pooled.</summary>
     public byte[]? Report { get; init; }
 
-    /// <summary>What a pooled backend's login was judged by: the encryption, the role's verifier and its rules.</summary>
+    /// <summary>The facts that admitted a pooled backend's login: the encryption, the role's verifier and its pg_hba.conf rules.</summary>
     public string Admission { get; init; } = "";
 
     /// <summary>Asks PostgreSQL to cancel its statement, and waits until PostgreSQL has taken the request. Never throws.</summary>

@@ -11,14 +11,14 @@ namespace Redoubt.Gateway.Login;
 /// <summary>Opens the backends of one session: the first at its login, and another after each move. One call at a time.</summary>
 internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRequest request, ISessions sessions, GatewayOptions options)
 {
-    // The functions of PostgreSQL that raise 53300 for them.
+    // The functions of PostgreSQL that raise 53300 at a role's and at a database's connection limit.
     private const string RoleLimit = "InitializeSessionUserId";
     private const string DatabaseLimit = "CheckMyDatabase";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
 
     /// <summary>How long a new client waits for a session to become idle when PostgreSQL has no connection left.</summary>
-    private static readonly TimeSpan RoomTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FullServerTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Credentials _credentials = new(route, request, options.Volume);
 
@@ -34,8 +34,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     private bool MayQueue => CanReconnect && startup.Replication == ReplicationMode.None && route.Primary?.State.Pool is not null;
 
     /// <summary>
-    /// Opens another backend. It waits for a ready primary, wakes a sleeping one, checks the client's rule and verifier again, makes room
-    /// at 53300, and retries while PostgreSQL is unreachable, all within <see cref="GatewayOptions.WaitTimeout"/>.
+    /// Opens another backend within <see cref="GatewayOptions.WaitTimeout"/>. It waits for a ready primary, wakes a sleeping one, checks
+    /// the client's rule and verifier again, closes an idle backend at 53300, and retries while PostgreSQL is unreachable.
     /// </summary>
     /// <exception cref="RefusedException">The session gets no backend; this is the only failure besides cancellation.</exception>
     public Task<Backend> OpenAsync(CancellationToken cancellation) => OpenAsync(prompt: null, known: null, cancellation);
@@ -72,7 +72,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
     private async Task<Backend> AuthenticateAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
     {
-        var (login, source) = route.FindSleepingLogin(startup.User) is { } sleeping ? (sleeping, null) : await AskAsync(cancellation);
+        var (login, source) = route.FindSleepingLogin(startup.User) is { } sleeping ? (sleeping, null) : await LookUpRoleAsync(cancellation);
         prompt.RequireTlsVersion(route.Policy);
         var decision = await _credentials.AdmitAsync(login, prompt, cancellation);
         if (source is null && !login.CanLogIn)
@@ -102,14 +102,14 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             }
             catch (RefusedException e) when (e.SqlState == SqlStates.TooManyConnections && MayQueue)
             {
-                // The session needs no backend of its own for long.
+                // A pooled session needs its own backend only briefly, so it queues for one.
             }
         }
 
         return await QueueAsync(prompt, cancellation);
     }
 
-    /// <summary>It is refused when this gateway's pools can give up no backend, or after the wait timeout.</summary>
+    /// <summary>Waits in the login queue. Fails when this gateway's pools can give up no backend, or after the wait timeout.</summary>
     private async Task<Backend> QueueAsync(ClientPrompt prompt, CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
@@ -129,7 +129,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 {
                     turn.NoteProgress();
                 }
-                else if (turn.Stalled > RoomTimeout)
+                else if (turn.Stalled > FullServerTimeout)
                 {
                     throw;
                 }
@@ -144,7 +144,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     private Task<bool> ShedAsync(RefusedException limit, CancellationToken cancellation) => sessions.ShedAsync(
         this, limit.Routine == RoleLimit ? startup.User : null, limit.Routine == DatabaseLimit ? startup.Database : null, cancellation);
 
-    private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
+    private async Task<(RoleLogin Login, Primary? Source)> LookUpRoleAsync(CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
         do
@@ -204,7 +204,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 }
 
                 fullSince ??= waited.Elapsed;
-                if (prompt is not null && (!serverIsFull || MayQueue || waited.Elapsed - fullSince > RoomTimeout))
+                if (prompt is not null && (!serverIsFull || MayQueue || waited.Elapsed - fullSince > FullServerTimeout))
                 {
                     throw;
                 }
@@ -239,7 +239,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             prompt?.RequireTlsVersion(route.Policy);
             if (prompt is not null)
             {
-                // The login decides this for the session's life. Reads on replicas need a pooled backend's reports too.
+                // The login decides this for the whole session. Reads on replicas need a pooled backend's reports too.
                 startup.IsPooled = primary.State is not { Pool: null, Reads: GatewayReads.Primary } && startup.Id is not null;
             }
 

@@ -128,8 +128,7 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
         byte[]? binding = connection.Tls?.RemoteCertificate is X509Certificate2 certificate ? ChannelBinding.Of(certificate) : null;
         var scram = new ScramClient(await credentials.GetKeysAsync(login, prompt), mechanisms, binding);
-        byte[] first = scram.First;
-        await connection.WriteAsync(new MessageBuilder('p').Text(scram.Mechanism).Int32(first.Length).Bytes(first).ToArray(), cancellation);
+        await connection.WriteAsync(scram.InitialResponse, cancellation);
         byte[] final = scram.Continue(await ReadAuthenticationAsync(connection, AuthenticationCodes.SaslContinue, cancellation));
         await connection.WriteAsync(new MessageBuilder('p').Bytes(final).ToArray(), cancellation);
         scram.Finish(await ReadAuthenticationAsync(connection, AuthenticationCodes.SaslFinal, cancellation));

@@ -59,7 +59,7 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
 
     /// <summary>Sends an authentication request and returns the client's answer.</summary>
     /// <exception cref="RefusedException">The client answers with something else.</exception>
-    /// <exception cref="ClientLostException">It does not answer.</exception>
+    /// <exception cref="ClientLostException">The client does not answer.</exception>
     public async Task<Message> AskAsync(byte[] request)
     {
         using var timeout = cancellation.WithTimeout(options.LoginTimeout);
@@ -81,11 +81,10 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
         }
     }
 
-    /// <summary>An Authentication message.</summary>
+    /// <summary>Builds an Authentication message.</summary>
     public static byte[] Request(int code, ReadOnlySpan<byte> data) => new MessageBuilder('R').Int32(code).Bytes(data).ToArray();
 
     /// <summary>Reads the body of SASLInitialResponse, whose data is optional.</summary>
-    /// <exception cref="RefusedException">It is malformed.</exception>
     public static (string Mechanism, byte[]? Data) ParseInitialResponse(ReadOnlySpan<byte> body)
     {
         int end = body.IndexOf((byte)0);

@@ -8,9 +8,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Login;
 
-/// <summary>
-/// What a client has proved. Its login and each of its moves are judged by this and by the rules and the verifier of that time.
-/// </summary>
+/// <summary>A client's proof of identity. It is checked against the current rules and verifier at the login and at each move.</summary>
 /// <param name="mockSeed">See <see cref="ScramVerifier.Mock"/>.</param>
 internal sealed class Credentials(Route route, HbaRequest request, string mockSeed)
 {
@@ -31,7 +29,6 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
 
     /// <summary>Applies pg_hba.conf to the client's own address, and runs or re-checks SCRAM if its rule demands that.</summary>
     /// <param name="prompt">Null after the login, when the client cannot be asked any more.</param>
-    /// <exception cref="RefusedException">The client is not admitted.</exception>
     public async Task<HbaDecision> AdmitAsync(RoleLogin login, ClientPrompt? prompt, CancellationToken cancellation)
     {
         var decision = HbaDecision.Of(await HbaMatcher.MatchAsync(login.Rules, request, route.IsLocal, cancellation), login, request);

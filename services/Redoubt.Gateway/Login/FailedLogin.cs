@@ -12,14 +12,14 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Login;
 
 /// <summary>
-/// Gives a password that the gateway has rejected the consequences that it would have at PostgreSQL: the delay of <c>auth_delay</c>, and a
-/// failed login that the authentication hooks of preloaded libraries see. A sleeping database is not woken for it.
+/// Treats a password that the gateway has rejected as PostgreSQL would: it applies <c>auth_delay</c>, and causes a failed login for the
+/// authentication hooks of preloaded libraries. A sleeping database is not woken for that.
 /// </summary>
 internal sealed class FailedLogin(Route route, StartupPacket startup, RoleLogin login, HbaRequest request, GatewayOptions options)
 {
     private const int MaxMessageBytes = 64 << 10;
 
-    /// <summary>Completes when the client may be told.</summary>
+    /// <summary>Completes when the client may get its error.</summary>
     public async Task HandleAsync(CancellationToken cancellation)
     {
         var policy = route.Policy;
@@ -67,8 +67,7 @@ internal sealed class FailedLogin(Route route, StartupPacket startup, RoleLogin 
 
             var keys = new ScramKeys(RandomNumberGenerator.GetBytes(ScramVerifier.KeyBytes), ScramVerifier.Mock(startup.User, ""));
             var scram = new ScramClient(keys, [ScramVerifier.Mechanism], binding: null);
-            byte[] first = new MessageBuilder('p').Text(scram.Mechanism).Int32(scram.First.Length).Bytes(scram.First).ToArray();
-            if (DataOf(await AskAsync(first), AuthenticationCodes.SaslContinue) is { } serverFirst)
+            if (DataOf(await AskAsync(scram.InitialResponse), AuthenticationCodes.SaslContinue) is { } serverFirst)
             {
                 await AskAsync(new MessageBuilder('p').Bytes(scram.Continue(serverFirst)).ToArray());
             }

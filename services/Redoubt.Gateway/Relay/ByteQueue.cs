@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>Bytes that wait for their turn. It holds a pooled buffer only while it is not empty.</summary>
+/// <summary>A first-in, first-out queue of bytes. It holds a pooled buffer only while it is not empty.</summary>
 internal sealed class ByteQueue
 {
     private byte[] _buffer = [];
@@ -49,6 +49,7 @@ internal sealed class ByteQueue
             ArrayPool<byte>.Shared.Return(_buffer);
         }
 
-        (_buffer, _start) = ([], 0);
+        _buffer = [];
+        _start = 0;
     }
 }

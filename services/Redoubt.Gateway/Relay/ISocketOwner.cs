@@ -1,6 +1,8 @@
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>Is told what happens on a <see cref="RelaySocket"/>, on the loop's thread and never from within a call of its own.</summary>
+/// <summary>
+/// Receives the events of a <see cref="RelaySocket"/>, on the loop's thread and never from within its own call to the socket.
+/// </summary>
 internal interface ISocketOwner
 {
     /// <summary>Takes all of the bytes; their buffer is used again after the call.</summary>

@@ -1,17 +1,12 @@
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>A socket's last owner: sends what is left, discards what arrives, and closes when the peer does or time is up.</summary>
+/// <summary>Closes a socket gracefully: sends what is left, discards input, and waits for the peer's close or a timeout.</summary>
 internal sealed class LingeringClose : ISocketOwner
 {
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private LingeringClose()
-    {
-    }
-
     /// <summary>Closing a socket with unread input would reset it, and the peer could lose the last message.</summary>
     /// <param name="loop">The socket's loop, on which this is called.</param>
-    /// <param name="socket">Is closed in any case.</param>
     public static async Task CloseAsync(EventLoop loop, RelaySocket socket, TimeSpan timeout)
     {
         if (socket.IsBroken || (socket.HasEnded && !socket.IsCongested))

@@ -6,8 +6,8 @@ using System.Runtime.CompilerServices;
 namespace Redoubt.Gateway.Relay;
 
 /// <summary>
-/// Follows both directions of a session after the login, in pieces of any size. It reads types and lengths, and of the bodies only those
-/// of ReadyForQuery, ParameterStatus and the unnamed Parse, so a message of any length passes without being buffered.
+/// Tracks the messages of a session in both directions, from pieces of any size. It reads only types, lengths and the bodies of
+/// ReadyForQuery, ParameterStatus and the unnamed Parse, so a message of any length passes without being buffered.
 /// </summary>
 /// <param name="maxMessageBytes">The longest message that a client may send, as its length field counts.</param>
 internal sealed class MessageTracker(int maxMessageBytes)
@@ -15,7 +15,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
     /// <summary><c>PQ_LARGE_MESSAGE_LIMIT</c> in libpq.h.</summary>
     public const int LargeMessageLimit = 0x3ffffffe;
 
-    /// <summary>Type and length.</summary>
+    /// <summary>The size of a message's type and length.</summary>
     public const int HeaderBytes = 5;
 
     private const int SmallMessageLimit = 10000; // PQ_SMALL_MESSAGE_LIMIT
@@ -62,7 +62,6 @@ internal sealed class MessageTracker(int maxMessageBytes)
     };
 
     /// <summary>Checks the type and the length of a client's next message, without following it.</summary>
-    /// <exception cref="ProtocolViolationException">One is invalid.</exception>
     public void Check(ReadOnlySpan<byte> header) =>
         CheckLength(BinaryPrimitives.ReadInt32BigEndian(header[1..]), Math.Min(LimitOf(header[0]), maxMessageBytes));
 
@@ -238,7 +237,11 @@ internal sealed class MessageTracker(int maxMessageBytes)
             return Filled >= wanted;
         }
 
-        public void BeginBody() => (Remaining, Filled) = (Length - (Filled - 1), 0);
+        public void BeginBody()
+        {
+            Remaining = Length - (Filled - 1); // the length does not count the type
+            Filled = 0;
+        }
 
         public ReadOnlySpan<byte> TakeBody(scoped ref ReadOnlySpan<byte> data)
         {

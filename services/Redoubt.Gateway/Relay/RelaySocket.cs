@@ -8,7 +8,7 @@ namespace Redoubt.Gateway.Relay;
 /// always has a read pending on this object, which the loop completes in place with what it has received. At the first record
 /// boundary <see cref="TlsRecords"/> takes over from the stream, if it can.
 /// </summary>
-internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
+internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
 {
     private readonly EventLoop _loop;
     private readonly Connection _connection;
@@ -153,6 +153,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         }
     }
 
+    /// <summary>Writes to the socket below TLS, and queues what the socket does not take.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
         int sent = IsCongested || _closed ? 0 : Native.Send(_descriptor, bytes);
@@ -167,7 +168,8 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         }
     }
 
-    ValueTask<int> IWireTap.ReadAsync(Memory<byte> buffer)
+    /// <summary>The TLS stream's read, which the loop completes with the next received bytes.</summary>
+    public ValueTask<int> ReadAsync(Memory<byte> buffer)
     {
         if (!_encrypted.IsEmpty)
         {
@@ -290,7 +292,8 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
             int piece = Math.Min(encrypted.Length, TlsRecords.MaxPlaintext);
             count = records.Feed(encrypted[..piece]) ? 0 : -1;
             encrypted = encrypted[piece..];
-            for (bool hasInput = count == 0; hasInput && !_closed;)
+            bool hasInput = count == 0;
+            while (hasInput && !_closed)
             {
                 count = records.Decrypt(_loop.Decrypted.AsSpan(filled));
                 filled += Math.Max(count, 0);
@@ -317,7 +320,8 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 
     private void Encrypt(TlsRecords records, ReadOnlySpan<byte> bytes)
     {
-        for (int filled = 0; !bytes.IsEmpty && !IsBroken;)
+        int filled = 0;
+        while (!bytes.IsEmpty && !IsBroken)
         {
             int piece = Math.Min(bytes.Length, TlsRecords.MaxPlaintext);
             int count = records.Encrypt(bytes[..piece], _loop.Encrypted.AsSpan(filled));

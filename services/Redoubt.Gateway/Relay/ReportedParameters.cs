@@ -11,7 +11,7 @@ internal sealed class ReportedParameters
 
     public IReadOnlyList<byte[]> Bodies => _bodies;
 
-    /// <summary>The value for a name with its zero; null without one.</summary>
+    /// <summary>The value of a parameter, whose name must end in a zero byte; null if it was never reported.</summary>
     public string? Find(ReadOnlySpan<byte> name)
     {
         foreach (byte[] body in _bodies)

@@ -2,7 +2,7 @@ namespace Redoubt.Gateway.Relay;
 
 /// <summary>
 /// Matches the server's answers with the client's requests, by message type alone, as <c>PostgresMain</c> in postgres.c handles them.
-/// An answer that fits no request makes the session busy for the rest of its life.
+/// An answer that fits no request makes the session busy until it ends.
 /// </summary>
 internal sealed class RequestLedger
 {
@@ -23,13 +23,13 @@ internal sealed class RequestLedger
     private bool _copiesIn;
     private bool _inTransaction;
 
-    // Since the last ReadyForQuery.
+    // Whether a Bind or an Execute has run since the last ReadyForQuery.
     private bool _hasBound;
 
-    // A COPY FROM STDIN that fails may have read and ignored this many of the queued Syncs.
+    // A COPY FROM STDIN that fails may have read and ignored this many of the queued Syncs ("doubtful" ones).
     private int _doubtfulSyncs;
 
-    // Whether the server still skips to a Sync depends on those.
+    // Only a further Sync can settle whether the server still skips messages after such a COPY.
     private bool _needsSync;
 
     public UnnamedStatement Unnamed { get; } = new();
@@ -98,10 +98,12 @@ internal sealed class RequestLedger
         }
 
         // An answer to a later request shows that the Syncs before it were ignored.
-        for (Advance(); _current == 'S' && _doubtfulSyncs > 0; Advance())
+        Advance();
+        while (_current == 'S' && _doubtfulSyncs > 0)
         {
             _doubtfulSyncs--;
             Complete();
+            Advance();
         }
 
         _doubtfulSyncs = 0;
@@ -167,7 +169,8 @@ internal sealed class RequestLedger
     public void Synced()
     {
         _requests.Clear();
-        (_isReady, _doubtfulSyncs) = (true, 0);
+        _isReady = true;
+        _doubtfulSyncs = 0;
     }
 
     public void TrimExcess()

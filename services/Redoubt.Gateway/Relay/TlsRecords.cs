@@ -68,7 +68,12 @@ internal sealed unsafe partial class TlsRecords
         {
             // SSL_get_error would need the thread's error queue cleared before every call.
             int count = _owner.IsClosed ? 0 : SslRead(_ssl, bytes, plaintext.Length);
-            return count > 0 ? count : count < 0 && SslWant(_ssl) == Reading ? 0 : Failed();
+            return count switch
+            {
+                > 0 => count,
+                < 0 when SslWant(_ssl) == Reading => 0,
+                _ => Failed(),
+            };
         }
     }
 
@@ -102,8 +107,8 @@ internal sealed unsafe partial class TlsRecords
     private static bool IsDrained(nint bio) => bio != 0 && BioPending(bio) == 0;
 
     /// <summary>
-    /// A memory buffer in place of the stream's, which reads only what the stream lends it. The stream still refers to its own, so that
-    /// stays behind the new one, unused, and is freed with the connection.
+    /// Creates a memory BIO to replace the stream's BIO, which reads only what the stream lends it. The stream still refers to its own, so
+    /// that stays chained behind the new one, unused, and is freed with the connection.
     /// </summary>
     private static nint MemoryBefore(nint bio) => BioNew(MemoryMethod()) is not 0 and var memory && BioAddReference(bio) == 1
         ? BioPush(memory, bio)

@@ -2,9 +2,7 @@ using System.Buffers;
 
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>
-/// The unnamed prepared statement, which no view of PostgreSQL shows: the body of the last such Parse message that the server confirmed.
-/// </summary>
+/// <summary>Keeps the body of the last confirmed Parse of the unnamed statement, which no view of PostgreSQL shows.</summary>
 internal sealed class UnnamedStatement
 {
     /// <summary>The most bytes that are kept of one session's messages, confirmed or not.</summary>
@@ -16,7 +14,7 @@ internal sealed class UnnamedStatement
     private int _arrived;
     private int _unconfirmedBytes;
 
-    /// <summary>Whether the session has one that was too long to keep.</summary>
+    /// <summary>Whether the session has an unnamed statement that was too long to keep.</summary>
     public bool IsUnknown => _confirmed is { Bytes: null };
 
     /// <summary>Empty if there is none.</summary>

@@ -13,7 +13,7 @@ internal sealed class WireStream : SequentialStream
     private readonly Lock _closing = new();
     private TaskCompletionSource? _reader;
     private TaskCompletionSource? _writer;
-    private IWireTap? _tap;
+    private RelaySocket? _tap;
     private bool _closed;
 
     /// <summary>Takes ownership of a socket on which no asynchronous operation has been started.</summary>
@@ -29,7 +29,7 @@ internal sealed class WireStream : SequentialStream
 
     public int Descriptor { get; }
 
-    /// <summary>Is told of all bytes that are read; null before TLS begins.</summary>
+    /// <summary>Gets all bytes that are read; null before TLS begins.</summary>
     public TlsFraming? Framing { get; set; }
 
     /// <exception cref="SocketException">Nobody accepts the connection.</exception>
@@ -61,8 +61,8 @@ internal sealed class WireStream : SequentialStream
         }
     }
 
-    /// <summary>Ends the stream's own use of the socket: from now on reads and writes go to the tap.</summary>
-    public void Divert(IWireTap? tap)
+    /// <summary>Hands the socket to the relay: from now on reads and writes go through <paramref name="tap"/>.</summary>
+    public void Divert(RelaySocket? tap)
     {
         Readiness.Release(Descriptor);
         _tap = tap;

@@ -29,7 +29,7 @@ internal sealed class AgentLink(GatewayLink link, IPAddress address)
     /// <summary>Sends a message without waiting. The receiving side notices a broken link.</summary>
     public void Post(LinkMessage message) => _ = Task.Run(() => TrySendAsync(message));
 
-    /// <summary>Asks how a role logs in; null when the agent cannot say.</summary>
+    /// <summary>Asks how a role logs in; null when the agent cannot answer.</summary>
     public async Task<RoleLogin?> AskAsync(string role, CancellationToken cancellation)
     {
         long id = Interlocked.Increment(ref _lastId);

@@ -5,8 +5,9 @@ using Redoubt.Control.Status;
 namespace Redoubt.Gateway.Routing;
 
 /// <summary>
-/// The epoch below which a route's agents count as fenced, even when their successor is gone. Storage disks that are put back count
-/// lower epochs again, so it holds only until a fenced agent has lost its lease (docs/decisions/0157). Not thread-safe.
+/// Elects a route's primary by epoch. Agents below the last primary's epoch count as fenced, even when that primary is gone. Restored
+/// storage disks have lower epochs again, so this floor holds only until a fenced agent's lease is over (docs/decisions/0157). Not
+/// thread-safe.
 /// </summary>
 internal sealed class EpochFloor
 {
@@ -24,7 +25,7 @@ internal sealed class EpochFloor
     /// <summary>The last state of the agent that was elected last.</summary>
     public ComputeState? Newest { get; private set; }
 
-    /// <summary>The primary among the links, in any state. Of equals, the latest link is the live one.</summary>
+    /// <summary>Returns the primary among the links, in any state. If epochs are equal, the latest link wins.</summary>
     /// <param name="links">In the order in which they came.</param>
     /// <param name="again">When to ask again even if no link changes; null: never.</param>
     public AgentLink? Elect(List<AgentLink> links, out TimeSpan? again)

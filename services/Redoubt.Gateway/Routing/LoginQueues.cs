@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Redoubt.Gateway.Routing;
 
-/// <summary>Pooled logins that have met a connection limit. Those of one role and database try in turn. Thread-safe.</summary>
+/// <summary>Queues pooled logins that have hit a connection limit. Those of one role and database retry in turn. Thread-safe.</summary>
 internal sealed class LoginQueues
 {
     private readonly Dictionary<Key, Turn> _last = [];
@@ -27,13 +27,16 @@ internal sealed class LoginQueues
     {
         lock (_last)
         {
-            _ = _last.GetValueOrDefault(login) == turn && _last.Remove(login);
+            if (_last.GetValueOrDefault(login) == turn)
+            {
+                _last.Remove(login);
+            }
         }
     }
 
     internal readonly record struct Key(string Role, string Database);
 
-    /// <summary>One login's place. Each tells the next when the queue last made progress.</summary>
+    /// <summary>One login's place in its queue. It passes the time of the queue's last progress on to the next login.</summary>
     internal sealed class Turn(LoginQueues queues, Key login, Task<long> previous) : IDisposable
     {
         private readonly TaskCompletionSource<long> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,7 +44,7 @@ internal sealed class LoginQueues
 
         public Task<long> Ended => _ended.Task;
 
-        /// <summary>Since it joined, or since a login was admitted or made room.</summary>
+        /// <summary>The time since it joined, or since a login last succeeded or had a backend closed.</summary>
         public TimeSpan Stalled => Stopwatch.GetElapsedTime(_progressAt);
 
         public async Task WaitAsync(CancellationToken cancellation) =>

@@ -3,8 +3,8 @@ using Redoubt.Control.Gateway;
 
 namespace Redoubt.Gateway.Routing;
 
-/// <summary>A route's primary at one time.</summary>
-/// <param name="State">What the agent said last.</param>
+/// <summary>A snapshot of a route's primary.</summary>
+/// <param name="State">The agent's last report.</param>
 /// <param name="Replaced">Signalled when the link is lost or another agent becomes the primary.</param>
 internal sealed record Primary(AgentLink Link, ComputeState State, CancellationToken Replaced)
 {

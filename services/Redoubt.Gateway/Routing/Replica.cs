@@ -12,7 +12,7 @@ internal sealed class Replica(AgentLink link, ReplicaState first, CancellationTo
 
     public string Name => first.Name;
 
-    /// <summary>What a login needs to know of it.</summary>
+    /// <summary>The replica in the form that a login needs.</summary>
     public Primary Server { get; } = new(link, new ComputeState(first.Name, Epoch: 0, ProcessStates.Ready, first.Port), gone);
 
     /// <inheritdoc cref="ReplicaState.IsServing"/>

@@ -10,10 +10,10 @@ namespace Redoubt.Gateway.Routing;
 
 /// <summary>A database that clients can select: the agents linked for it, which of them is the primary, and who waits for one.</summary>
 /// <param name="name">Empty for the cluster itself.</param>
-/// <param name="volume">The only one whose agents serve it.</param>
-/// <param name="wanted">Called outside the lock when <see cref="IsWanted"/> may have changed.</param>
+/// <param name="volume">The only volume whose agents may serve the route.</param>
+/// <param name="wantedChanged">Called outside the lock when <see cref="IsWanted"/> may have changed.</param>
 [SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
-internal sealed class Route(string name, string volume, GatewayMetrics metrics, Action<Route> wanted)
+internal sealed class Route(string name, string volume, GatewayMetrics metrics, Action<Route> wantedChanged)
 {
     private const int ConcurrentOpens = 32;
     private const int ConcurrentFailureReports = 2;
@@ -29,7 +29,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     private volatile Primary? _primary;
     private volatile bool _isReady;
     private volatile Logins? _logins;
-    private Logins? _given;
+    private Logins? _loginsFromPeer;
     private int _elections;
     private volatile string? _closedBecause;
     private string? _refusal;
@@ -72,7 +72,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     /// <summary>Limits the connections of PostgreSQL that failed logins take.</summary>
     public SemaphoreSlim FailureReports { get; } = new(ConcurrentFailureReports);
 
-    /// <summary>The last one that a primary has sent.</summary>
+    /// <summary>The last login policy that a primary has sent.</summary>
     public LoginPolicy Policy { get; private set; } = LoginPolicy.Default;
 
     /// <summary>What the primary sent when it fell asleep; null when it has been ready since.</summary>
@@ -130,7 +130,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             Signal();
         }
 
-        wanted(this);
+        wantedChanged(this);
     }
 
     /// <summary>Ends the route for good: nobody gets a backend any more.</summary>
@@ -143,7 +143,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         }
 
         _ = _closing.CancelAsync();
-        wanted(this);
+        wantedChanged(this);
     }
 
     /// <summary>Counts a link until <see cref="Remove"/>; false when a branch has too many.</summary>
@@ -172,16 +172,16 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         ? logins.Roles.FirstOrDefault(login => login.Name == role) ?? new RoleLogin(role, CanLogIn: false, Verifier: null, logins.Others)
         : null;
 
-    /// <summary>Takes another gateway's <see cref="Kept"/>, unless an agent has told this one as much. Null takes them back.</summary>
+    /// <summary>Takes another gateway's <see cref="Kept"/>, unless an agent has sent newer ones. Null withdraws them.</summary>
     public void Remember(KeptLogins? kept)
     {
         lock (_lock)
         {
-            _logins = ReferenceEquals(_logins, _given) ? null : _logins;
+            _logins = ReferenceEquals(_logins, _loginsFromPeer) ? null : _logins;
             if (kept is not null && _primary is null && !(_floor.Newest?.Epoch > kept.Epoch))
             {
                 _logins = kept.Logins;
-                _given = kept.Logins;
+                _loginsFromPeer = kept.Logins;
                 Policy = kept.Policy;
             }
         }
@@ -203,7 +203,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             Wake();
         }
 
-        wanted(this);
+        wantedChanged(this);
         long started = Stopwatch.GetTimestamp();
         try
         {
@@ -227,7 +227,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         }
         catch (TimeoutException)
         {
-            throw new RefusedException(SqlStates.CannotConnectNow, $"the database is not accepting connections: {Obstacle()}");
+            throw new RefusedException(SqlStates.CannotConnectNow, $"the database is not accepting connections: {WhyNotReady()}");
         }
         finally
         {
@@ -237,7 +237,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
                 _waiting--;
             }
 
-            wanted(this);
+            wantedChanged(this);
         }
     }
 
@@ -276,7 +276,8 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
                     link.State = state;
                     if (state.State == ProcessStates.Ready)
                     {
-                        (link.Drain, link.Logins) = (null, null);
+                        link.Drain = null;
+                        link.Logins = null;
                     }
 
                     break;
@@ -291,7 +292,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             Elect();
         }
 
-        wanted(this);
+        wantedChanged(this);
     }
 
     public void Remove(AgentLink link)
@@ -303,7 +304,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             Elect();
         }
 
-        wanted(this);
+        wantedChanged(this);
     }
 
     private void Elect()
@@ -359,7 +360,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             Elect();
         }
 
-        wanted(this);
+        wantedChanged(this);
         Reelected?.Invoke(this);
     }
 
@@ -391,7 +392,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         }
     }
 
-    private string Obstacle()
+    private string WhyNotReady()
     {
         lock (_lock)
         {

@@ -24,7 +24,7 @@ internal sealed class RouteTable
     public RouteTable(string volume, GatewayMetrics metrics)
     {
         _metrics = metrics;
-        Cluster = new Route("", volume, metrics, Look);
+        Cluster = new Route("", volume, metrics, UpdateWanted);
     }
 
     public Route Cluster { get; }
@@ -56,7 +56,11 @@ internal sealed class RouteTable
     {
         try
         {
-            await (IsListed || !BranchName.IsValid(name) ? Task.CompletedTask : _listed.Task.WaitAsync(timeout, cancellation));
+            if (!IsListed && BranchName.IsValid(name))
+            {
+                await _listed.Task.WaitAsync(timeout, cancellation);
+            }
+
             return Find(name);
         }
         catch (TimeoutException)
@@ -67,9 +71,9 @@ internal sealed class RouteTable
         }
     }
 
-    /// <summary>Puts a valid list in force. A name with another volume is a new route.</summary>
-    /// <param name="hash">Of its text.</param>
-    /// <param name="nonce">What its signature covers.</param>
+    /// <summary>Applies a valid list of routes. A known name with another volume becomes a new route.</summary>
+    /// <param name="hash">The hash of the list's text.</param>
+    /// <param name="nonce">The nonce that the list's signature covers.</param>
     /// <returns>The routes that it has removed; null when another list has used the nonce.</returns>
     public IReadOnlyList<Route>? Replace(RouteList list, string hash, string? nonce)
     {
@@ -86,7 +90,7 @@ internal sealed class RouteTable
             {
                 var route = after[listed.Name] = before.TryGetValue(listed.Name, out var known) && known.IsOf(listed.Volume)
                     ? known
-                    : new Route(listed.Name, listed.Volume, _metrics, Look);
+                    : new Route(listed.Name, listed.Volume, _metrics, UpdateWanted);
                 route.Refuse(string.IsNullOrEmpty(listed.Refusal) ? null : listed.Refusal);
             }
 
@@ -129,7 +133,7 @@ internal sealed class RouteTable
         }
     }
 
-    private void Look(Route route)
+    private void UpdateWanted(Route route)
     {
         lock (_lock)
         {

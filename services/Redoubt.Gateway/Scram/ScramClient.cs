@@ -30,6 +30,9 @@ internal sealed class ScramClient
     /// <summary>The client-first-message. PostgreSQL takes the user from the startup packet.</summary>
     public byte[] First => Encoding.Latin1.GetBytes($"{_header}n=,r={_nonce}");
 
+    /// <summary>The SASLInitialResponse message, which carries <see cref="First"/>.</summary>
+    public byte[] InitialResponse => new MessageBuilder('p').Text(Mechanism).Int32(First.Length).Bytes(First).ToArray();
+
     /// <summary>Answers the server-first-message.</summary>
     /// <exception cref="RefusedException">It is malformed, or belongs to another exchange.</exception>
     public byte[] Continue(ReadOnlySpan<byte> serverFirst)

@@ -2,5 +2,7 @@ using Redoubt.Postgres.Scram;
 
 namespace Redoubt.Gateway.Scram;
 
-/// <summary>What a successful exchange leaves: enough to log in as the role until its verifier changes, and not the password.</summary>
+/// <summary>
+/// The keys from a successful SCRAM exchange. They can log in as the role until its verifier changes, and are not its password.
+/// </summary>
 internal sealed record ScramKeys(byte[] ClientKey, ScramVerifier Verifier);

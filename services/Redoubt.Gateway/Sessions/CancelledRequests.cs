@@ -6,10 +6,10 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions;
 
 /// <summary>
-/// Discards the held requests of a client that has cancelled, and makes their answers. All of them go, because a driver sends
+/// Discards the held requests of a client that has cancelled, and answers them with errors. All are discarded, because a driver sends
 /// <c>BEGIN</c> or <c>DISCARD ALL</c> and the statement that relies on it in one write.
 /// </summary>
-/// <param name="error">The answer to each request; null for that of a cancel request.</param>
+/// <param name="error">The answer to each request; null for the usual error after a cancel request.</param>
 internal sealed class CancelledRequests(byte[]? error = null)
 {
     private const int MaxAnswerBytes = 4 << 20;

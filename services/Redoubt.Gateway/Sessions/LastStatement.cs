@@ -14,7 +14,7 @@ internal struct LastStatement
     private byte[]? _bytes;
     private int _length;
 
-    /// <summary>As a <see cref="PostgresClock"/>; 0 before the first.</summary>
+    /// <summary>When the request began, as a <see cref="PostgresClock"/> time; 0 before the first.</summary>
     public long Began { get; private set; }
 
     /// <param name="messages">They begin with a whole header or none.</param>
@@ -34,7 +34,8 @@ internal struct LastStatement
     public readonly byte[] Text(SessionImage image, byte[]? running)
     {
         ReadOnlySpan<byte> rest = running ?? _bytes.AsSpan(0, _length), text = default;
-        for (bool isParsed = false; rest.Length > MessageTracker.HeaderBytes;)
+        bool isParsed = false;
+        while (rest.Length > MessageTracker.HeaderBytes)
         {
             int size = Frames.SizeOfFirst(rest) is > 0 and var whole ? whole : rest.Length;
             var body = rest[MessageTracker.HeaderBytes..size];

@@ -6,37 +6,28 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions;
 
 /// <summary>
-/// Joins a session to its <see cref="SessionReads"/>: gives the client what replicas answer, of which the tracker sees nothing, and has
-/// the primary repeat a transaction that has left its replica. On the loop only.
+/// Connects a session to its <see cref="SessionReads"/>. It passes replicas' answers to the client, past the tracker, and makes the primary
+/// repeat a transaction that has left its replica. On the loop only.
 /// </summary>
-internal sealed class ReadRouter : IReadingSession
+internal sealed class ReadRouter(
+    Session session, RelaySocket client, MessageTracker tracker, ByteQueue held, RouteReads route, int maxBytes) : IReadingSession
 {
-    private readonly Session _session;
-    private readonly PoolMember _member;
-    private readonly RelaySocket _client;
-    private readonly MessageTracker _tracker;
-    private readonly ByteQueue _held;
+    private readonly PoolMember _member = session.Member!;
 
-    public ReadRouter(Session session, RelaySocket client, MessageTracker tracker, ByteQueue held, RouteReads route, int maxBytes)
-    {
-        (_session, _member, _client, _tracker, _held) = (session, session.Member!, client, tracker, held);
-        Reads = new SessionReads(this, _member, held, route, maxBytes);
-    }
+    public SessionReads Reads => field ??= new(this, _member, held, route, maxBytes);
 
-    public SessionReads Reads { get; }
-
-    bool IReadingSession.IsReadOnlyByDefault => _tracker.Parameters.Find("default_transaction_read_only\0"u8) == "on";
+    bool IReadingSession.IsReadOnlyByDefault => tracker.Parameters.Find("default_transaction_read_only\0"u8) == "on";
 
     /// <returns>Whether the held bytes, if there are any, are not for the primary now.</returns>
     public bool Take()
     {
-        bool isTaken = Reads.Take(canStart: !_client.IsCongested);
+        bool isTaken = Reads.Take(canStart: !client.IsCongested);
         _member.Backend?.IsOutdated |= Reads.IsUnderWay;
 
         // A request that the client has left incomplete never runs.
-        if (isTaken && _client.HasEnded && !Reads.IsUnderWay && !_client.IsCongested)
+        if (isTaken && client.HasEnded && !Reads.IsUnderWay && !client.IsCongested)
         {
-            _session.Dispose();
+            session.Dispose();
         }
 
         return isTaken;
@@ -45,20 +36,20 @@ internal sealed class ReadRouter : IReadingSession
     /// <summary>Has the primary repeat the transaction, one request at a time, once the client has a further one.</summary>
     public void ContinueMove(TransactionLog log)
     {
-        if (log.IsRepeating || _held.IsEmpty)
+        if (log.IsRepeating || held.IsEmpty)
         {
             return;
         }
 
         if (log.Next() is var (order, request))
         {
-            _session.Repeat(order, request);
+            session.Repeat(order, request);
             return;
         }
 
         byte[]? error = log.Error is not null && !Reads.IsRollingBack() ? log.Error : null;
         Reads.EndMove();
-        _session.FinishMove(error);
+        session.FinishMove(error);
     }
 
     /// <summary>Takes a message of the primary's answer to a request that it repeats.</summary>
@@ -66,34 +57,34 @@ internal sealed class ReadRouter : IReadingSession
     {
         if (message.Type == 'S')
         {
-            _session.Report(message.Body.ToArray());
+            session.Report(message.Body.ToArray());
         }
         else
         {
-            _tracker.FromServer(message.Bytes);
-            _tracker.TakeReads();
+            tracker.FromServer(message.Bytes);
+            tracker.TakeReads();
             log.Receive(message);
         }
     }
 
     void IReadingSession.Deliver(ReplicaAnswer answer)
     {
-        _session.NoteActive();
+        session.NoteActive();
         _member.Backend?.IsOutdated = true;
 
         // As from PostgreSQL, a new client_encoding follows the rows that have the old one.
-        int parametersAt = answer.Parameters.Exists(_tracker.Parameters.IsNew) ? answer.Bytes.Length - Frames.ReadyIdle.Length : 0;
-        _client.Send(answer.Bytes.Span[..parametersAt]);
-        answer.Parameters.ForEach(_session.Report);
-        _client.Send(answer.Bytes.Span[parametersAt..]);
+        int parametersAt = answer.Parameters.Exists(tracker.Parameters.IsNew) ? answer.Bytes.Length - Frames.ReadyIdle.Length : 0;
+        client.Send(answer.Bytes.Span[..parametersAt]);
+        answer.Parameters.ForEach(session.Report);
+        client.Send(answer.Bytes.Span[parametersAt..]);
         if (_member.Image.IdleTimeoutMs > 0 || answer.Changes.Exists(change => change.Tag == Sections.Options))
         {
             // Later, when the image has the changes.
-            _member.Pool.Shared.Loop.Post(_session.WatchIdleTime);
+            _member.Pool.Shared.Loop.Post(session.WatchIdleTime);
         }
     }
 
-    void IReadingSession.EndWith(byte[] error) => _session.End(error);
+    void IReadingSession.EndWith(byte[] error) => session.End(error);
 
-    void IReadingSession.Advance() => _session.Advance();
+    void IReadingSession.Advance() => session.Advance();
 }

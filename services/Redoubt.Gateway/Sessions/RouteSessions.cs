@@ -6,7 +6,7 @@ using Redoubt.Gateway.Sessions.Reads;
 
 namespace Redoubt.Gateway.Sessions;
 
-/// <summary>The sessions of one route: when they are saved, which of them give up their backends, and drains. On the loop only.</summary>
+/// <summary>Manages one route's sessions: saves their states, closes their idle backends, and runs drains. On the loop only.</summary>
 internal sealed class RouteSessions(SessionHost host, Route route)
 {
     private const int SweepMs = 50;
@@ -150,7 +150,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
             session.Advance();
         }
 
-        // The others are held meanwhile, so nothing is waited for that will not change.
+        // Requests are held during a drain, so the wait ends once only sessions that cannot move are left.
         while (IsDraining && !_withBackend.All(session => IsStuck(session, request.Force))
             && host.Loop.Now < deadline + (_withBackend.Any(session => session.IsWorking) ? GraceMs : 0))
         {
@@ -193,24 +193,25 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         var last = _shed.GetValueOrDefault((role, database));
 
         // The backend that was chosen last is still the one to go, if it has not gone yet.
-        var giver = holders.Find(session => session.Member!.Backend == last.Backend);
-        if (giver is null && holders.Exists(session => session.Member!.Pool.GainedAt > last.At))
+        var donor = holders.Find(session => session.Member!.Backend == last.Backend);
+        if (donor is null && holders.Exists(session => session.Member!.Pool.GainedAt > last.At))
         {
             // Best is a pool with a backend to spare, then a session that can go at once, then the one that was used last.
-            giver = holders.Where(session => session.Member!.Pool.Backends > 1 || own is not null)
+            donor = holders.Where(session => session.Member!.Pool.Backends > 1 || own is not null)
                 .MaxBy(session => (session.Member!.Pool.Backends > 1, session.MayRelease, session.LastActive));
         }
 
-        if (own?.Backends > 0 || giver?.Member is not { Backend: { } backend } member)
+        if (own?.Backends > 0 || donor?.Member is not { Backend: { } backend } member)
         {
             return false;
         }
 
         _shed[(role, database)] = (backend, Stopwatch.GetTimestamp());
-        for (long end = host.Loop.Now + ShedWaitMs; member.Backend == backend && host.Loop.Now < end;)
+        long deadline = host.Loop.Now + ShedWaitMs;
+        while (member.Backend == backend && host.Loop.Now < deadline)
         {
             member.Pool.Shed(backend);
-            await (giver.MayRelease ? ReleaseAsync(giver) : Task.Delay(DrainPollMs, cancellation));
+            await (donor.MayRelease ? ReleaseAsync(donor) : Task.Delay(DrainPollMs, cancellation));
         }
 
         return true;

@@ -4,7 +4,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Gateway.Sessions;
 
-/// <summary>What <c>pg_stat_activity</c> and the share of reads learn of the session.</summary>
+/// <summary>Describes the session for <c>pg_stat_activity</c>, and counts its reads on the primary.</summary>
 internal sealed partial class Session
 {
     private readonly int _clientPort;
@@ -19,7 +19,7 @@ internal sealed partial class Session
             _ when IsIdle => SessionActivity.Idle,
             _ => SessionActivity.InTransaction,
         };
-        var (startup, request) = (_connector.Startup, _connector.Request);
+        var (startup, request) = (Connector.Startup, Connector.Request);
         long began = _lastStatement.Began, idleSince = PostgresClock.Now - ((Loop.Now - LastActive) * TimeSpan.MicrosecondsPerMillisecond);
         byte[] query = Member is null ? [] : _lastStatement.Text(Member.Image, Reads?.Request);
         string address = request.Address.ToString().Split('%')[0];

@@ -10,22 +10,21 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions;
 
 /// <summary>
-/// Giving up the session's backend, and getting another: from an <see cref="Attachment"/> (docs/internals/session-moves.md), or from its
-/// <see cref="Pool"/> (docs/internals/pooling.md).
+/// Releases the session's backend, and gets another one from an <see cref="Attachment"/> (docs/internals/session-moves.md) or from its <see
+/// cref="Pool"/> (docs/internals/pooling.md).
 /// </summary>
 internal sealed partial class Session : IMovingSession, IPooledSession
 {
     private static readonly TimeSpan BackendCloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Obstacle? _birthObstacle;
+    private readonly Obstacle? _permanentObstacle;
     private SavedState _saved;
-    private bool _isWorking;
     private Attachment? _attachment;
     private Exchange? _exchange;
     private Timer? _idleTimer;
 
     /// <summary>What is known to keep the session from moving.</summary>
-    public Obstacle? Obstacle => _birthObstacle ?? Member switch
+    public Obstacle? Obstacle => _permanentObstacle ?? Member switch
     {
         not null when _tracker.IsIdle => Member.Obstacle,
         null when _saved.IsCurrent => _saved.Obstacle ?? UnnamedObstacle,
@@ -33,7 +32,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     };
 
     /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
-    public bool IsWorking => _isWorking;
+    public bool IsWorking { get; private set; }
 
     /// <summary>Whether <see cref="ReleaseAsync"/> is worth a try.</summary>
     public bool MayRelease => IsQuiet && Obstacle is null;
@@ -41,20 +40,20 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     /// <summary>When its state should be saved, on the loop's clock; null if there is nothing to save now.</summary>
     public long? SaveAt => MayRelease && !IsSaved ? LastActive + _saved.DelayMs : null;
 
-    public bool IsEnded => _isEnded;
+    public bool IsEnded { get; private set; }
 
     public bool HasBackend => _server is not null;
 
-    public bool IsAtRest => _tracker.IsIdle && !_isWorking && _collected.IsEmpty && !_isEnded
+    public bool IsAtRest => _tracker.IsIdle && !IsWorking && _collected.IsEmpty && !IsEnded
         && Member?.Backend is not { AwaitsConfirmation: true };
 
     public bool HasRequest => !_held.IsEmpty && (!IsReading || Reads!.Move is not null);
 
-    // One that was too long to keep is a leftover unless its Bind follows soon. It is then given up, and using it is an error.
+    // An unnamed statement that was too long to keep pins the session briefly, for its Bind. After that, using it is an error.
     private Obstacle? UnnamedObstacle =>
         _tracker.Ledger.Unnamed.IsUnknown && Loop.Now - LastActive < SavedState.SlowDelayMs ? Obstacle.TooLarge : null;
 
-    private bool IsQuiet => IsIdle && _server is not null && !_isWorking && _collected.IsEmpty;
+    private bool IsQuiet => IsIdle && _server is not null && !IsWorking && _collected.IsEmpty;
 
     // A pooled session's state is always known. Saving it only flushes its backend's asynchronous commits.
     private bool IsSaved => Member is null ? _saved.IsCurrent : Member.Backend is not { HasUnflushed: true };
@@ -105,14 +104,14 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         }
         else
         {
-            Refuse(_tracker.IsIdle ? (Obstacle ?? Obstacle.Unreadable).Reason : (_birthObstacle ?? Obstacle.Busy).Reason);
+            Refuse(_tracker.IsIdle ? (Obstacle ?? Obstacle.Unreadable).Reason : (_permanentObstacle ?? Obstacle.Busy).Reason);
         }
     }
 
     /// <summary>Treats a backend on a former primary as crashed.</summary>
     public void CheckPrimary()
     {
-        if (_backend is not null && _connector.Route.IsSuperseded(_backend.Primary))
+        if (_backend is not null && Connector.Route.IsSuperseded(_backend.Primary))
         {
             LoseBackend();
         }
@@ -146,7 +145,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         return exchange.Results;
     }
 
-    public void NoteMoved() => _group.Host.NoteMoved();
+    public void NoteMoved() => _group.Host.Metrics.Moves.WithLabels("moved").Inc();
 
     public void OnBackendChanged()
     {
@@ -187,13 +186,13 @@ internal sealed partial class Session : IMovingSession, IPooledSession
 
     public void EndRefused(byte[] response)
     {
-        _group.Host.NoteRefused();
+        _group.Host.Metrics.Moves.WithLabels("refused").Inc();
         End(response);
     }
 
     public void Refuse(string reason)
     {
-        if (_isEnded)
+        if (IsEnded)
         {
             return;
         }
@@ -204,11 +203,11 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         Expel($"the session cannot move to another server process: {reason}");
     }
 
-    /// <summary>Without a backend, nobody else would apply <c>idle_session_timeout</c>.</summary>
+    /// <summary>Applies <c>idle_session_timeout</c> while the session has no backend that would.</summary>
     public void WatchIdleTime()
     {
         _idleTimer?.Dispose();
-        _idleTimer = IdleTimeoutMs == 0 || _isEnded
+        _idleTimer = IdleTimeoutMs == 0 || IsEnded
             ? null
             : new Timer(_ => Loop.Post(Expire), null, Math.Max(0, LastActive + IdleTimeoutMs - Loop.Now), Timeout.Infinite);
 
@@ -225,7 +224,8 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     private Task Disconnect(bool politely)
     {
         var server = _server;
-        (_server, _backend) = (null, null);
+        _server = null;
+        _backend = null;
         _collected.Clear();
         _exchange?.Abandon();
         _exchange = null;
@@ -245,7 +245,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         return LingeringClose.CloseAsync(Loop, server, BackendCloseTimeout);
     }
 
-    /// <summary>A whole message that answers no request of the client.</summary>
+    /// <summary>Handles a whole message of the backend that answers no request of the client.</summary>
     private void Receive(Message message)
     {
         if (message.Type is 'E' or 'N' && IsCrash(message))
@@ -283,12 +283,12 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     private bool IsCrash(Message message) => (ErrorResponse.Field(message.Body, 'C'), ErrorResponse.Field(message.Body, 'R')) switch
     {
         (SqlStates.AdminShutdown or SqlStates.CrashShutdown, "quickdie") => true,
-        (SqlStates.AdminShutdown, "ProcessInterrupts") => !_connector.Route.IsReady,
+        (SqlStates.AdminShutdown, "ProcessInterrupts") => !Connector.Route.IsReady,
         (SqlStates.AdminShutdown, _) => message.Type == 'E',
         _ => false,
     };
 
-    /// <summary>What was under way is never repeated, and gets no error that a driver could take to mean that it did not run.</summary>
+    /// <summary>Handles a lost backend. A running request is never repeated, and gets no error that could suggest it did not run.</summary>
     private void LoseBackend(byte[]? lastMessage = null)
     {
         _ = Disconnect(politely: false);
@@ -311,7 +311,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
     /// <summary>Runs a task of the gateway's own on the backend. The client's messages are held until it ends.</summary>
     private void Work(Func<Task> work)
     {
-        _isWorking = true;
+        IsWorking = true;
         Loop.Post(() => _ = RunAsync());
 
         async Task RunAsync()
@@ -327,7 +327,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
                     // LoseBackend has decided what becomes of the session.
                 }
 
-                _isWorking = false;
+                IsWorking = false;
                 Advance();
             }
             catch (Exception e)
@@ -354,7 +354,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
 
         _saved.Keep(state);
         _tracker.Ledger.TrimExcess();
-        _group.Host.NoteSaved();
+        _group.Host.Metrics.Saves.Inc();
     }
 
     // Only for a drain or a waiting session: until its Sync, a client that has prepared a statement holds locks that keep it valid.
@@ -398,7 +398,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         WatchIdleTime();
     }
 
-    // Garbage wakes nothing.
+    // The first message is checked first, so that invalid input wakes no database.
     private void AttachIfWanted()
     {
         if (_held.Length < MessageTracker.HeaderBytes)

@@ -25,7 +25,6 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private static readonly TimeSpan ClientCloseTimeout = TimeSpan.FromSeconds(30);
 
     private readonly RouteSessions _group;
-    private readonly BackendConnector _connector;
     private readonly MessageTracker _tracker;
     private readonly RelaySocket _client;
     private readonly ByteQueue _held = new();
@@ -39,15 +38,16 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private ReadRouter? _router;
     private int _processId;
     private bool _isTerminated;
-    private bool _isEnded;
 
     public Session(RouteSessions group, LoggedInClient client)
     {
-        (_group, _connector, Key) = (group, client.Connector, client.Key);
+        _group = group;
+        Connector = client.Connector;
+        Key = client.Key;
         _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
         _clientPort = (client.Connection.Transport.Socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
         _client = new RelaySocket(Loop, client.Connection, this);
-        _birthObstacle = _connector switch
+        _permanentObstacle = Connector switch
         {
             { Startup.Replication: not ReplicationMode.None } => Obstacle.Replication,
             { CanReconnect: false } => Obstacle.RelayedLogin,
@@ -58,7 +58,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     public CancelKey Key { get; }
 
-    public BackendConnector Connector => _connector;
+    public BackendConnector Connector { get; }
 
     /// <summary>Null unless the session is pooled, which its login decides.</summary>
     public PoolMember? Member { get; private set; }
@@ -94,10 +94,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private bool HoldsRequests => _group.IsDraining || Member is { IsOverdue: true };
 
     private bool PassesStraightThrough =>
-        _server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null && !MayRoute;
+        _server is not null && !IsWorking && _held.IsEmpty && _collected.IsEmpty && !HoldsRequests && _cancelled is null && !MayRoute;
 
-    // Each of these ends in another call of Advance.
-    private bool IsOccupied => _isWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty);
+    // Advance has nothing to do in these states, and is called again when each ends.
+    private bool IsOccupied => IsWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty);
 
     // The client went while its statement was held, and may repeat it elsewhere: it must not run later.
     private bool HasGivenUp => _client.HasEnded && !_held.IsEmpty && !_held.Span.EndsWith(Frames.Terminate)
@@ -117,7 +117,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         }
         else
         {
-            Member = _group.Pools.Join(this, backend, _birthObstacle);
+            Member = _group.Pools.Join(this, backend, _permanentObstacle);
             _server = Member.Backend!.Socket;
             _backend = backend;
             _processId = Member.Image.ProcessId;
@@ -201,10 +201,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         Dispose();
     }
 
-    /// <summary>Does what the session's state asks for; called after everything that may have changed it.</summary>
+    /// <summary>Takes the session's next step. Call it after everything that may have changed its state.</summary>
     public void Advance()
     {
-        if (_cancelled is not null && !_isEnded)
+        if (_cancelled is not null && !IsEnded)
         {
             DiscardCancelled(_cancelled);
         }
@@ -214,7 +214,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             Member.Pool.Offer(Member);
         }
 
-        if (_isEnded)
+        if (IsEnded)
         {
             return;
         }
@@ -241,7 +241,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     public void Expel(string reason = "the gateway is shutting down")
     {
         string message = $"terminating connection because {reason}";
-        End(_tracker.Ledger.MayBeRunning && _birthObstacle != Obstacle.Replication
+        End(_tracker.Ledger.MayBeRunning && _permanentObstacle != Obstacle.Replication
             ? ErrorResponse.Warning(SqlStates.AdminShutdown, $"{message}; the outcome of the current statement is unknown")
             : ErrorResponse.Fatal(SqlStates.AdminShutdown, message));
     }
@@ -249,7 +249,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     /// <summary>Ends the session with a last message, unless another has passed in part.</summary>
     public void End(ReadOnlySpan<byte> lastMessage)
     {
-        if (_isEnded)
+        if (IsEnded)
         {
             return;
         }
@@ -267,15 +267,15 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         Dispose();
     }
 
-    /// <summary>Ends the session without a word.</summary>
+    /// <summary>Ends the session without a message to the client.</summary>
     public void Dispose()
     {
-        if (_isEnded)
+        if (IsEnded)
         {
             return;
         }
 
-        _isEnded = true;
+        IsEnded = true;
         _attachment?.StopWaiting();
         _idleTimer?.Dispose();
         Reads?.Dispose();
@@ -327,7 +327,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             Expel();
         }
 
-        return _isEnded;
+        return IsEnded;
     }
 
     /// <returns>Whether a replica has the session's request or its transaction.</returns>
@@ -402,7 +402,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         // What the client sent before it saw the error goes too, so the error waits until all input is read and decrypted.
         Loop.Post(() =>
         {
-            if (_cancelled == cancelled && !_isEnded && _held.IsEmpty && cancelled.IsBetweenMessages && !_client.HasInput)
+            if (_cancelled == cancelled && !IsEnded && _held.IsEmpty && cancelled.IsBetweenMessages && !_client.HasInput)
             {
                 cancelled.Report(_client);
                 _cancelled = cancelled.IsOver ? null : cancelled;
@@ -493,7 +493,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     // Each direction waits for its own receiver only, so a client that writes while the server does cannot deadlock here.
     private void SetPauses()
     {
-        if (!_isEnded)
+        if (!IsEnded)
         {
             bool isFull = _held.Length >= MaxHeldBytes;
             _client.Pause(isFull || _server is { IsCongested: true } || Member is { Backend.IsSaturated: true }, untilPeerCloses: isFull);

@@ -76,8 +76,13 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
 
     public Task<bool> CancelAsync(CancelKey key) => Loop.RunAsync(async () =>
     {
-        await (_byKey.TryGetValue(key, out var session) ? session.CancelAsync() : Task.CompletedTask);
-        return session is not null;
+        if (!_byKey.TryGetValue(key, out var session))
+        {
+            return false;
+        }
+
+        await session.CancelAsync();
+        return true;
     });
 
     public Task<SignalAnswer> SignalAsync(Route route, SignalRequest request) => Loop.RunAsync(() => Of(route).SignalAsync(request));
@@ -123,12 +128,6 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         _byKey.Remove(session.Key);
         Interlocked.Decrement(ref _count);
     }
-
-    public void NoteSaved() => metrics.Saves.Inc();
-
-    public void NoteMoved() => metrics.Moves.WithLabels("moved").Inc();
-
-    public void NoteRefused() => metrics.Moves.WithLabels("refused").Inc();
 
     public void NoteEnded(string reason)
     {

@@ -12,7 +12,7 @@ internal static class BranchOption
     public const string Name = "redoubt.branch";
 
     /// <summary>The largest edit distance of a mistyped name. One more would refuse <c>report.branch</c>.</summary>
-    private const int MaxSlips = 2;
+    private const int MaxTypos = 2;
 
     /// <summary>The switches of <c>process_postgres_switches</c> (tcop/postgres.c) that take an argument.</summary>
     private static readonly SearchValues<char> WithArgument = SearchValues.Create("BCcDdfhkNprStvW-");
@@ -56,7 +56,7 @@ internal static class BranchOption
         string letters = string.Concat(key.Where(char.IsAsciiLetter));
         bool isUnknown = key.StartsWith("redoubt.", StringComparison.Ordinal) && !OtherNames.Contains(key);
         bool hasBothWords = letters.Contains("redoubt", StringComparison.Ordinal) && letters.Contains("branch", StringComparison.Ordinal);
-        if (isUnknown || hasBothWords || IsNear(letters, "redoubtbranch", MaxSlips))
+        if (isUnknown || hasBothWords || IsNear(letters, "redoubtbranch", MaxTypos))
         {
             throw Mistyped($"unrecognized option {UserText.Quote(name)}");
         }

@@ -1,14 +1,12 @@
 namespace Redoubt.Gateway.Startup;
 
 /// <summary>
-/// What a user name selects at the address of all branches: <c>ROLE.BRANCH</c>, or <c>ROLE.BRANCH.CLUSTER.NAMESPACE</c> at a shared
-/// gateway. Only a role's name can have a dot.
+/// The parts of a user name at the port for all branches: <c>ROLE.BRANCH</c>, or <c>ROLE.BRANCH.CLUSTER.NAMESPACE</c> at a shared gateway.
+/// Only a role's name can have a dot.
 /// </summary>
-/// <param name="Role">For PostgreSQL.</param>
 /// <param name="Cluster"><c>NAMESPACE/NAME</c>; null: the user name has none.</param>
 internal sealed record BranchUser(string Role, string Branch, string? Cluster)
 {
-    /// <param name="user">As the client has sent it.</param>
     /// <param name="named">The branch that the server name or an option selects. A user name that ends otherwise is only a role.</param>
     /// <param name="serves">Whether the gateway has a cluster of that name.</param>
     /// <returns>Null: it selects nothing.</returns>

@@ -15,7 +15,7 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
 {
     private const byte TlsHandshake = 0x16;
 
-    /// <summary>It has arrived at the port that serves only branches.</summary>
+    /// <summary>Whether it has arrived at the port that serves only branches.</summary>
     public bool IsForBranch { get; init; }
 
     /// <summary>Negotiates as <c>ProcessSSLStartup</c> and <c>ProcessStartupPacket</c> do (tcop/backend_startup.c).</summary>
@@ -24,7 +24,8 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
     public static async Task<Opening?> ReadAsync(
         Connection client, GatewayOptions options, Func<string, (ServerCertificate, LoginPolicy)> forName, CancellationToken cancellation)
     {
-        var (serverName, sslDone, gssDone) = ("", false, false);
+        string serverName = "";
+        bool sslDone = false, gssDone = false;
         ServerCertificate? certificate = null;
         if (await client.Transport.PeekAsync(cancellation) == TlsHandshake)
         {

@@ -8,7 +8,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Gateway.Startup;
 
 /// <summary>
-/// A folder with <c>tls.crt</c> and <c>tls.key</c>. Renewed files apply to the next handshake; unusable ones are ignored.
+/// Loads <c>tls.crt</c> and <c>tls.key</c> from a folder. Renewed files apply to the next handshake; unusable ones are ignored.
 /// </summary>
 internal sealed class ServerCertificateFiles
 {

@@ -71,12 +71,13 @@ internal sealed class StartupPacket
     public int? Id { get; set; }
 
     /// <param name="version">The protocol version that the client asks for.</param>
-    /// <param name="selected">What its user name stands for; null: only for a role.</param>
+    /// <param name="selected">The parts of a user name that selects a branch; null: the user name is only a role.</param>
     /// <exception cref="RefusedException">It is no valid packet.</exception>
     public static StartupPacket Parse(int version, ReadOnlySpan<byte> body, BranchUser? selected = null)
     {
         RequireMajorVersion(version);
-        var (user, database, options, walSender, logical) = ("", "", "", false, false);
+        string user = "", database = "", options = "";
+        bool walSender = false, logical = false;
         List<string> extensions = [], branches = [], clusters = [];
         List<(string Name, string Value)> others = [];
         foreach (var (name, value) in Split(body))

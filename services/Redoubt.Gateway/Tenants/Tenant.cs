@@ -24,10 +24,11 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
 
     public bool AwaitsAgent => _gateway is { Links.HasLinked: false } gateway && gateway.Routes.Cluster.FindSleepingLogin("") is null;
 
-    /// <summary>An order with unusable certificates leaves the last ones in force.</summary>
+    /// <summary>Applies and stores the operator's order. If its certificates are unusable, the last ones stay in use.</summary>
     public void Take(ListedTenant listed, GatewayOrder order)
     {
-        (_hash, _problem) = (listed.Hash, null);
+        _hash = listed.Hash;
+        _problem = null;
         try
         {
             string link = Write("link", order.Link, order.Authorities), server = WriteServer(order);
@@ -54,7 +55,9 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
             : served;
     }
 
-    /// <summary>Its sessions end in the background. Open transactions may finish, unless the cluster has another volume now.</summary>
+    /// <summary>
+    /// Removes the cluster. Its sessions end in the background, after their transactions unless it has another volume now.
+    /// </summary>
     public void Remove(bool isReplaced)
     {
         _ = _gateway is { } gateway ? EndAsync(gateway, isReplaced) : null;
@@ -66,7 +69,11 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
 
     private static async Task EndAsync(ClusterGateway gateway, bool isReplaced)
     {
-        await (isReplaced ? Task.CompletedTask : gateway.StopAsync(gateway.Options.StopTimeout));
+        if (!isReplaced)
+        {
+            await gateway.StopAsync(gateway.Options.StopTimeout);
+        }
+
         foreach (var route in gateway.Routes.Branches.Append(gateway.Routes.Cluster))
         {
             route.Close("the gateway no longer serves this volume");

@@ -3,7 +3,7 @@ using Redoubt.Gateway.Hosting;
 
 namespace Redoubt.Gateway.Tenants;
 
-/// <summary>A dedicated gateway's routes, for each cluster below <c>/tenants/NAMESPACE/NAME</c>.</summary>
+/// <summary>Serves a dedicated gateway's HTTP endpoints for each cluster, below <c>/tenants/NAMESPACE/NAME</c>.</summary>
 internal static class TenantEndpoints
 {
     /// <summary>The operator keeps two long polls open for each cluster.</summary>

@@ -4,7 +4,7 @@ using Redoubt.Gateway.Routing;
 
 namespace Redoubt.Gateway.Tenants;
 
-/// <summary>What a shared gateway writes for itself and for its successors.</summary>
+/// <summary>The JSON that a shared gateway stores for its own restart and for its successors.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ListedTenant))]

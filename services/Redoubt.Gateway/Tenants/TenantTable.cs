@@ -43,7 +43,7 @@ internal sealed class TenantTable : IClusters
 
     public IReadOnlyCollection<ClusterGateway> All => [.. _byName.Values.Select(tenant => tenant.Gateway).OfType<ClusterGateway>()];
 
-    /// <summary>It has had all orders, and their agents have had time to link. A new cluster does not take that back.</summary>
+    /// <summary>True once all orders have arrived and their agents have had time to link. It stays true when clusters are added.</summary>
     public bool IsReady => field = field || (Volatile.Read(ref _listedAt) is not 0 and var at
         && (Stopwatch.GetElapsedTime(at) >= _options.StartTimeout || !_byName.Values.Any(tenant => tenant.AwaitsAgent)));
 
@@ -105,11 +105,11 @@ internal sealed class TenantTable : IClusters
     private TenantListAnswer Answer(TenantList list)
     {
         Dictionary<string, ServedTenant> served = [];
-        int room = TenantList.MaxCarried;
+        int loginsLeft = TenantList.MaxCarried;
         foreach (var listed in list.Tenants.Where(listed => _byName.ContainsKey(listed.Name)))
         {
-            served[listed.Name] = _byName[listed.Name].Describe(room > 0 ? listed.WantedLogins : null);
-            room -= served[listed.Name].Logins is null ? 0 : 1;
+            served[listed.Name] = _byName[listed.Name].Describe(loginsLeft > 0 ? listed.WantedLogins : null);
+            loginsLeft -= served[listed.Name].Logins is null ? 0 : 1;
         }
 
         return new TenantListAnswer(_options.Name, served);

@@ -11,7 +11,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Wire;
 
-/// <summary>TLS and messages on a connection that is logging in. Nothing is read ahead, except by TLS.</summary>
+/// <summary>Opens connections, negotiates TLS and reads messages during a login. Nothing is read ahead, except by TLS.</summary>
 internal static class Connections
 {
     /// <summary><c>PG_ALPN_PROTOCOL</c>, libpq/pqcomm.h.</summary>

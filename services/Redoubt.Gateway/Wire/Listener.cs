@@ -14,7 +14,7 @@ internal sealed class Listener : IDisposable
     private readonly ILogger _logger;
     private readonly LogLimit _logLimit = new();
 
-    /// <param name="variable">The setting that names it.</param>
+    /// <param name="variable">The setting that has the address, for the error message.</param>
     /// <exception cref="IOException">The address is in use, or not this machine's.</exception>
     public Listener(IPEndPoint address, string variable, ILogger logger)
     {

@@ -5,7 +5,6 @@ namespace Redoubt.Gateway.Wire;
 /// <summary>The gateway or PostgreSQL refuses a connection; the client gets <see cref="Response"/>.</summary>
 internal sealed class RefusedException : Exception
 {
-    /// <summary>A refusal by the gateway.</summary>
     public RefusedException(string sqlState, string message)
         : base(message) => (SqlState, Response) = (sqlState, ErrorResponse.Fatal(sqlState, message));
 

@@ -3,10 +3,9 @@ using Redoubt.Gateway.Relay;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>What a <see cref="Pool"/> asks of a session. Each call may call the pool back.</summary>
+/// <summary>A session as its <see cref="Pool"/> sees it. Each call may call the pool back.</summary>
 internal interface IPooledSession : ISocketOwner
 {
-    /// <summary>Opens backends with its credentials.</summary>
     BackendConnector Connector { get; }
 
     /// <summary>Whether it has not ended, and neither the client nor the gateway has anything under way on a backend.</summary>
@@ -15,7 +14,7 @@ internal interface IPooledSession : ISocketOwner
     /// <summary>Whether a request waits to be sent.</summary>
     bool HasRequest { get; }
 
-    /// <summary>It has <see cref="PoolMember.Backend"/> now, or has lost its backend to another session.</summary>
+    /// <summary>Called when the session has got a <see cref="PoolMember.Backend"/>, or has lost it to another session.</summary>
     void OnBackendChanged();
 
     /// <summary>Closes its backend, unless it has come to need it.</summary>

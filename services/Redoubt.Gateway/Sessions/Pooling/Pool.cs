@@ -16,17 +16,15 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     private const int PauseAfterRefusalMs = 1000;
     private const int PauseForLoginMs = 200;
 
-    // With a backend, longest idle first. One that has become busy since is dropped when its turn comes.
+    // Members with a backend, longest idle first. One that has become busy since is dropped when its turn comes.
     private readonly LinkedList<PoolMember> _idle = new();
     private readonly LinkedList<PoolMember> _queue = new();
 
-    // Without a backend, and without a request.
+    // Members without a backend, and without a request.
     private readonly LinkedList<PoolMember> _parked = new();
 
     private CancellationTokenSource _opens = new();
     private int _members;
-    private int _backends;
-    private int _opening;
     private long _opensAfter;
     private bool _isServing;
 
@@ -36,8 +34,8 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     public long Now => Shared.Loop.Now;
 
-    /// <summary>Those that count towards the size.</summary>
-    public int Backends => _backends;
+    /// <summary>The backends that count towards the pool's size; pinned ones do not.</summary>
+    public int Backends { get; private set; }
 
     /// <summary>When PostgreSQL last admitted a backend for it, as a <see cref="Stopwatch"/> timestamp.</summary>
     public long GainedAt { get; private set; }
@@ -45,11 +43,11 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     public int Waiting => _queue.Count;
 
     /// <summary>Backends that are being opened.</summary>
-    public int Opening => _opening;
+    public int Opening { get; private set; }
 
     public long LongestWaitMs => _queue.First is { } first ? Now - first.Value.WaitingSince : 0;
 
-    private bool WantsBackend => _opening < Math.Min(_queue.Count, pools.Size - _backends) && (Now >= _opensAfter || _backends == 0);
+    private bool WantsBackend => Opening < Math.Min(_queue.Count, pools.Size - Backends) && (Now >= _opensAfter || Backends == 0);
 
     /// <summary>Takes in a session with a backend that has just logged in.</summary>
     public void Join(PoolMember member, PooledBackend backend)
@@ -62,7 +60,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         Recount(member);
     }
 
-    /// <summary>The session has no backend, and has ended or goes to another pool.</summary>
+    /// <summary>Removes a session without a backend, which has ended or goes to another pool.</summary>
     public void Leave(PoolMember member)
     {
         StopWaiting(member);
@@ -73,11 +71,11 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
     }
 
-    /// <summary>The session is at rest, and has a backend.</summary>
+    /// <summary>Makes the backend of a session that is at rest available to others.</summary>
     public void Offer(PoolMember member)
     {
         Recount(member);
-        if (member.CanYield && _backends > pools.Size)
+        if (member.CanYield && Backends > pools.Size)
         {
             Close(member);
         }
@@ -89,14 +87,14 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         Serve();
     }
 
-    /// <summary>The session's backend is closed, or is closing.</summary>
+    /// <summary>Called when the session's backend is closed or closing.</summary>
     public void NoteClosed(PoolMember member)
     {
         Vacate(member);
         Serve();
     }
 
-    /// <summary>The session has a request, and no backend.</summary>
+    /// <summary>Queues a session that has a request and no backend.</summary>
     public void Wait(PoolMember member)
     {
         if (member.Node.List == _queue)
@@ -126,7 +124,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
     }
 
-    /// <summary>The session has withdrawn its request. Nobody is woken for it any more.</summary>
+    /// <summary>Takes a session out of the queue. If nobody else waits, the logins for new backends are cancelled.</summary>
     public void StopWaiting(PoolMember member)
     {
         if (member.Node.List != _queue)
@@ -136,14 +134,14 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
         Place(member, _parked);
         member.ForgetFailures();
-        if (_queue.Count == 0 && _opening > 0)
+        if (_queue.Count == 0 && Opening > 0)
         {
             _ = _opens.CancelAsync();
             _opens = new CancellationTokenSource();
         }
     }
 
-    /// <summary>A login needs the place of that backend, so it is closed instead of handed over, and not replaced at once.</summary>
+    /// <summary>Frees a connection for a login: the backend is closed instead of handed over, and is not replaced at once.</summary>
     public void Shed(PooledBackend backend)
     {
         backend.IsPrivate = true;
@@ -170,9 +168,9 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         _isServing = true;
         try
         {
-            while (pools.SharesBackends && !pools.IsDraining && (_queue.Count > 0 || _backends > pools.Size) && TakeIdle() is { } idle)
+            while (pools.SharesBackends && !pools.IsDraining && (_queue.Count > 0 || Backends > pools.Size) && TakeIdle() is { } idle)
             {
-                if (_backends > pools.Size || idle.Backend!.IsPrivate)
+                if (Backends > pools.Size || idle.Backend!.IsPrivate)
                 {
                     Close(idle);
                 }
@@ -214,7 +212,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     private void Count(PoolMember member, bool isCounted)
     {
-        _backends += (isCounted ? 1 : 0) - (member.IsCounted ? 1 : 0);
+        Backends += (isCounted ? 1 : 0) - (member.IsCounted ? 1 : 0);
         member.IsCounted = isCounted;
     }
 
@@ -251,7 +249,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     {
         if (member.Node.List == _queue && Now > member.WaitingSince)
         {
-            Shared.WaitSeconds.Inc((Now - member.WaitingSince) / 1000.0);
+            Shared.Metrics.PoolWaitSeconds.Inc((Now - member.WaitingSince) / 1000.0);
         }
 
         Place(member, null);
@@ -264,18 +262,18 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     private void Reject(PoolMember member, string reason, string message)
     {
-        Shared.Rejections.WithLabels(reason).Inc();
+        Shared.Metrics.PoolRejections.WithLabels(reason).Inc();
         StopWaiting(member);
         member.Session.FailRequests(ErrorResponse.Build(
             "ERROR", SqlStates.TooManyConnections, $"{message}, so the statement was not run; try again, or raise the pool's size"));
     }
 
-    // With the credentials of a waiting session, which keeps its place meanwhile.
+    // Opens a backend with the credentials of a waiting session (the lender), which keeps its place in the queue.
     private void Open(PoolMember lender)
     {
         var cancellation = _opens.Token;
         lender.IsOpening = true;
-        _opening++;
+        Opening++;
         Shared.Loop.Post(() => _ = OpenAsync(lender, cancellation));
     }
 
@@ -291,7 +289,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         {
             // As a direct session outlives a changed password, this one may use the backends from before the change while they last.
             _opensAfter = Now + PauseAfterRefusalMs;
-            if (_backends == 0 && lender.Node.List == _queue)
+            if (Backends == 0 && lender.Node.List == _queue)
             {
                 lender.Session.EndRefused(e.Response);
             }
@@ -306,7 +304,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
 
         lender.IsOpening = false;
-        _opening--;
+        Opening--;
         Serve();
     }
 

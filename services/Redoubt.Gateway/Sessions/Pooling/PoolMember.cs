@@ -4,7 +4,7 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions.Pooling;
 
 /// <summary>One session's place in its <see cref="Pooling.Pool"/>: its state, its backend if it has one, and its turn.</summary>
-internal sealed class PoolMember
+internal sealed class PoolMember(IPooledSession session, SessionImage image, Pool pool, Obstacle? permanentObstacle)
 {
     // How long a session may keep a backend between transactions while others wait, because it has sent its next request early.
     private const int TurnMs = 100;
@@ -13,30 +13,23 @@ internal sealed class PoolMember
     private const int MaxFailures = 256;
     private const int MaxFailuresOfState = 2;
 
-    private readonly Obstacle? _birthObstacle;
     private int _failures;
     private int _failuresOfState;
     private long _busySince;
 
-    public PoolMember(IPooledSession session, SessionImage image, Pool pool, Obstacle? birthObstacle)
-    {
-        (Session, Image, Pool, _birthObstacle) = (session, image, pool, birthObstacle);
-        Node = new LinkedListNode<PoolMember>(this);
-    }
+    public IPooledSession Session => session;
 
-    public IPooledSession Session { get; }
+    public SessionImage Image => image;
 
-    public SessionImage Image { get; }
-
-    public Pool Pool { get; set; }
+    public Pool Pool { get; set; } = pool;
 
     public PooledBackend? Backend { get; set; }
 
     /// <summary>In one of the pool's lists, or in none.</summary>
-    public LinkedListNode<PoolMember> Node { get; }
+    public LinkedListNode<PoolMember> Node => field ??= new(this);
 
-    /// <summary>As of the end of its last transaction.</summary>
-    public Obstacle? Obstacle => _birthObstacle ?? Image.Obstacle;
+    /// <summary>What pins the session to its backend, as of the end of its last transaction.</summary>
+    public Obstacle? Obstacle => permanentObstacle ?? Image.Obstacle;
 
     /// <summary>Null unless it is pinned.</summary>
     public DateTimeOffset? PinnedSince { get; set; }
@@ -82,14 +75,14 @@ internal sealed class PoolMember
         else
         {
             backend.HandOver(Image, request, isWhole, Pool.Shared.TakeBuffer());
-            Pool.Shared.Handovers.Inc();
+            Pool.Shared.Metrics.Handovers.Inc();
         }
 
         return null;
     }
 
     /// <summary>Takes pgshim's reports out of the backend's bytes.</summary>
-    /// <returns>Those for the client; valid until the next call for any session.</returns>
+    /// <returns>The bytes for the client; valid until the next call for any session.</returns>
     public ReadOnlySpan<byte> Filter(ReadOnlySpan<byte> data)
     {
         var backend = Backend!;
@@ -104,11 +97,11 @@ internal sealed class PoolMember
 
     public void ForgetFailures() => _failures = _failuresOfState = 0;
 
-    /// <summary>Its backend has ended instead of confirming the handover.</summary>
+    /// <summary>Counts a backend that has ended instead of confirming the handover.</summary>
     /// <returns>Null if the request may be tried on another; else why the session cannot move.</returns>
     public string? NoteRefusal(Message error)
     {
-        Pool.Shared.FailedHandovers.Inc();
+        Pool.Shared.Metrics.FailedHandovers.Inc();
         bool isOfBackend = ErrorResponse.Field(error.Body, 'C') is ['5', '7', ..] or "25P04";
         _failuresOfState += isOfBackend ? 0 : 1;
         return ++_failures < MaxFailures && _failuresOfState < MaxFailuresOfState

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Prometheus;
 using Redoubt.Gateway.Relay;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
@@ -18,18 +17,12 @@ internal sealed class PoolResources(EventLoop loop, GatewayOptions options, Gate
 
     public StatementCatalog Catalog { get; } = new();
 
-    /// <summary>As long as the loop's buffers.</summary>
+    /// <summary>A scratch buffer of the size of the loop's buffers.</summary>
     public byte[] Spare { get; } = new byte[loop.Received.Length];
 
-    public Counter Handovers => metrics.Handovers;
+    public GatewayMetrics Metrics => metrics;
 
-    public Counter FailedHandovers => metrics.FailedHandovers;
-
-    public Counter WaitSeconds => metrics.PoolWaitSeconds;
-
-    public Counter Rejections => metrics.PoolRejections;
-
-    /// <summary>An empty buffer, until the next call.</summary>
+    /// <summary>An empty buffer, valid until the next call.</summary>
     public ArrayBufferWriter<byte> TakeBuffer()
     {
         _buffer = _buffer.Capacity > MaxKeptBytes ? new() : _buffer;

@@ -39,7 +39,9 @@ internal sealed class PooledBackend : ReportReader.IReceiver
             }
         }
 
-        (Backend, Key, Wal) = (backend, new PoolKey(startup.Database, startup.User, backend.Admission, key), new FlushedWal(generation));
+        Backend = backend;
+        Key = new PoolKey(startup.Database, startup.User, backend.Admission, key);
+        Wal = new FlushedWal(generation);
         ProcessId = SessionId.In(backend.Greeting) ?? backend.ProcessId;
         backend.Greeting.Clear();
         Socket = new RelaySocket(loop, backend.Connection, owner);
@@ -64,13 +66,13 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether it must be closed when its session gives it up.</summary>
     public bool IsPrivate { get => field || IsCancelled; set; }
 
-    /// <summary>Whether its user has sent a cancel request.</summary>
+    /// <summary>Whether its session has sent a cancel request.</summary>
     public bool IsCancelled { get; set; }
 
     /// <summary>Whether it has made an asynchronous commit that nobody has tried to flush.</summary>
     public bool HasUnflushed { get; set; }
 
-    /// <summary>Whether it has its user's state. Until then nothing that it sends is meant for that client.</summary>
+    /// <summary>Whether it has its session's state. Until then nothing that it sends is meant for that client.</summary>
     public bool IsConfirmed { get; private set; }
 
     /// <summary>Whether the next request must go through <see cref="HandOver"/>.</summary>
@@ -79,7 +81,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether its session has been to a replica since, and may have changed there.</summary>
     public bool IsOutdated { get; set; }
 
-    /// <summary>Whether a handover is on its way. No other may follow it yet: the confirmations do not say which they are for.</summary>
+    /// <summary>Whether a handover is on its way. No other may follow it yet: the confirmations do not name their handover.</summary>
     public bool AwaitsConfirmation => !IsConfirmed && !NeedsHandover;
 
     /// <summary>The error that ended it before it was confirmed. None of the client's messages has run.</summary>
@@ -91,19 +93,19 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether the client must wait for the confirmation before it sends more.</summary>
     public bool IsSaturated => _unconfirmed.Length > MaxUnconfirmedBytes;
 
-    /// <summary>The bodies of the ParameterStatus messages that came with the confirmation; the user takes them.</summary>
+    /// <summary>The bodies of the ParameterStatus messages that came with the confirmation; the session takes them.</summary>
     public List<byte[]> Parameters { get; } = [];
 
     bool ReportReader.IReceiver.TakesAll => !IsConfirmed;
 
     /// <summary>Fills the image of the session that it has logged in for.</summary>
-    public void Found(SessionImage image)
+    public void InitializeImage(SessionImage image)
     {
         (_image, IsConfirmed) = (image, true);
         Apply(image, Backend.Report);
     }
 
-    /// <summary>Its user has given it up.</summary>
+    /// <summary>Called when its session gives the backend up.</summary>
     public void Vacate() => (_image, IsConfirmed) = (null, false);
 
     /// <summary>Sends a session's state and, in the same write, the first bytes of its request.</summary>
@@ -112,7 +114,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     {
         (_image, ProcessId) = (image, image.ProcessId);
         IsConfirmed = IsOutdated = false;
-        _withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
+        _withUnnamed = !Frames.ReplacesUnnamed(request);
         image.WriteHandover(buffer, Library, _withUnnamed);
         buffer.Write(isWhole ? default : Frames.Flush);
         buffer.Write(request);

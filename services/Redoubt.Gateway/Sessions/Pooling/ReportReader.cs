@@ -30,7 +30,7 @@ internal sealed class ReportReader
         void Receive(ReadOnlySpan<byte> message);
     }
 
-    /// <param name="spare">At least as long as those.</param>
+    /// <param name="spare">A buffer for the result, at least as long as <paramref name="data"/>.</param>
     /// <param name="receiver">Is called before this returns.</param>
     /// <returns>The other bytes, in one piece.</returns>
     /// <exception cref="ProtocolViolationException">A length is invalid.</exception>
@@ -85,10 +85,11 @@ internal sealed class ReportReader
             if (_headerBytes == 0 && data.Length - at >= MessageTracker.HeaderBytes)
             {
                 _length = BinaryPrimitives.ReadUInt32BigEndian(data[(at + 1)..]);
-                at += _headerBytes = MessageTracker.HeaderBytes;
+                _headerBytes = MessageTracker.HeaderBytes;
+                at += MessageTracker.HeaderBytes;
             }
 
-            // The type is shifted out again.
+            // A header in pieces is read byte by byte. The type, its first byte, is shifted out of the 32 bits again.
             for (; _headerBytes < MessageTracker.HeaderBytes; _headerBytes++)
             {
                 if (at == data.Length)

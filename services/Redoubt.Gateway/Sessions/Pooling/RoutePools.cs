@@ -6,10 +6,10 @@ using Redoubt.Gateway.Startup;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>The pools of one route, their limits, and the clock of their queues. On the loop only.</summary>
-/// <param name="route">Its primary's agent tells the limits.</param>
-/// <param name="hurry">Makes the sessions that have a backend look whether they are overdue.</param>
-internal sealed class RoutePools(PoolResources shared, Route route, Action hurry)
+/// <summary>The pools of one route, their limits, and the timer of their queues. On the loop only.</summary>
+/// <param name="route">Its primary's agent reports the limits.</param>
+/// <param name="checkOverdue">Makes each session with a backend check whether its turn is over.</param>
+internal sealed class RoutePools(PoolResources shared, Route route, Action checkOverdue)
 {
     private const int TickMs = 50;
 
@@ -31,19 +31,19 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action hurry
 
     public int QueueLength => _policy?.QueueLength ?? int.MaxValue;
 
-    /// <summary>No backend changes hands meanwhile.</summary>
+    /// <summary>No backend changes hands during a drain.</summary>
     public bool IsDraining { get; set; }
 
     /// <summary>Sessions in the queues, and backends that are being opened for them.</summary>
     public int Pending => _pools.Values.Sum(pool => Math.Max(pool.Waiting, pool.Opening));
 
     /// <summary>Takes in a session whose first backend has a <see cref="Backend.Report"/>.</summary>
-    public PoolMember Join(IPooledSession session, Backend first, Obstacle? birthObstacle)
+    public PoolMember Join(IPooledSession session, Backend first, Obstacle? permanentObstacle)
     {
         var backend = new PooledBackend(shared.Loop, first, session.Connector.Startup, session);
         var image = new SessionImage(backend.ProcessId, backend.Identity, shared.Catalog);
-        backend.Found(image);
-        var member = new PoolMember(session, image, Of(backend.Key), birthObstacle);
+        backend.InitializeImage(image);
+        var member = new PoolMember(session, image, Of(backend.Key), permanentObstacle);
         member.Pool.Join(member, backend);
 
         // A backend that it opens may serve another session first.
@@ -89,7 +89,7 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action hurry
 
             if (_pools.Values.Any(pool => pool.LongestWaitMs >= TickMs))
             {
-                hurry();
+                checkOverdue();
             }
         }
         while (_pools.Values.Any(pool => pool.Waiting > 0));

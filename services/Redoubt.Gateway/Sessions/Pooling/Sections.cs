@@ -47,8 +47,8 @@ internal static class Sections
     public const char Unnamed = 'U';
 
     /// <summary>
-    /// The other opaque ones, in a handover's order: defaults, settings, generation, parameters, sequences, the numbers that those have
-    /// reserved, modules, and a digest of settings.
+    /// The sections that the gateway only stores, in a handover's order: defaults, settings, generation, parameters, sequences, the numbers
+    /// that those have reserved, modules, and a digest of settings.
     /// </summary>
     public const string Kept = "DSGPQHMF";
 

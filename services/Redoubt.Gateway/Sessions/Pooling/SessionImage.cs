@@ -76,7 +76,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
     }
 
     /// <summary>Writes the messages that give a backend this state.</summary>
-    /// <param name="output">Is empty.</param>
+    /// <param name="output">Must be empty.</param>
     /// <param name="withUnnamed">False if the client's first message replaces the unnamed statement.</param>
     public void WriteHandover(ArrayBufferWriter<byte> output, StatementLibrary library, bool withUnnamed)
     {
@@ -110,7 +110,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
         output.Write(unnamed.IsEmpty ? CloseUnnamed : ParseEmptyAndSync);
     }
 
-    /// <summary>The session has ended.</summary>
+    /// <summary>Releases the session's statements when it ends.</summary>
     public void Release() => _statements.Release();
 
     // Keeps its array while that is neither too small nor far too large.

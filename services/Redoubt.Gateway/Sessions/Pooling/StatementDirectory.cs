@@ -14,7 +14,7 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
     private readonly Dictionary<string, Statement> _statements = new(StringComparer.Ordinal);
     private byte[]? _table;
 
-    /// <summary>Another one after each change.</summary>
+    /// <summary>Changes with each change of the statements.</summary>
     public long Id { get; private set; }
 
     public Dictionary<string, Statement>.ValueCollection All => _statements.Values;
@@ -73,10 +73,10 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
         BinaryPrimitives.WriteInt32LittleEndian(table.AsSpan(sizeof(int)), count);
         foreach (var statement in All)
         {
-            int slot = HashOf(statement.Name);
-            while (slots[slot &= count - 1] != 0)
+            int slot = HashOf(statement.Name) & (count - 1);
+            while (slots[slot] != 0)
             {
-                slot++;
+                slot = (slot + 1) & (count - 1);
             }
 
             slots[slot] = at;

@@ -3,7 +3,9 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>The definitions and directories that one backend has been sent. It has all definitions of each such directory.</summary>
+/// <summary>
+/// Tracks the statement definitions and directories that one backend has got. It has every definition of such a directory.
+/// </summary>
 internal sealed class StatementLibrary
 {
     private const int MaxDefinitionBytes = 16 << 20;

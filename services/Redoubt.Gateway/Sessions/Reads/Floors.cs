@@ -4,7 +4,10 @@ using Redoubt.Gateway.Routing;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>Asks a route's primary for floors: one question at a time, for all reads that came before it. On the loop only.</summary>
+/// <summary>
+/// Asks a route's primary for floors. A floor is the LSN that a replica must have replayed before it answers a read. One query runs at a
+/// time, and serves all reads that came before it. On the loop only.
+/// </summary>
 internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics)
 {
     private const int TimeoutMs = 200;
@@ -13,14 +16,14 @@ internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics
 
     private List<Action<ulong>> _waiting = [];
     private (ulong Lsn, long AskedAt, AgentLink? Link) _recent;
-    private (long Time, long HeardAt) _clock;
+    private (long Time, long ReceivedAt) _clock;
     private long _pausedUntil;
     private bool _isAsking;
 
     public Visibility Visibility { get; } = new(loop, route);
 
     /// <summary>No earlier than the primary's clock at the last floor, and no later than now; 0 before the first floor.</summary>
-    public long PrimaryTime => _clock.Time == 0 ? 0 : _clock.Time + (long)Stopwatch.GetElapsedTime(_clock.HeardAt).TotalMicroseconds;
+    public long PrimaryTime => _clock.Time == 0 ? 0 : _clock.Time + (long)Stopwatch.GetElapsedTime(_clock.ReceivedAt).TotalMicroseconds;
 
     /// <summary>A floor that was asked for within the last second, and not just now, so that replicas have it; 0 without one.</summary>
     public ulong Recent => loop.Now - _recent.AskedAt < MaxAgeMs && _recent.Link == route.Primary?.Link ? _recent.Lsn : 0;
@@ -46,13 +49,13 @@ internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics
             _waiting = [];
             long askedAt = loop.Now, began = Stopwatch.GetTimestamp();
             var link = AreAvailable ? route.Primary?.Link : null;
-            var told = link is null ? null : await link.AskFloorAsync(isForVisible: false, TimeSpan.FromMilliseconds(TimeoutMs));
+            var reply = link is null ? null : await link.AskFloorAsync(isForVisible: false, TimeSpan.FromMilliseconds(TimeoutMs));
             ulong floor = 0;
-            if (told is { Time: not 0 })
+            if (reply is { Time: not 0 })
             {
-                Visibility.Note(link!, told);
-                _clock = (told.Time, Stopwatch.GetTimestamp());
-                floor = Visibility.IsStalled && told.Visible < told.Lsn ? 0 : told.Lsn;
+                Visibility.Note(link!, reply);
+                _clock = (reply.Time, Stopwatch.GetTimestamp());
+                floor = Visibility.IsStalled && reply.Visible < reply.Lsn ? 0 : reply.Lsn;
             }
 
             if (floor != 0)

@@ -1,6 +1,6 @@
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>What <see cref="SessionReads"/> asks of its session.</summary>
+/// <summary>A session as its <see cref="SessionReads"/> sees it.</summary>
 internal interface IReadingSession
 {
     /// <summary>Whether <c>default_transaction_read_only</c> is on.</summary>
@@ -12,6 +12,6 @@ internal interface IReadingSession
     /// <summary>Ends the session with a replica's FATAL error.</summary>
     void EndWith(byte[] error);
 
-    /// <summary>Something has changed.</summary>
+    /// <summary>Lets the session take its next step after a change.</summary>
     void Advance();
 }

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>What pgshim is told before a request (pool/reads.c). It must begin a write, so that it is read with its Flush.</summary>
+/// <summary>
+/// Builds the message to pgshim that precedes a request (pool/reads.c). It must begin a write, to be read with its Flush.
+/// </summary>
 internal static class ReadOrder
 {
     /// <summary>The type of orders and of verdicts.</summary>
@@ -18,7 +20,7 @@ internal static class ReadOrder
     /// <summary>For the primary: repeat a request of that verdict's transaction, without running its queries.</summary>
     public static byte[] Repeat(Verdict last) => Build('s', (ulong)last.Began, Freshness.None, last.Proof, null);
 
-    /// <summary>For the primary: run the request up to there.</summary>
+    /// <summary>For the primary: run the request up to the interruption.</summary>
     public static byte[] Interrupt(Interruption stop) => Build('p', 0, Freshness.None, 0, stop);
 
     private static byte CodeOf(Interruption? stop) => stop switch

@@ -3,13 +3,13 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// <summary>A Query, or the messages up to a Sync: all that one ReadyForQuery answers, and so goes to one server.</summary>
 internal record struct ReadRequest
 {
-    /// <summary>Its bytes; 0 unless it is complete.</summary>
+    /// <summary>The request's size in bytes; 0 unless it is complete.</summary>
     public int Length { get; set; }
 
     /// <summary>Whether it is incomplete, and the client expects no answer before it has sent more.</summary>
     public bool IsArriving { get; set; }
 
-    /// <summary>Of its first statement; null without one.</summary>
+    /// <summary>The kind of its first statement; null without one.</summary>
     public StatementKind? First { get; set; }
 
     /// <summary>Whether a statement is no <see cref="StatementKind.Read"/>.</summary>

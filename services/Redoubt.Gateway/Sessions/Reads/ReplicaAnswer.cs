@@ -7,7 +7,7 @@ namespace Redoubt.Gateway.Sessions.Reads;
 /// <summary>A replica's answer to one request. The client gets all of it, or none.</summary>
 internal sealed class ReplicaAnswer
 {
-    /// <summary>A longer one is given up, and left to the primary.</summary>
+    /// <summary>A longer answer is discarded, and the primary gets the request.</summary>
     public const int MaxBytes = 4 << 20;
 
     /// <summary>The messages for the client.</summary>
@@ -24,7 +24,7 @@ internal sealed class ReplicaAnswer
     /// <summary>The first ErrorResponse.</summary>
     public Message? Error { get; private set; }
 
-    /// <summary>How many have completed.</summary>
+    /// <summary>How many commands have completed.</summary>
     public int Commands { get; private set; }
 
     /// <summary>How many of those were queries.</summary>
@@ -39,7 +39,7 @@ internal sealed class ReplicaAnswer
     /// <summary>Whether it has left traces that another session could see.</summary>
     public bool HasTraces { get; private set; }
 
-    /// <summary>That of its ReadyForQuery; 0 before.</summary>
+    /// <summary>The transaction status of its ReadyForQuery; 0 before that arrives.</summary>
     public char Status { get; private set; }
 
     /// <summary>Whether it waits for the confirmation of a handover.</summary>

@@ -18,7 +18,9 @@ internal sealed class ReplicaBackend : ISocketOwner
     private readonly RelaySocket _socket;
     private readonly StatementLibrary _library;
     private readonly ByteQueue _input = new();
-    private IUser? _user;
+
+    // The session that has borrowed the backend.
+    private SessionReads? _user;
     private bool _isRunning;
     private bool _isInTransaction;
     private bool _isSpoiled;
@@ -30,19 +32,6 @@ internal sealed class ReplicaBackend : ISocketOwner
         var pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
         (Pool, Key, _backend, _socket, _library) = (pool, pooled.Key, backend, pooled.Socket, pooled.Library);
         Node = new LinkedListNode<ReplicaBackend>(this);
-    }
-
-    /// <summary>The session that has borrowed the backend.</summary>
-    internal interface IUser
-    {
-        /// <summary><see cref="Answer"/> is complete, or too long.</summary>
-        void OnAnswer();
-
-        /// <summary>It is closed. <see cref="Answer"/> may have its last error.</summary>
-        void OnLost();
-
-        /// <inheritdoc cref="ISocketOwner.OnFault"/>
-        void OnFault(Exception exception);
     }
 
     public ReplicaPool Pool { get; }
@@ -65,9 +54,9 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     /// <param name="user">Is called back once.</param>
     /// <param name="order">A <see cref="ReadOrder"/>.</param>
-    /// <param name="image">Null if it has the session's state.</param>
-    /// <param name="request">A whole one.</param>
-    public void Run(IUser user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
+    /// <param name="image">Null if the backend has the session's state already.</param>
+    /// <param name="request">A complete request.</param>
+    public void Run(SessionReads user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
     {
         _user = user;
         _isRunning = true;
@@ -75,7 +64,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         var buffer = Pool.Shared.TakeBuffer();
         if (image is not null)
         {
-            bool withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
+            bool withUnnamed = !Frames.ReplacesUnnamed(request);
             image.WriteHandover(buffer, _library, withUnnamed);
             Answer.AwaitsConfirmation = true;
             Handovers++;
@@ -99,7 +88,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         }
     }
 
-    /// <summary>Its user is done with it. What is under way is given up.</summary>
+    /// <summary>Ends the session's use of the backend, and abandons what is under way.</summary>
     public void Release()
     {
         _user = null;
@@ -124,7 +113,11 @@ internal sealed class ReplicaBackend : ISocketOwner
         if (!IsClosed)
         {
             IsClosed = true;
-            _ = _isRunning && !_socket.HasEnded ? _backend.CancelAsync() : null;
+            if (_isRunning && !_socket.HasEnded)
+            {
+                _ = _backend.CancelAsync();
+            }
+
             _socket.Send(Frames.Terminate);
             _socket.Dispose();
             _input.Clear();
@@ -143,7 +136,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         _input.Append(data);
         for (int size; !IsClosed && (size = Frames.SizeOfFirst(_input.Span)) > 0;)
         {
-            // A whole answer may be waiting for the primary. What follows it is the backend's last word.
+            // A whole answer may be waiting for the primary. What follows it is the backend's last message.
             if (Answer.Status != default)
             {
                 Lose();

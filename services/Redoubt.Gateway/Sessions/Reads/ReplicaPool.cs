@@ -18,7 +18,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     private const int BehindGraceMs = 100;
 
     private readonly HashSet<ReplicaBackend> _all = [];
-    private readonly Dictionary<PoolKey, Share> _shares = [];
+    private readonly Dictionary<PoolKey, KeyBackends> _shares = [];
     private int _opening;
     private int _idle;
     private long _pausedUntil;
@@ -50,13 +50,13 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     }
 
     /// <summary>Opens a backend with a session's credentials, and calls back later with it or with null.</summary>
-    /// <returns>False, and no callback, if there is no room for one.</returns>
+    /// <returns>False, and no callback, if a limit or a recent refusal forbids another backend.</returns>
     public bool TryOpen(PoolKey key, BackendConnector connector, Action<ReplicaBackend?> opened)
     {
         // Half of the connections stay for other gateways and direct clients.
         var state = route.Primary?.State;
         int most = state?.Connections is > 0 and int all ? Math.Max(1, all / 2) : int.MaxValue;
-        var share = _shares.GetValueOrDefault(key) ?? (_shares[key] = new Share());
+        var share = _shares.GetValueOrDefault(key) ?? (_shares[key] = new KeyBackends());
         Sweep();
         if (Now < share.RefusedUntil || share.Count >= state?.Pool?.Size || _opening == MaxOpening
             || (_all.Count + _opening >= most && !CloseOneIdle()))
@@ -70,7 +70,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         return true;
     }
 
-    /// <summary>It is between transactions, and nobody uses it.</summary>
+    /// <summary>Takes back a backend that is between transactions.</summary>
     public void Return(ReplicaBackend backend)
     {
         backend.IdleSince = Now;
@@ -78,7 +78,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         _idle++;
     }
 
-    /// <summary>It is closed.</summary>
+    /// <summary>Forgets a backend that is closed.</summary>
     public void Remove(ReplicaBackend backend)
     {
         if (_all.Remove(backend))
@@ -89,7 +89,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
     }
 
-    /// <summary>It has reached a floor in time, or has not. The longer it is behind, the longer reads leave it alone.</summary>
+    /// <summary>Notes whether the replica reached a floor in time. The longer it is behind, the longer reads avoid it.</summary>
     public void NoteFloor(bool isReached)
     {
         _behindSince = isReached ? null : _behindSince ?? Now;
@@ -99,7 +99,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
     }
 
-    /// <summary>Its link has ended.</summary>
+    /// <summary>Closes all backends after the replica's link has ended.</summary>
     public void Close() => _all.ToList().ForEach(backend => backend.Lose());
 
     public bool CloseOneIdle()
@@ -109,7 +109,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         return oldest is not null;
     }
 
-    private async Task OpenAsync(PoolKey key, Share share, BackendConnector connector, Action<ReplicaBackend?> opened)
+    private async Task OpenAsync(PoolKey key, KeyBackends share, BackendConnector connector, Action<ReplicaBackend?> opened)
     {
         ReplicaBackend? backend = null;
         try
@@ -121,7 +121,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         }
         catch (RefusedException e) when (e.SqlState is not (SqlStates.CannotConnectNow or SqlStates.AdminShutdown))
         {
-            // Of this role or database only. If that is a reason to refuse the session, the primary says so.
+            // Only this role or database is refused. If the session must be refused too, the primary does that.
         }
         catch (Exception e) when (e is RefusedException or OperationCanceledException or ObjectDisposedException || Connections.IsBroken(e))
         {
@@ -180,12 +180,12 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         _isSweeping = false;
     }
 
-    private sealed class Share
+    private sealed class KeyBackends
     {
         /// <summary>Longest idle first.</summary>
         public LinkedList<ReplicaBackend> Idle { get; } = new();
 
-        /// <summary>With those that are busy, or being opened.</summary>
+        /// <summary>All its backends, including those that are busy or being opened.</summary>
         public int Count { get; set; }
 
         public long RefusedUntil { get; set; }

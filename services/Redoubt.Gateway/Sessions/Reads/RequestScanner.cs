@@ -8,7 +8,7 @@ namespace Redoubt.Gateway.Sessions.Reads;
 
 /// <summary>Finds the first request in a session's held bytes, and what its statements seem to be.</summary>
 /// <param name="image">Has the statements that were prepared before the open transaction.</param>
-/// <param name="maxBytes">Of a request that is routed.</param>
+/// <param name="maxBytes">The largest request that may go to a replica.</param>
 internal sealed class RequestScanner(SessionImage image, int maxBytes)
 {
     private readonly Dictionary<string, StatementHint> _ofRequest = new(StringComparer.Ordinal);

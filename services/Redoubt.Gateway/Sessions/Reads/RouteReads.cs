@@ -16,14 +16,14 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
 
     public GatewayReads Mode => route.Primary?.State.Reads ?? GatewayReads.Primary;
 
-    /// <summary>Whether requests are worth a look.</summary>
+    /// <summary>Whether requests may go to a replica now.</summary>
     public bool IsOn => _pools.Count > 0 && route.IsReady && Mode != GatewayReads.Primary;
 
     public Floors Floors { get; } = new(shared.Loop, route, metrics);
 
     public GatewayMetrics Metrics => metrics;
 
-    /// <summary>Follows <see cref="Route.Replicas"/>.</summary>
+    /// <summary>Adds and closes pools to match <see cref="Route.Replicas"/>.</summary>
     public void Update()
     {
         var linked = route.Replicas.All;
@@ -33,7 +33,9 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
         gone.ForEach(pool => pool.Close());
     }
 
-    /// <summary>Without a link the sessions were not listed, and a lock-out may have missed them. A new backend needs a login.</summary>
+    /// <summary>
+    /// Closes idle backends after a change of link, so that new logins are needed: a lock-out may have missed unlisted sessions.
+    /// </summary>
     public void PrimaryChanged()
     {
         while (_link != route.Primary?.Link && _pools.Exists(pool => pool.CloseOneIdle()))

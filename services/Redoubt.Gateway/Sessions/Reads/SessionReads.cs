@@ -7,13 +7,13 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions.Reads;
 
 /// <summary>
-/// Takes one session's reads to replicas, one request at a time (docs/internals/replica-reads.md). A request that a replica does not
-/// answer in full goes back to the held bytes, as if it had never left. On the loop only.
+/// Sends one session's reads to replicas, one request at a time (docs/internals/replica-reads.md). A request that a replica does not answer
+/// in full goes back to the held bytes, as if it had never left. On the loop only.
 /// </summary>
 /// <param name="held">The client's bytes that no server has got.</param>
-/// <param name="maxBytes">Of a request that is routed.</param>
+/// <param name="maxBytes">The largest request that may go to a replica.</param>
 internal sealed class SessionReads(IReadingSession session, PoolMember member, ByteQueue held, RouteReads route, int maxBytes)
-    : ReplicaBackend.IUser, IDisposable
+    : IDisposable
 {
     private readonly RequestScanner _scanner = new(member.Image, maxBytes);
 
@@ -45,13 +45,12 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     /// <summary>An open transaction that has lost its replica. The primary must repeat it before the client's next request.</summary>
     public TransactionLog? Move => _backend is null ? _log : null;
 
-    /// <summary>The one that is under way.</summary>
     public byte[]? Request => _request;
 
-    /// <summary>Of a transaction that has begun on a replica; null without one.</summary>
+    /// <summary>The start time of a transaction that has begun on a replica; null without one.</summary>
     public long? TransactionBegan => _log?.Verdict.Began;
 
-    /// <summary>Why the primary has got the last request that it has got.</summary>
+    /// <summary>Why the primary's last request did not go to a replica.</summary>
     public string? Reason { get; private set; }
 
     /// <summary>What must precede the held request on the primary, which has been cancelled on a replica; otherwise null.</summary>
@@ -104,7 +103,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     /// <summary>Whether the held request begins by rolling the transaction back.</summary>
     public bool IsRollingBack() => _scanner.Scan(held.Span).RollsBack;
 
-    /// <summary>The primary has repeated the transaction.</summary>
+    /// <summary>Called when the primary has repeated the transaction.</summary>
     public void EndMove()
     {
         route.Metrics.ReadMoves.WithLabels(_log!.Error is null ? "moved" : "failed").Inc();
@@ -125,16 +124,17 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
     }
 
-    /// <summary>The gateway answers the held requests with an error.</summary>
+    /// <summary>Called when the gateway answers the held requests with an error.</summary>
     /// <returns>Whether that fails an open transaction.</returns>
     public bool NoteDiscarded()
     {
-        (_isForPrimary, _stop) = (false, null);
+        _isForPrimary = false;
+        _stop = null;
         Move?.Fail();
         return Move is not null;
     }
 
-    /// <summary>A cancel request has come.</summary>
+    /// <summary>Handles the client's cancel request.</summary>
     /// <returns>Whether a request is under way, which then ends as on one server. Otherwise the held ones must be discarded.</returns>
     public bool Cancel()
     {
@@ -158,9 +158,11 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         ForgetTransaction();
     }
 
-    void ReplicaBackend.IUser.OnAnswer()
+    /// <summary>Called when the backend's answer is complete, or too long.</summary>
+    public void OnAnswer()
     {
-        var (backend, answer) = (_backend!, _backend!.Answer);
+        var backend = _backend!;
+        var answer = backend.Answer;
         if (_request is null)
         {
             FallBack("lost");
@@ -173,7 +175,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
             backend.Pool.NoteFloor(isReached: answer.Verdict.Outcome != Verdict.Behind);
         }
 
-        string? reason = Judge(answer);
+        string? reason = WhyUnacceptable(answer);
         if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
             && (_stop is not null || ErrorResponse.Field(error.Body, 'R') == "ProcessInterrupts"))
         {
@@ -197,7 +199,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
     }
 
-    void ReplicaBackend.IUser.OnLost()
+    /// <summary>Called when the backend has closed. Its answer may hold its last error.</summary>
+    public void OnLost()
     {
         // idle_in_transaction_session_timeout and transaction_timeout are the session's own.
         if (_backend!.Answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') is "25P03" or "25P04"
@@ -211,7 +214,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
     }
 
-    void ReplicaBackend.IUser.OnFault(Exception exception) => member.Session.OnFault(exception);
+    public void OnFault(Exception exception) => member.Session.OnFault(exception);
 
     private int Shape => HashCode.Combine(_scan.Shape, member.Pool.Key.Database, member.Pool.Key.Role);
 
@@ -345,7 +348,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     }
 
     /// <returns>Why the client must not get the answer; null if it may.</returns>
-    private string? Judge(ReplicaAnswer answer) => answer switch
+    private string? WhyUnacceptable(ReplicaAnswer answer) => answer switch
     {
         { Status: '\0' } => "large",
         { Verdict.Outcome: Verdict.Behind or Verdict.TooRelaxed } => "behind",
@@ -375,7 +378,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     private void Accept(ReplicaBackend backend, ReplicaAnswer answer)
     {
         byte[] request = _request!;
-        (_request, _stop) = (null, null);
+        _request = null;
+        _stop = null;
         if (_freshness == Freshness.Global)
         {
             _home = backend.Pool;

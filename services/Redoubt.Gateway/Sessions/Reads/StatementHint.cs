@@ -2,8 +2,10 @@ using System.Text;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>A guess from a statement's first words. It only chooses where to try: pgshim judges what really runs.</summary>
-/// <param name="Kind">Of the first command.</param>
+/// <summary>
+/// Guesses a statement's kind from its first words. The guess only chooses the server to try: pgshim checks what really runs.
+/// </summary>
+/// <param name="Kind">The kind of the first command.</param>
 /// <param name="IsControl">Whether the whole text is one command that reads nothing.</param>
 /// <param name="Shape">A hash of a read's text without its numbers and strings.</param>
 internal readonly record struct StatementHint(StatementKind Kind, bool IsControl, int Shape)
@@ -13,7 +15,7 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
     /// <summary>Whether its last command seems to end a transaction.</summary>
     public bool Ends { get; init; }
 
-    /// <summary>Whether its first command begins one, in any mode.</summary>
+    /// <summary>Whether its first command begins a transaction, in any mode.</summary>
     public bool Begins { get; init; }
 
     public static StatementHint Of(ReadOnlySpan<byte> text)

@@ -21,7 +21,7 @@ internal sealed class TransactionLog
     private int _bytes;
     private int _next;
 
-    /// <summary>Of its last request.</summary>
+    /// <summary>The verdict on the transaction's last request.</summary>
     public Verdict Verdict { get; private set; }
 
     public bool IsFull => _bytes > MaxBytes;
@@ -40,7 +40,7 @@ internal sealed class TransactionLog
         Verdict = verdict;
     }
 
-    /// <summary>The client has been told that the transaction has failed.</summary>
+    /// <summary>Adds a failing step, because the client has got an error for this transaction.</summary>
     public void Fail()
     {
         if (_steps[^1] != Fails)

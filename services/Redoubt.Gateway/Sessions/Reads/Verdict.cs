@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>What a replica's pgshim says of a request before its ReadyForQuery (pool/reads.c).</summary>
+/// <summary>A replica's verdict on a request, which pgshim sends before the ReadyForQuery (pool/reads.c).</summary>
 /// <param name="Outcome">One of the constants; 0 without a verdict.</param>
 /// <param name="Wanted">The session's <c>redoubt.read_consistency</c> now.</param>
 /// <param name="Began">The start of the transaction, as PostgreSQL counts time.</param>
-/// <param name="Proof">Of that start, for the primary.</param>
+/// <param name="Proof">A signature of that start time, which the primary checks.</param>
 /// <param name="Replayed">The request has seen no commit after this LSN.</param>
 internal readonly record struct Verdict(char Outcome, Freshness Wanted, long Began, ulong Proof, ulong Replayed)
 {

@@ -5,8 +5,8 @@ using Redoubt.Gateway.Routing;
 namespace Redoubt.Gateway.Sessions.Reads;
 
 /// <summary>
-/// A replica may show a commit before the primary does. Its answer is held until the primary has caught up, or the client's next statement
-/// could miss a row that it has just read. On the loop only.
+/// Holds a replica's answer until the primary shows the same commits. A replica may show a commit first, and the client's next statement
+/// could then miss a row that it has just read. On the loop only.
 /// </summary>
 internal sealed class Visibility(EventLoop loop, Route route)
 {

@@ -8,7 +8,7 @@ namespace Redoubt.Gateway.Sessions.State;
 /// <summary>Opens a backend for a session that has none and is not pooled, and restores its state there. On the loop only.</summary>
 /// <param name="tracker">Has the session's unnamed statement.</param>
 /// <param name="held">The requests that need the backend.</param>
-/// <param name="timeout">For restoring.</param>
+/// <param name="timeout">The time limit for restoring the state.</param>
 internal sealed class Attachment(IMovingSession session, MessageTracker tracker, ByteQueue held, TimeSpan timeout)
 {
     // Restoring may be what crashes the backend.
@@ -16,14 +16,15 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
 
     private Action? _stopWaiting;
 
-    /// <summary>What the new backend has reported; null before the first is open. The client is told when the state is restored.</summary>
+    /// <summary>What the new backend has reported; null before the first is open. The client gets them once the state is restored.</summary>
     public ReportedParameters? Parameters { get; private set; }
 
     /// <summary>Completes when the session has a backend, needs none any more, or has ended.</summary>
     /// <param name="state">See <see cref="SavedState.Value"/>.</param>
     public async Task RunAsync(byte[]? state)
     {
-        for (int failures = 0; !session.IsEnded && !session.HasBackend && !held.IsEmpty && await OpenAsync() is { } backend;)
+        int failures = 0;
+        while (!session.IsEnded && !session.HasBackend && !held.IsEmpty && await OpenAsync() is { } backend)
         {
             if (!await TryRestoreAsync(backend, state) && session.Connector.Route.IsReady && ++failures == MaxFailedRestores)
             {
@@ -83,9 +84,7 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
 
         try
         {
-            // A Query or another unnamed Parse would drop the unnamed statement at once.
-            bool isReplaced = held.Span is [(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..];
-            byte[] unnamed = isReplaced ? [] : tracker.Ledger.Unnamed.Confirmed.ToArray();
+            byte[] unnamed = Frames.ReplacesUnnamed(held.Span) ? [] : tracker.Ledger.Unnamed.Confirmed.ToArray();
             var restore = new StateTransfer(session.ExchangeAsync).RestoreAsync(SessionState.Parse(state), unnamed);
             if (await restore.WaitAsync(timeout) is { } reason)
             {

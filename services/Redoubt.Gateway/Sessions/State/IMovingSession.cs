@@ -2,10 +2,9 @@ using Redoubt.Gateway.Login;
 
 namespace Redoubt.Gateway.Sessions.State;
 
-/// <summary>What an <see cref="Attachment"/> asks of its session.</summary>
+/// <summary>A session as its <see cref="Attachment"/> sees it.</summary>
 internal interface IMovingSession
 {
-    /// <summary>Opens backends with its credentials.</summary>
     BackendConnector Connector { get; }
 
     bool IsEnded { get; }
@@ -22,7 +21,7 @@ internal interface IMovingSession
     /// <summary>Sends the client a ParameterStatus with this body, unless it has that value.</summary>
     void Report(byte[] parameter);
 
-    /// <summary>Its state is restored.</summary>
+    /// <summary>Called when the session's state is restored.</summary>
     void NoteMoved();
 
     /// <summary>Ends it with PostgreSQL's or the gateway's refusal of a login.</summary>

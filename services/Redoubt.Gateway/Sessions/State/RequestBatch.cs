@@ -6,8 +6,8 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions.State;
 
 /// <summary>
-/// The gateway's own requests to a backend, sent at once. Each step ends in a ReadyForQuery. Settings go by FunctionCall, which names a
-/// function by its OID, has no text to quote, and leaves the unnamed statement and the query in <c>pg_stat_activity</c> alone.
+/// Builds requests of the gateway's own, which a backend gets in one write. Each step ends in a ReadyForQuery. Settings are set by
+/// FunctionCall, which needs no quoting and leaves the unnamed statement and the query in <c>pg_stat_activity</c> alone.
 /// </summary>
 internal sealed class RequestBatch
 {
@@ -28,7 +28,7 @@ internal sealed class RequestBatch
     /// <summary>Sets a parameter for the session; null resets it.</summary>
     public RequestBatch Set(string name, string? value) => Call(SetConfig, name, value, "f");
 
-    /// <summary>Gives pgshim a line of a state back.</summary>
+    /// <summary>Makes pgshim restore one line of a saved state.</summary>
     public RequestBatch Restore(string line) => Set("redoubt.session_restore", line);
 
     /// <summary>A Sync, behind a request that changes nothing and whose answer shows where the gateway's own answers begin.</summary>
@@ -66,9 +66,9 @@ internal sealed class RequestBatch
     public RequestBatch Run(string command)
     {
         WriteParse("", command, []);
-        _body.Write(new byte[8]);
+        _body.Write(new byte[8]); // unnamed portal and statement, no formats, no parameters
         End('B');
-        _body.Write(new byte[5]);
+        _body.Write(new byte[5]); // unnamed portal, no row limit
         End('E');
         _body.Write("S\0"u8);
         End('C');

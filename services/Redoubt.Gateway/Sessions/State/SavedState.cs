@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Redoubt.Gateway.Sessions.State;
 
-/// <summary>What was last read of the state of a session that is not pooled. A field of that session, which must not copy it.</summary>
+/// <summary>The last saved state of a session that is not pooled. It is a mutable struct, so the session must not copy it.</summary>
 internal struct SavedState
 {
-    /// <summary>A client that keeps coming back just after a save, with nothing changed, is saved only in longer pauses.</summary>
+    /// <summary>The longer delay, for a client that keeps coming back just after a save with nothing changed.</summary>
     public const int SlowDelayMs = 1000;
 
     private const int UsualDelayMs = 125;

@@ -11,10 +11,6 @@ internal sealed class SessionState
 {
     public const string Parameter = "redoubt.session_state";
 
-    private SessionState()
-    {
-    }
-
     /// <summary>By name, with its ASCII letters in lower case.</summary>
     public Dictionary<string, Setting> Settings { get; } = new(StringComparer.Ordinal);
 

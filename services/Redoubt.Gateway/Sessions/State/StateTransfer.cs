@@ -2,7 +2,7 @@ using static Redoubt.Gateway.Sessions.State.ParseSettings;
 
 namespace Redoubt.Gateway.Sessions.State;
 
-/// <summary>Reads a session's state from one backend and gives it to another. What the new backend lists afterwards decides.</summary>
+/// <summary>Reads a session's state from one backend, restores it on another, and verifies it by reading it back.</summary>
 /// <param name="exchange">Sends a batch to the backend, and returns a result for each step.</param>
 internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> exchange)
 {

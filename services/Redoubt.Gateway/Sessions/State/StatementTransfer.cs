@@ -14,10 +14,10 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
     // Preparing may lose a deadlock, or be cancelled by an administrator.
     private const int MaxPreparations = 5;
 
-    // They are meant for the client's statements. The caller bounds the whole restore.
+    // These are off during a restore, because they are meant for the client's statements. The caller has its own timeout.
     private static readonly string[] Timeouts = ["statement_timeout", "transaction_timeout", "lock_timeout"];
 
-    // By step of the batch: what a failure leaves unrestored, and whether a statement's own error is none.
+    // For each step that must succeed: what it restores, and whether an error of the statement itself is tolerated.
     private readonly Dictionary<int, (string What, bool IsStatement)> _required = [];
     private RequestBatch _batch = new();
     private ParseSettings? _inForce;
@@ -43,7 +43,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
 
         foreach (var statement in InOrder(saved.Statements))
         {
-            Adopt(statement.Settings, Describe(statement));
+            ApplySettings(statement.Settings, Describe(statement));
             var batch = Require(Describe(statement), isStatement: true);
             if (statement.FromSql)
             {
@@ -58,7 +58,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
         // Nearly always it is a leftover. If it no longer parses it is gone, and its use is an error, as it would have been.
         if (unnamed.Length > 0)
         {
-            Adopt(saved.UnnamedSettings, "its unnamed prepared statement");
+            ApplySettings(saved.UnnamedSettings, "its unnamed prepared statement");
             _batch.Set(ClientEncodingName, saved.UnnamedSettings?.ClientEncoding).Parse(unnamed).Set(ClientEncodingName, Verbatim);
         }
     });
@@ -83,7 +83,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
             foreach (var statement in InOrder(outdated))
             {
                 Require(Describe(statement)).Close(statement.Name);
-                Adopt(statement.Settings, Describe(statement));
+                ApplySettings(statement.Settings, Describe(statement));
                 Require(Describe(statement), isStatement: true).Restore(statement.Line);
             }
         });
@@ -103,7 +103,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
     private static uint[] Types(string array) =>
         [.. array.Split(['{', ',', '}'], StringSplitOptions.RemoveEmptyEntries).Select(t => uint.Parse(t, CultureInfo.InvariantCulture))];
 
-    /// <param name="addSteps">Gets whether an attempt has been made.</param>
+    /// <param name="addSteps">Fills the batch. Its argument is true for a retry.</param>
     private async Task<string?> RunAsync(Action<bool> addSteps)
     {
         for (int attempt = 1; ; attempt++)
@@ -138,7 +138,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
     }
 
     // A role that is gone does not matter: PostgreSQL checks privileges and applies row security for the role that executes.
-    private void Adopt(ParseSettings? settings, string what)
+    private void ApplySettings(ParseSettings? settings, string what)
     {
         for (int i = 0; settings is not null && settings != _inForce && i < Names.Count; i++)
         {
