@@ -6,9 +6,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>
-/// Delivers cancel requests. A request may reach any gateway, so one with an unknown key is forwarded to the others, once.
-/// </summary>
+/// <summary>Delivers cancel requests. One may reach any gateway, so a request with an unknown key is forwarded once.</summary>
 internal sealed class CancelRouter(GatewayOptions options, IClusters clusters, GatewayMetrics metrics)
 {
     private const int MaxForwards = 64;

@@ -12,7 +12,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>Serves the links from primaries' agents: passes their states to the routes, and their requests to the sessions.</summary>
+/// <summary>Serves the links of agents: passes their states to the routes, and their requests to the sessions.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
 internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
 {
@@ -79,6 +79,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     /// <summary>Returns the route that the agent names; null if the agent may not serve it.</summary>
     private Route? Admit(ComputeState first, Stream stream, AgentLink agent)
     {
+        // An empty name is the cluster itself. With TLS the certificate names the agent's volume, and without it the agent does.
         string name = first.Route ?? "";
         var peer = CertifiedIdentity.OfPeer(stream);
         agent.Volume = options.Tls is not null ? peer?.Volume : first.Volume ?? options.Volume;

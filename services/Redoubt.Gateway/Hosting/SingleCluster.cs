@@ -18,8 +18,12 @@ internal sealed class SingleCluster(ClusterGateway cluster) : IClusters
 
     public bool Serves(string name) => false;
 
-    public ClusterGateway Select(ClusterGateway? named, string? option) => option is null ? cluster : throw new RefusedException(
-        SqlStates.InvalidParameterValue, $"this gateway is not shared; remove {ClusterOption.Name} from the options");
+    public ClusterGateway Select(ClusterGateway? named, string? option) => option switch
+    {
+        null => cluster,
+        _ => throw new RefusedException(
+            SqlStates.InvalidParameterValue, $"this gateway is not shared; remove {ClusterOption.Name} from the options"),
+    };
 
     public ClusterGateway? OfAgent(string serverName) => cluster;
 

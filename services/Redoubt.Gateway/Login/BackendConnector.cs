@@ -53,7 +53,6 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     /// <summary>Authenticates a new client, without waking a database whose logins are known, and opens its first backend.</summary>
     /// <param name="authenticated">Called when the gateway's own checks have passed.</param>
     /// <returns>The backend. The caller must call <see cref="Route.EndLogin"/>.</returns>
-    /// <exception cref="RefusedException">The client is not admitted.</exception>
     public async Task<Backend> LogInAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
     {
         try
@@ -72,7 +71,9 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
     private async Task<Backend> AuthenticateAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
     {
-        var (login, source) = route.FindSleepingLogin(startup.User) is { } sleeping ? (sleeping, null) : await LookUpRoleAsync(cancellation);
+        // The source is the primary that has described the role; null if the role is known from before the database fell asleep.
+        var sleeping = route.FindSleepingLogin(startup.User);
+        var (login, source) = sleeping is not null ? (sleeping, null) : await LookUpRoleAsync(cancellation);
         prompt.RequireTlsVersion(route.Policy);
         var decision = await _credentials.AdmitAsync(login, prompt, cancellation);
         if (source is null && !login.CanLogIn)
@@ -174,13 +175,14 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     {
         var waited = Stopwatch.StartNew();
         TimeSpan? fullSince = null;
-        for (int attempts = 1; ; attempts++, known = null)
+        for (int attempts = 1; ; attempts++)
         {
             var primary = await route.WaitAsync(options.WaitTimeout - waited.Elapsed, cancellation);
+            var login = attempts == 1 && ReferenceEquals(known?.Source, primary) ? known?.Login : null;
             RefusedException failure;
             try
             {
-                return await AttemptAsync(primary, prompt, ReferenceEquals(known?.Source, primary) ? known?.Login : null, cancellation);
+                return await AttemptAsync(primary, prompt, login, cancellation);
             }
             catch (RefusedException e) when (e.SqlState is SqlStates.CannotConnectNow or SqlStates.AdminShutdown or SqlStates.CrashShutdown)
             {

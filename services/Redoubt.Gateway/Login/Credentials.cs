@@ -61,7 +61,12 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
             FailedScram = _keys is null ? login : null;
         }
 
-        return _keys is not null && verifier?.Accepts(_keys.ClientKey) == true ? _keys : throw WrongPassword(login.Name);
+        if (_keys is null || verifier?.Accepts(_keys.ClientKey) != true)
+        {
+            throw WrongPassword(login.Name);
+        }
+
+        return _keys;
     }
 
     /// <summary>Passes PostgreSQL's request for a cleartext or MD5 password to the client, and returns its answer.</summary>

@@ -1,8 +1,6 @@
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>
-/// Receives the events of a <see cref="RelaySocket"/>, on the loop's thread and never from within its own call to the socket.
-/// </summary>
+/// <summary>Gets a <see cref="RelaySocket"/>'s events, on the loop's thread and never during its own call to the socket.</summary>
 internal interface ISocketOwner
 {
     /// <summary>Takes all of the bytes; their buffer is used again after the call.</summary>

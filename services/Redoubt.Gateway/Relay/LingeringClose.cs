@@ -5,8 +5,9 @@ internal sealed class LingeringClose : ISocketOwner
 {
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Closing a socket with unread input would reset it, and the peer could lose the last message.</summary>
-    /// <param name="loop">The socket's loop, on which this is called.</param>
+    /// <summary>
+    /// Call it on the loop. A plain close with unread input would reset the socket, and the peer could lose the last message.
+    /// </summary>
     public static async Task CloseAsync(EventLoop loop, RelaySocket socket, TimeSpan timeout)
     {
         if (socket.IsBroken || (socket.HasEnded && !socket.IsCongested))

@@ -26,7 +26,10 @@ internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
     /// <summary>Takes over a connection; only in work that was posted to the loop. Nothing arrives before <see cref="Start"/>.</summary>
     public RelaySocket(EventLoop loop, Connection connection, ISocketOwner owner)
     {
-        (_loop, _connection, _descriptor, Owner) = (loop, connection, connection.Transport.Descriptor, owner);
+        _loop = loop;
+        _connection = connection;
+        _descriptor = connection.Transport.Descriptor;
+        Owner = owner;
         connection.Transport.Divert(this);
     }
 

@@ -32,8 +32,10 @@ internal sealed unsafe partial class TlsRecords
 
     private TlsRecords(SafeHandle owner)
     {
-        (_owner, _ssl) = (owner, owner.DangerousGetHandle());
-        (_input, _output) = (MemoryBefore(GetReadBio(_ssl)), MemoryBefore(GetWriteBio(_ssl)));
+        _owner = owner;
+        _ssl = owner.DangerousGetHandle();
+        _input = MemoryBefore(GetReadBio(_ssl));
+        _output = MemoryBefore(GetWriteBio(_ssl));
         SetReadBio(_ssl, _input);
         SetWriteBio(_ssl, _output);
     }
@@ -41,7 +43,7 @@ internal sealed unsafe partial class TlsRecords
     /// <summary>Whether bytes of <see cref="Feed"/> are unread. Without any, more follows only if the last buffer was filled.</summary>
     public bool HasInput => !_owner.IsClosed && BioPending(_input) > 0;
 
-    /// <summary>Null if the runtime is built otherwise than expected, and before TLS 1.3, where a peer could renegotiate.</summary>
+    /// <summary>Null if the runtime's internals are not as expected, and before TLS 1.3, where a peer could renegotiate.</summary>
     /// <param name="stream">Has delivered all that it has read, and holds no part of a record.</param>
     public static TlsRecords? TryTake(SslStream stream) =>
         stream.SslProtocol == SslProtocols.Tls13 && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
@@ -83,8 +85,9 @@ internal sealed unsafe partial class TlsRecords
     {
         fixed (byte* source = plaintext, target = encrypted)
         {
-            return !_owner.IsClosed && SslWrite(_ssl, source, plaintext.Length) == plaintext.Length
-                && BioRead(_output, target, encrypted.Length) is > 0 and var count && count < encrypted.Length ? count : Failed();
+            bool isWritten = !_owner.IsClosed && SslWrite(_ssl, source, plaintext.Length) == plaintext.Length;
+            int count = isWritten ? BioRead(_output, target, encrypted.Length) : 0;
+            return count > 0 && count < encrypted.Length ? count : Failed();
         }
     }
 
@@ -110,9 +113,16 @@ internal sealed unsafe partial class TlsRecords
     /// Creates a memory BIO to replace the stream's BIO, which reads only what the stream lends it. The stream still refers to its own, so
     /// that stays chained behind the new one, unused, and is freed with the connection.
     /// </summary>
-    private static nint MemoryBefore(nint bio) => BioNew(MemoryMethod()) is not 0 and var memory && BioAddReference(bio) == 1
-        ? BioPush(memory, bio)
-        : throw new CryptographicException("OpenSSL has no memory for a buffer.");
+    private static nint MemoryBefore(nint bio)
+    {
+        nint memory = BioNew(MemoryMethod());
+        if (memory == 0 || BioAddReference(bio) != 1)
+        {
+            throw new CryptographicException("OpenSSL has no memory for a buffer.");
+        }
+
+        return BioPush(memory, bio);
+    }
 
     private static int Failed()
     {

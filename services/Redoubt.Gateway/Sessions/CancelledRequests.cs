@@ -56,7 +56,6 @@ internal sealed class CancelledRequests(byte[]? error = null)
         }
     }
 
-    /// <summary>Sends the answers so far.</summary>
     public void Report(RelaySocket client)
     {
         client.Send(_answers.Span);

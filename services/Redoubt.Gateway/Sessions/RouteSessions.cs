@@ -189,7 +189,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     {
         var own = _sessions.FirstOrDefault(session => session.Connector == wanting)?.Member?.Pool;
         var holders = _withBackend.Where(session => session.Member is { IsCounted: true, Pool.Key: var key }
-            && key.Role == (role ?? key.Role) && key.Database == (database ?? key.Database)).ToList();
+            && (role is null || key.Role == role) && (database is null || key.Database == database)).ToList();
         var last = _shed.GetValueOrDefault((role, database));
 
         // The backend that was chosen last is still the one to go, if it has not gone yet.

@@ -10,8 +10,8 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions;
 
 /// <summary>
-/// Releases the session's backend, and gets another one from an <see cref="Attachment"/> (docs/internals/session-moves.md) or from its <see
-/// cref="Pool"/> (docs/internals/pooling.md).
+/// Releases the session's backend, and gets another one from an <see cref="Attachment"/> (docs/internals/session-moves.md) or from its
+/// <see cref="Pool"/> (docs/internals/pooling.md).
 /// </summary>
 internal sealed partial class Session : IMovingSession, IPooledSession
 {
@@ -398,7 +398,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         WatchIdleTime();
     }
 
-    // The first message is checked first, so that invalid input wakes no database.
+    // Checks the first message's header before it asks for a backend, so that invalid input wakes no database.
     private void AttachIfWanted()
     {
         if (_held.Length < MessageTracker.HeaderBytes)

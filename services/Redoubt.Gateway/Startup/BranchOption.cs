@@ -47,7 +47,7 @@ internal static class BranchOption
     }
 
     /// <summary>PostgreSQL accepts any name with a dot, so a typo in the option would silently lead a client to the cluster.</summary>
-    /// <param name="name">Of a setting that is not this parameter.</param>
+    /// <param name="name">The name of any setting but this parameter.</param>
     /// <param name="value">Its value, in which the option lands when a separator is wrong.</param>
     /// <exception cref="RefusedException">The setting looks as if it was meant to select a branch.</exception>
     public static void RefuseMistyped(string name, string value)
@@ -68,7 +68,6 @@ internal static class BranchOption
     }
 
     /// <summary>Removes every setting of the parameter, and of <c>redoubt.cluster</c>, from <c>options</c>.</summary>
-    /// <param name="options">Command-line switches for the backend.</param>
     /// <param name="branches">Gets the values.</param>
     /// <param name="clusters">Gets those of <c>redoubt.cluster</c>.</param>
     /// <returns>The other switches, with their escapes as they were.</returns>

@@ -19,6 +19,6 @@ internal sealed record BranchUser(string Role, string Branch, string? Cluster)
             [_, .., var branch] labels => new BranchUser(string.Join('.', labels[..^1]), branch, null),
             _ => null,
         };
-        return selected is { Branch.Length: > 0 } && selected.Branch == (named ?? selected.Branch) ? selected : null;
+        return selected is { Branch.Length: > 0 } && (named is null || selected.Branch == named) ? selected : null;
     }
 }

@@ -7,9 +7,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Startup;
 
-/// <summary>
-/// Loads <c>tls.crt</c> and <c>tls.key</c> from a folder. Renewed files apply to the next handshake; unusable ones are ignored.
-/// </summary>
+/// <summary>Loads tls.crt and tls.key from a folder. Renewed files apply to the next handshake; unusable ones are ignored.</summary>
 internal sealed class ServerCertificateFiles
 {
     private const int RereadMs = 500;

@@ -70,7 +70,6 @@ internal sealed class StartupPacket
     /// <summary>The <see cref="SessionId"/> that the next backend is asked to take; null for none.</summary>
     public int? Id { get; set; }
 
-    /// <param name="version">The protocol version that the client asks for.</param>
     /// <param name="selected">The parts of a user name that selects a branch; null: the user name is only a role.</param>
     /// <exception cref="RefusedException">It is no valid packet.</exception>
     public static StartupPacket Parse(int version, ReadOnlySpan<byte> body, BranchUser? selected = null)

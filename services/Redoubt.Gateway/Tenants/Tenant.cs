@@ -55,9 +55,7 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
             : served;
     }
 
-    /// <summary>
-    /// Removes the cluster. Its sessions end in the background, after their transactions unless it has another volume now.
-    /// </summary>
+    /// <summary>Ends the cluster's sessions in the background. Open transactions may finish, unless it has another volume now.</summary>
     public void Remove(bool isReplaced)
     {
         _ = _gateway is { } gateway ? EndAsync(gateway, isReplaced) : null;
@@ -102,7 +100,12 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
         const string Name = "server";
         try
         {
-            _ = order.Given is null ? null : new ServerCertificateFiles(Write("given", order.Given, ""));
+            if (order.Given is not null)
+            {
+                // Throws for unusable files, before they replace the last usable ones.
+                _ = new ServerCertificateFiles(Write("given", order.Given, ""));
+            }
+
             return Write(Name, order.Given ?? order.Server, "");
         }
         catch (TlsFilesException)

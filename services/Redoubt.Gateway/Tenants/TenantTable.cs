@@ -62,7 +62,8 @@ internal sealed class TenantTable : IClusters
             (null, null) => "this gateway is shared, and the connection names none of its clusters; use the host "
                 + $"NAME-gateway.NAMESPACE.svc with sslmode=require, or the options \"-c {ClusterOption.Name}=NAMESPACE/NAME\"",
             (null, _) => $"this gateway does not serve {UserText.Quote(option)}; check that {ClusterOption.Name} is NAMESPACE/NAME",
-            _ when chosen != (named ?? chosen) => $"the server name and {ClusterOption.Name} select different clusters; use one of them",
+            _ when named is not null && chosen != named =>
+                $"the server name and {ClusterOption.Name} select different clusters; use one of them",
             _ => null,
         };
         return problem is null ? chosen! : throw new RefusedException(SqlStates.ConnectionRejected, problem);

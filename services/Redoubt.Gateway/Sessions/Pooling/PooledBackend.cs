@@ -101,7 +101,8 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Fills the image of the session that it has logged in for.</summary>
     public void InitializeImage(SessionImage image)
     {
-        (_image, IsConfirmed) = (image, true);
+        _image = image;
+        IsConfirmed = true;
         Apply(image, Backend.Report);
     }
 
@@ -112,7 +113,8 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <remarks>Unless the request is whole, no answer would carry the confirmation, so a Flush precedes it.</remarks>
     public void HandOver(SessionImage image, ReadOnlySpan<byte> request, bool isWhole, ArrayBufferWriter<byte> buffer)
     {
-        (_image, ProcessId) = (image, image.ProcessId);
+        _image = image;
+        ProcessId = image.ProcessId;
         IsConfirmed = IsOutdated = false;
         _withUnnamed = !Frames.ReplacesUnnamed(request);
         image.WriteHandover(buffer, Library, _withUnnamed);

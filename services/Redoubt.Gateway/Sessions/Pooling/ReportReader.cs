@@ -33,7 +33,6 @@ internal sealed class ReportReader
     /// <param name="spare">A buffer for the result, at least as long as <paramref name="data"/>.</param>
     /// <param name="receiver">Is called before this returns.</param>
     /// <returns>The other bytes, in one piece.</returns>
-    /// <exception cref="ProtocolViolationException">A length is invalid.</exception>
     public ReadOnlySpan<byte> Filter(ReadOnlySpan<byte> data, Span<byte> spare, IReceiver receiver)
     {
         int copied = 0, passFrom = 0;

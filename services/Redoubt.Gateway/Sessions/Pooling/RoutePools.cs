@@ -80,7 +80,8 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action check
 
             // A wake or a switchover has its own timeout, which ends the sessions that open backends. The others must not wait for ever.
             _notReadyAt = route.IsReady ? _notReadyAt : now;
-            limit += now - _notReadyAt < limit ? shared.WaitTimeoutMs : 0;
+            bool wasUnready = now - _notReadyAt < limit;
+            limit += wasUnready ? shared.WaitTimeoutMs : 0;
             foreach (var pool in _pools.Values.Where(pool => pool.Waiting > 0).ToList())
             {
                 pool.Expire(now - limit, limit);

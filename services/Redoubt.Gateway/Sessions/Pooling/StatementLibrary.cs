@@ -3,9 +3,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Pooling;
 
-/// <summary>
-/// Tracks the statement definitions and directories that one backend has got. It has every definition of such a directory.
-/// </summary>
+/// <summary>Tracks the statement definitions and directories that one backend has. A directory comes with all its definitions.</summary>
 internal sealed class StatementLibrary
 {
     private const int MaxDefinitionBytes = 16 << 20;

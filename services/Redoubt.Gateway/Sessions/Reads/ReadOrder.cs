@@ -2,9 +2,7 @@ using System.Buffers.Binary;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>
-/// Builds the message to pgshim that precedes a request (pool/reads.c). It must begin a write, to be read with its Flush.
-/// </summary>
+/// <summary>Builds pgshim's instruction for a request (pool/reads.c). It must begin a write, to be read with its Flush.</summary>
 internal static class ReadOrder
 {
     /// <summary>The type of orders and of verdicts.</summary>

@@ -65,7 +65,6 @@ internal sealed class ReplicaAnswer
         Commands = Reads = 0;
     }
 
-    /// <summary>Takes a whole message.</summary>
     public void Add(ReadOnlySpan<byte> message)
     {
         var body = message[Message.HeaderLength..];

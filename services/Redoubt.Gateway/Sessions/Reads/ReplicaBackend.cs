@@ -14,9 +14,7 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     private static readonly byte[] Rollback = new MessageBuilder('Q').Text("ROLLBACK").ToArray();
 
-    private readonly Backend _backend;
-    private readonly RelaySocket _socket;
-    private readonly StatementLibrary _library;
+    private readonly PooledBackend _pooled;
     private readonly ByteQueue _input = new();
 
     // The session that has borrowed the backend.
@@ -29,14 +27,14 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
     public ReplicaBackend(ReplicaPool pool, Backend backend, StartupPacket startup)
     {
-        var pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
-        (Pool, Key, _backend, _socket, _library) = (pool, pooled.Key, backend, pooled.Socket, pooled.Library);
+        Pool = pool;
+        _pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
         Node = new LinkedListNode<ReplicaBackend>(this);
     }
 
     public ReplicaPool Pool { get; }
 
-    public PoolKey Key { get; }
+    public PoolKey Key => _pooled.Key;
 
     /// <summary>In its pool's list while it is idle.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
@@ -50,12 +48,10 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     public ReplicaAnswer Answer { get; } = new();
 
-    public void Start() => _socket.Start();
+    public void Start() => _pooled.Socket.Start();
 
     /// <param name="user">Is called back once.</param>
-    /// <param name="order">A <see cref="ReadOrder"/>.</param>
     /// <param name="image">Null if the backend has the session's state already.</param>
-    /// <param name="request">A complete request.</param>
     public void Run(SessionReads user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
     {
         _user = user;
@@ -65,7 +61,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         if (image is not null)
         {
             bool withUnnamed = !Frames.ReplacesUnnamed(request);
-            image.WriteHandover(buffer, _library, withUnnamed);
+            image.WriteHandover(buffer, _pooled.Library, withUnnamed);
             Answer.AwaitsConfirmation = true;
             Handovers++;
             if (!withUnnamed)
@@ -75,7 +71,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         }
 
         buffer.Write(request);
-        _socket.Send([.. order, .. buffer.WrittenSpan]);
+        _pooled.Socket.Send([.. order, .. buffer.WrittenSpan]);
     }
 
     /// <summary>Cancels the running statement. The signal may arrive late, so no other session gets the backend.</summary>
@@ -100,7 +96,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         else if (_isInTransaction)
         {
             _isRunning = true;
-            _socket.Send(Rollback);
+            _pooled.Socket.Send(Rollback);
         }
         else
         {
@@ -113,13 +109,13 @@ internal sealed class ReplicaBackend : ISocketOwner
         if (!IsClosed)
         {
             IsClosed = true;
-            if (_isRunning && !_socket.HasEnded)
+            if (_isRunning && !_pooled.Socket.HasEnded)
             {
-                _ = _backend.CancelAsync();
+                _ = _pooled.Backend.CancelAsync();
             }
 
-            _socket.Send(Frames.Terminate);
-            _socket.Dispose();
+            _pooled.Socket.Send(Frames.Terminate);
+            _pooled.Socket.Dispose();
             _input.Clear();
             Pool.Remove(this);
         }
@@ -178,7 +174,7 @@ internal sealed class ReplicaBackend : ISocketOwner
     {
         while (_isRunning && _isCancelled && !IsClosed)
         {
-            await _backend.CancelAsync();
+            await _pooled.Backend.CancelAsync();
             await Task.Delay(CancelAgainMs);
         }
     }

@@ -18,7 +18,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     private const int BehindGraceMs = 100;
 
     private readonly HashSet<ReplicaBackend> _all = [];
-    private readonly Dictionary<PoolKey, KeyBackends> _shares = [];
+    private readonly Dictionary<PoolKey, Share> _shares = [];
     private int _opening;
     private int _idle;
     private long _pausedUntil;
@@ -55,11 +55,11 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     {
         // Half of the connections stay for other gateways and direct clients.
         var state = route.Primary?.State;
-        int most = state?.Connections is > 0 and int all ? Math.Max(1, all / 2) : int.MaxValue;
-        var share = _shares.GetValueOrDefault(key) ?? (_shares[key] = new KeyBackends());
+        int limit = state?.Connections is > 0 and int all ? Math.Max(1, all / 2) : int.MaxValue;
+        var share = _shares.GetValueOrDefault(key) ?? (_shares[key] = new Share());
         Sweep();
         if (Now < share.RefusedUntil || share.Count >= state?.Pool?.Size || _opening == MaxOpening
-            || (_all.Count + _opening >= most && !CloseOneIdle()))
+            || (_all.Count + _opening >= limit && !CloseOneIdle()))
         {
             return false;
         }
@@ -109,7 +109,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         return oldest is not null;
     }
 
-    private async Task OpenAsync(PoolKey key, KeyBackends share, BackendConnector connector, Action<ReplicaBackend?> opened)
+    private async Task OpenAsync(PoolKey key, Share share, BackendConnector connector, Action<ReplicaBackend?> opened)
     {
         ReplicaBackend? backend = null;
         try
@@ -180,7 +180,8 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         _isSweeping = false;
     }
 
-    private sealed class KeyBackends
+    // The backends of one pool key.
+    private sealed class Share
     {
         /// <summary>Longest idle first.</summary>
         public LinkedList<ReplicaBackend> Idle { get; } = new();

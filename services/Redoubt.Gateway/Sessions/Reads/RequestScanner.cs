@@ -27,8 +27,8 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
             long size = rest.Length < MessageTracker.HeaderBytes ? MessageTracker.HeaderBytes
                 : 1L + BinaryPrimitives.ReadUInt32BigEndian(rest[1..]);
             char type = rest.IsEmpty ? 'S' : (char)rest[0];
-            if (size < MessageTracker.HeaderBytes || at + size > maxBytes
-                || !(type is 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S' || (type == 'Q' && at == 0)))
+            bool isRoutable = type is 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S' || (type == 'Q' && at == 0);
+            if (!isRoutable || size < MessageTracker.HeaderBytes || at + size > maxBytes)
             {
                 return request;
             }

@@ -34,7 +34,7 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
     }
 
     /// <summary>
-    /// Closes idle backends after a change of link, so that new logins are needed: a lock-out may have missed unlisted sessions.
+    /// Forces new logins after a change of link: without one the sessions were not listed, so a lock-out may have missed them.
     /// </summary>
     public void PrimaryChanged()
     {

@@ -2,9 +2,7 @@ using System.Text;
 
 namespace Redoubt.Gateway.Sessions.Reads;
 
-/// <summary>
-/// Guesses a statement's kind from its first words. The guess only chooses the server to try: pgshim checks what really runs.
-/// </summary>
+/// <summary>Guesses a statement's kind from its first words, only to choose a server. pgshim checks what really runs.</summary>
 /// <param name="Kind">The kind of the first command.</param>
 /// <param name="IsControl">Whether the whole text is one command that reads nothing.</param>
 /// <param name="Shape">A hash of a read's text without its numbers and strings.</param>
@@ -60,18 +58,19 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
             }
 
             // A replica takes such a transaction only as a whole.
-            return new(hasOneSnapshot && IsOver(rest) ? StatementKind.Other : kind, IsOver(rest), ShapeOf(text)) { Begins = true };
+            bool isAloneInText = IsAtEnd(rest);
+            return new(hasOneSnapshot && isAloneInText ? StatementKind.Other : kind, isAloneInText, ShapeOf(text)) { Begins = true };
         }
 
         if (IsEnd(word))
         {
             var kind = Is(word, "COMMIT") || Is(word, "END") ? StatementKind.End : StatementKind.Rollback;
             _ = Skip(ref rest, "WORK") || Skip(ref rest, "TRANSACTION");
-            bool isAlone = IsOver(rest) || (Skip(ref rest, "AND") && Skip(ref rest, "CHAIN") && IsOver(rest));
+            bool isAlone = IsAtEnd(rest) || (Skip(ref rest, "AND") && Skip(ref rest, "CHAIN") && IsAtEnd(rest));
             return isAlone ? new(kind, IsControl: true, 0) : default;
         }
 
-        return Is(word, "DISCARD") && Is(Next(ref rest), "ALL") && IsOver(rest) ? new(StatementKind.Reset, IsControl: true, 0) : default;
+        return Is(word, "DISCARD") && Is(Next(ref rest), "ALL") && IsAtEnd(rest) ? new(StatementKind.Reset, IsControl: true, 0) : default;
     }
 
     private static bool Is(ReadOnlySpan<byte> word, string keyword) => Ascii.EqualsIgnoreCase(word, keyword);
@@ -84,8 +83,11 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
         return isNext;
     }
 
-    private static bool IsOver(ReadOnlySpan<byte> rest) =>
-        Next(ref rest) is var word && (word.IsEmpty || (word is [(byte)';'] && Next(ref rest).IsEmpty));
+    private static bool IsAtEnd(ReadOnlySpan<byte> rest)
+    {
+        var word = Next(ref rest);
+        return word.IsEmpty || (word is [(byte)';'] && Next(ref rest).IsEmpty);
+    }
 
     /// <summary>Takes a word, or one other character, after spaces and comments; empty at the end.</summary>
     private static ReadOnlySpan<byte> Next(scoped ref ReadOnlySpan<byte> text)

@@ -16,7 +16,7 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
 
     private Action? _stopWaiting;
 
-    /// <summary>What the new backend has reported; null before the first is open. The client gets them once the state is restored.</summary>
+    /// <summary>The new backend's parameters, which the client gets after the restore; null before a backend is open.</summary>
     public ReportedParameters? Parameters { get; private set; }
 
     /// <summary>Completes when the session has a backend, needs none any more, or has ended.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Text;
 using Redoubt.Postgres.Wire;
 
@@ -12,11 +11,10 @@ namespace Redoubt.Gateway.Sessions.State;
 internal sealed class RequestBatch
 {
     // pg_proc.dat
-    private const uint SetConfig = 2078;
-    private const uint CurrentSetting = 3294;
+    private const int SetConfig = 2078;
+    private const int CurrentSetting = 3294;
 
     private readonly ArrayBufferWriter<byte> _bytes = new();
-    private readonly ArrayBufferWriter<byte> _body = new();
 
     public ReadOnlySpan<byte> Bytes => _bytes.WrittenSpan;
 
@@ -32,100 +30,60 @@ internal sealed class RequestBatch
     public RequestBatch Restore(string line) => Set("redoubt.session_restore", line);
 
     /// <summary>A Sync, behind a request that changes nothing and whose answer shows where the gateway's own answers begin.</summary>
-    public RequestBatch MarkedSync()
-    {
-        _body.Write("P\0"u8);
-        End('C');
-        return Sync();
-    }
+    public RequestBatch MarkedSync() => Add(new MessageBuilder('C').Bytes("P\0"u8)).Sync();
 
     /// <summary>Prepares a statement as a Parse message does.</summary>
-    public RequestBatch Parse(string name, string text, IReadOnlyList<uint> types)
-    {
-        WriteParse(name, text, types);
-        return Sync();
-    }
+    public RequestBatch Parse(string name, string text, IReadOnlyList<uint> types) => Add(ParseMessage(name, text, types)).Sync();
 
     /// <summary>Repeats a client's Parse message.</summary>
-    public RequestBatch Parse(ReadOnlySpan<byte> body)
-    {
-        _body.Write(body);
-        End('P');
-        return Sync();
-    }
+    public RequestBatch Parse(ReadOnlySpan<byte> body) => Add(new MessageBuilder('P').Bytes(body)).Sync();
 
     /// <summary>Drops a prepared statement.</summary>
-    public RequestBatch Close(string name)
-    {
-        Encoding.Latin1.GetBytes($"S{name}\0", _body);
-        End('C');
-        return Sync();
-    }
+    public RequestBatch Close(string name) => Add(new MessageBuilder('C').Byte('S').Text(Encoding.Latin1.GetBytes(name))).Sync();
 
     /// <summary>Runs one command, and leaves no unnamed statement. The extended protocol refuses a text with several.</summary>
     public RequestBatch Run(string command)
     {
-        WriteParse("", command, []);
-        _body.Write(new byte[8]); // unnamed portal and statement, no formats, no parameters
-        End('B');
-        _body.Write(new byte[5]); // unnamed portal, no row limit
-        End('E');
-        _body.Write("S\0"u8);
-        End('C');
-        return Sync();
+        Add(ParseMessage("", command, []));
+        Add(new MessageBuilder('B').Bytes(new byte[8])); // unnamed portal and statement, no formats, no parameters
+        Add(new MessageBuilder('E').Bytes(new byte[5])); // unnamed portal, no row limit
+        return Close("");
+    }
+
+    private static MessageBuilder ParseMessage(string name, string text, IReadOnlyList<uint> types)
+    {
+        var message = new MessageBuilder('P').Text(Encoding.Latin1.GetBytes(name)).Text(Encoding.Latin1.GetBytes(text));
+        message.Int16((short)types.Count);
+        foreach (uint type in types)
+        {
+            message.Int32((int)type);
+        }
+
+        return message;
     }
 
     private RequestBatch Sync()
     {
-        End('S');
         Steps++;
-        return this;
+        return Add(new MessageBuilder('S'));
     }
 
-    private RequestBatch Call(uint function, params ReadOnlySpan<string?> arguments)
+    // The two zeros ask for the text format, for the arguments and for the result. A length of -1 is a null.
+    private RequestBatch Call(int function, params ReadOnlySpan<string?> arguments)
     {
-        WriteInt32(function);
-        WriteInt16(0);
-        WriteInt16(arguments.Length);
+        var message = new MessageBuilder('F').Int32(function).Int16(0).Int16((short)arguments.Length);
         foreach (string? argument in arguments)
         {
-            WriteInt32(argument is null ? uint.MaxValue : (uint)argument.Length);
-            Encoding.Latin1.GetBytes(argument, _body);
+            message.Int32(argument?.Length ?? -1).Bytes(Encoding.Latin1.GetBytes(argument ?? ""));
         }
 
-        WriteInt16(0);
-        End('F');
         Steps++;
+        return Add(message.Int16(0));
+    }
+
+    private RequestBatch Add(MessageBuilder message)
+    {
+        _bytes.Write(message.ToArray());
         return this;
-    }
-
-    private void WriteParse(string name, string text, IReadOnlyList<uint> types)
-    {
-        Encoding.Latin1.GetBytes($"{name}\0{text}\0", _body);
-        WriteInt16(types.Count);
-        foreach (uint type in types)
-        {
-            WriteInt32(type);
-        }
-
-        End('P');
-    }
-
-    private void WriteInt16(int value)
-    {
-        BinaryPrimitives.WriteUInt16BigEndian(_body.GetSpan(sizeof(ushort)), (ushort)value);
-        _body.Advance(sizeof(ushort));
-    }
-
-    private void WriteInt32(uint value)
-    {
-        BinaryPrimitives.WriteUInt32BigEndian(_body.GetSpan(sizeof(uint)), value);
-        _body.Advance(sizeof(uint));
-    }
-
-    private void End(char type)
-    {
-        _bytes.Write(new MessageBuilder(type).Bytes(_body.WrittenSpan).ToArray());
-        _body.ResetWrittenCount();
     }
 }
