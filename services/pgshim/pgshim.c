@@ -3,7 +3,7 @@
  * "this WAL is on a write quorum". This file only starts the parts (docs/internals/compute.md#pgshim).
  *
  *   libc/       the replaced functions of libc, which call the three jobs below
- *   pages/      a read proves a local page or fetches it from the agent; a write keeps the page or drops it
+ *   pages/      a read verifies a local page or fetches it from the agent; a write keeps the page or drops it
  *   wal/        a write wakes the agent; a sync waits for the write quorum
  *   sessions/   client connections, session moves, pooling, and reads on replicas
  *   files/      what the jobs share: open files, their locks, and the memory shared with the agent

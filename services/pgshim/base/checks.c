@@ -1,8 +1,7 @@
 /*
- * pgshim is compiled without PostgreSQL's headers and runs in any build of a major version that it knows. So it looks every symbol up
- * here, and compares layouts with known values, before it relies on them.
- *
- * The agent reads both kinds of message from standard error (ServerOutput.cs), and shows them in its status.
+ * Checks what pgshim assumes of PostgreSQL. pgshim is compiled without PostgreSQL's headers and runs in any build of a known major version,
+ * so it looks up every symbol and compares layouts with known values first. The agent reads the warnings and fatal errors from standard
+ * error (ServerOutput.cs), and shows them in its status.
  */
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -42,9 +41,9 @@ static int is_server(void) { return dlsym(RTLD_DEFAULT, "PostmasterMain") || dls
 
 static int fail(enum feature feature, const char *cause, const char *subject)
 {
-    static unsigned told;
-    if (!is_server() || told & 1u << feature) return 0;
-    told |= 1u << feature;
+    static unsigned reported;
+    if (!is_server() || reported & 1u << feature) return 0;
+    reported |= 1u << feature;
     if (feature != ESSENTIAL)
     {
         dprintf(2, "pgshim: WARNING:  %s: this PostgreSQL %s %s\n", consequences[feature], cause, subject);

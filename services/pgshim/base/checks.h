@@ -1,13 +1,13 @@
-/* How every part of pgshim states what it assumes of PostgreSQL (docs/internals/compute.md). Nothing here is exported. */
+/* Lets each part of pgshim check its assumptions about PostgreSQL (docs/internals/compute.md). */
 #ifndef PGSHIM_CHECKS_H
 #define PGSHIM_CHECKS_H
 
 #pragma GCC visibility push(hidden)
 
-/* What depends on an assumption. If one of ESSENTIAL fails, the process ends. Any other is logged once, and its caller turns it off. */
+/* What needs an assumption. An ESSENTIAL failure ends the process. Any other is logged once, and the caller turns its feature off. */
 enum feature { ESSENTIAL, SESSION_MOVES, POOLING, REPLICA_READS, RECORD_SKIPPING, USAGE_REPORTS, COMMIT_OVERLAP, WAIT_NAMES, CUSTOM_WAL };
 
-/* Known in the callbacks below, and after them. */
+/* PostgreSQL's major version. It is set before the callbacks below run. */
 extern int pg_major;
 
 /*
@@ -26,11 +26,11 @@ int has_setting(const char *name, const char *value);
 /* Installs the hooks behind the callbacks below. */
 void checks_start(void);
 
-/* Before main(). The server calls back once it has read its configuration, or each time it has made its shared memory. */
+/* Register before main(). The first runs when the server has read its configuration, the second each time it has made its shared memory. */
 void when_configured(void (*callback)(void));
 void when_memory_is_made(void (*callback)(void));
 
-/* The postmaster has a client, so those calls must have come. */
+/* Warns if the callbacks have not run although the postmaster has a client. */
 void check_callbacks(void);
 
 #pragma GCC visibility pop

@@ -1,4 +1,4 @@
-/* See patch.h. No code is changed, and no file. */
+/* Patches tables of the running program in memory. It changes no machine code and no file. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <link.h>

@@ -1,4 +1,4 @@
-/* Changes to the read-only tables of the running program. Nothing here is exported. */
+/* Changes to the read-only tables of the running program. */
 #ifndef PGSHIM_PATCH_H
 #define PGSHIM_PATCH_H
 

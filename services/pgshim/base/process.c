@@ -1,4 +1,4 @@
-/* See process.h. */
+/* Looks up the role and the pending interrupts of the PostgreSQL process. */
 #include "process.h"
 
 #include <signal.h>

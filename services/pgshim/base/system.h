@@ -82,6 +82,19 @@ static inline void die(const char *what, const char *name)
     _exit(2);
 }
 
+static inline void die_with(int error, const char *what, const char *name)
+{
+    errno = error;
+    die(what, name);
+}
+
+/* Returns what follows the digits. Without any, the value is 0. */
+static inline const char *parse_decimal(const char *p, uint32_t *value)
+{
+    for (*value = 0; *p >= '0' && *p <= '9'; p++) *value = *value * 10 + (uint32_t) (*p - '0');
+    return p;
+}
+
 #pragma GCC visibility pop
 
 #endif

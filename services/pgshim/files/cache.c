@@ -1,4 +1,4 @@
-/* See cache.h. */
+/* Keeps the budget of free space on the cache's disk, and waits for the agent's eviction. cache.h has the rules. */
 #include "cache.h"
 
 #include "../base/process.h"
@@ -12,14 +12,10 @@ void map_cache(const char *path)
     struct stat st;
     int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
     if (fd < 0 || sys_fstat(fd, &st) != 0) die("cannot open REDOUBT_SHIM_CACHE", path);
-    if (st.st_size < (off_t) sizeof *cache) { errno = EINVAL; die("REDOUBT_SHIM_CACHE is too short:", path); }
+    if (st.st_size < (off_t) sizeof *cache) die_with(EINVAL, "REDOUBT_SHIM_CACHE is too short:", path);
     cache = mmap(NULL, (size_t) st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (cache == MAP_FAILED) die("cannot map", path);
-    if (cache->magic != CACHE_MAGIC || cache->version != 4)
-    {
-        errno = EPROTO;
-        die("not made by this agent:", path);
-    }
+    if (cache->magic != CACHE_MAGIC || cache->version != 4) die_with(EPROTO, "not made by this agent:", path);
     sys_close(fd);
 }
 
@@ -30,7 +26,7 @@ static void wake_agent(void)
         syscall(SYS_futex, &cache->wanted, FUTEX_WAKE, 1, NULL, NULL, 0);
 }
 
-int take_room(size_t bytes)
+int charge_space(size_t bytes)
 {
     int saved = errno;
     int64_t left;
@@ -41,7 +37,7 @@ int take_room(size_t bytes)
     return left >= 0;
 }
 
-int wait_for_room(int64_t deadline, uint32_t since)
+int await_eviction(int64_t deadline, uint32_t since)
 {
     struct timespec wait = { 0, INTERRUPT_POLL_MS * 1000000 };
     uint32_t seen = __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST);
@@ -53,7 +49,7 @@ int wait_for_room(int64_t deadline, uint32_t since)
         || __atomic_load_n(&cache->room, __ATOMIC_RELAXED) > 0;
 }
 
-int has_room(void)
+int await_free_space(void)
 {
     int64_t start = 0;
     uint32_t since = cache ? __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST) : 0;
@@ -61,7 +57,7 @@ int has_room(void)
     {
         if (!start) start = now_ms();
         if (is_interrupted("", start)) obey_interrupt();
-        else if (wait_for_room(replays() ? INT64_MAX : start + ROOM_WAIT_MS, since) || replays()) continue;
+        else if (await_eviction(replays() ? INT64_MAX : start + SPACE_WAIT_MS, since) || replays()) continue;
         errno = ENOSPC;
         return 0;
     }

@@ -10,7 +10,7 @@
 
 #pragma GCC visibility push(hidden)
 
-#define ROOM_WAIT_MS 60000 /* the agent reports sooner if it cannot free any space */
+#define SPACE_WAIT_MS 60000 /* the agent reports sooner if it cannot free any space */
 
 struct cache_page
 {
@@ -38,13 +38,13 @@ extern struct cache_page *cache;
 void map_cache(const char *path);
 
 /* Charges the budget even if it is exhausted, and returns whether it sufficed. The agent corrects an overcharge when it measures. */
-int take_room(size_t bytes);
+int charge_space(size_t bytes);
 
 /* Waits for one round of eviction; false if no space can be freed. `since` is cache->measured before the first wait. Hold no lock. */
-int wait_for_room(int64_t deadline, uint32_t since);
+int await_eviction(int64_t deadline, uint32_t since);
 
 /* Waits until a file may grow. False, with ENOSPC, if the disk stays full or the session is interrupted. Hold no lock. */
-int has_room(void);
+int await_free_space(void);
 
 #pragma GCC visibility pop
 

@@ -1,4 +1,4 @@
-/* The sum of a page in the page map (PageSum.cs). */
+/* Computes the checksum that the page map keeps for a page. The agent computes the same (PageSum.cs). */
 #ifndef PGSHIM_CHECKSUM_H
 #define PGSHIM_CHECKSUM_H
 #include "map.h"

@@ -1,4 +1,4 @@
-/* See deferred.h. */
+/* Finds relation files in the deferred list, and creates ("settles") each at its first use. deferred.h has the rules. */
 #include "deferred.h"
 
 #include <limits.h>
@@ -10,7 +10,6 @@
 #include "locks.h"
 
 #define MAGIC 0x31464452 /* RDF1 */
-#define DEFAULT_TABLESPACE 1663
 #define STARTED_BY_SERVER "REDOUBT_SHIM_IN_SERVER"
 
 static const char *const FORKS[] = { "", "_fsm", "_vm", "_init" };
@@ -51,11 +50,11 @@ static int parse_name(const char *p, struct deferred_entry *key)
 static const char *parse_folder(const char *path, struct deferred_entry *key)
 {
     const char *p = after(path, "base/");
-    key->tablespace = DEFAULT_TABLESPACE;
+    key->tablespace = ABI_DEFAULTTABLESPACE_OID;
     if (!p && (p = after(path, "pg_tblspc/")))
     {
         p = after(after(after(parse_number(p, &key->tablespace), "/"), header->version_folder), "/");
-        if (key->tablespace == DEFAULT_TABLESPACE) return NULL;
+        if (key->tablespace == ABI_DEFAULTTABLESPACE_OID) return NULL;
     }
     return p ? parse_number(p, &key->database) : NULL;
 }
@@ -91,7 +90,7 @@ void deferred_name(long entry, char *name) { strcpy(print_number(name, entries[e
 static void print_path(long entry, char *path)
 {
     const struct deferred_entry *e = entries + entry;
-    if (e->tablespace == DEFAULT_TABLESPACE) path += sprintf(path, "base/%u/", e->database);
+    if (e->tablespace == ABI_DEFAULTTABLESPACE_OID) path += sprintf(path, "base/%u/", e->database);
     else path += sprintf(path, "pg_tblspc/%u/%s/%u/", e->tablespace, header->version_folder, e->database);
     deferred_name(entry, path);
 }
@@ -181,7 +180,7 @@ static int create_file(int root, const char *path, long entry)
     return fd >= 0 && close_after(fd, syscall(SYS_ftruncate, fd, length) == 0) && enter_file(path, length) == 0;
 }
 
-/* A process that died while it created the file may have entered it. */
+/* A process that died while it created the file may have added it to the page map. */
 static int drop_file(int root, const char *path)
 {
     remove_file(file_id(path));
@@ -256,10 +255,7 @@ static void map_list(int root)
     if (header == MAP_FAILED) die("cannot map", list_path);
     sys_close(fd);
     if (header->magic != MAGIC || (size_t) list_stat.st_size != sizeof *header + header->count * (sizeof *entries + 1))
-    {
-        errno = EINVAL;
-        die("unknown format of", list_path);
-    }
+        die_with(EINVAL, "unknown format of", list_path);
     entries = (const struct deferred_entry *) (header + 1);
     states = (const uint8_t *) (entries + header->count);
 }

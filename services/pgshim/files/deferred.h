@@ -41,7 +41,7 @@ void deferred_stat(long entry, struct stat *st);
 /* Creates the file if it is deferred. Returns 0, or -1 with errno; it is still deferred then. */
 int settle_file(int dir, const char *path);
 
-/* Replace the system calls. */
+/* These replace openat and unlinkat. */
 int settle_and_open(int dir, const char *path, int flags, mode_t mode);
 int settle_and_unlink(int dir, const char *path, int flags);
 

@@ -1,4 +1,4 @@
-/* See descriptors.h. */
+/* Classifies each file when it is opened, and records it in the table of descriptors. */
 #include "descriptors.h"
 
 #include "../base/environment.h"

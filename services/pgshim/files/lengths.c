@@ -1,4 +1,4 @@
-/* See lengths.h. */
+/* Keeps the length of each file in the page map, and repairs files that disagree with it. */
 #include "lengths.h"
 
 #include "locks.h"
@@ -141,7 +141,7 @@ int recreate_if_mapped(const char *path)
     return fd >= 0;
 }
 
-int mend_file(const char *path, off_t found)
+int repair_file(const char *path, off_t found)
 {
     struct file_state state = look_up(file_id(path));
     int saved = errno, fd;
@@ -166,7 +166,7 @@ static int copy_name(const struct map_entry *entry, char *name)
     return is_named;
 }
 
-void mend_folder(const char *folder)
+void repair_folder(const char *folder)
 {
     char name[MAX_PATH_LEN];
     size_t n = strlen(folder);
@@ -174,6 +174,6 @@ void mend_folder(const char *folder)
     for (uint32_t index = 1; index < __atomic_load_n(&page_map->top, __ATOMIC_ACQUIRE); index++)
         if (map_entries[index].number == NUMBER_FILE && copy_name(map_entries + index, name) && !strncmp(name, folder, n) && name[n] == '/'
             && syscall(SYS_faccessat, AT_FDCWD, name, F_OK) != 0 && errno == ENOENT)
-            mend_file(name, -1);
+            repair_file(name, -1);
     errno = saved;
 }

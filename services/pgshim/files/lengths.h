@@ -1,6 +1,6 @@
 /*
- * The page map's entries of files. The map has a file's length from its creation, and the file follows the map. So a file that was cut
- * or deleted from outside hides no rows: its pages fail their checksums, and are fetched again. Paths are relative to the data directory.
+ * The lengths of files. The page map knows a file's length from its creation, and overrules the file system. So a file that was cut or
+ * deleted from outside hides no rows: its pages fail their checksums, and are fetched again. Paths are relative to the data directory.
  */
 #ifndef PGSHIM_LENGTHS_H
 #define PGSHIM_LENGTHS_H
@@ -18,11 +18,11 @@ void remove_file(struct file_id id);
 /* Negative if the file with that serial number was unlinked. */
 off_t length_in_map(struct file_id id, uint64_t serial);
 
-/* Both need the file's lock. The first is for a file that a write has extended. New pages are absent. The second returns 0 or -1. */
+/* Both need the file's lock. note_length follows a write that has extended the file. resize_file returns 0 or -1; new pages are absent. */
 void note_length(struct file_id id, off_t length);
 int resize_file(int fd, struct file_id id, off_t length);
 
-/* The name is a new file's now. */
+/* Removes a file from the map, because a new file has its name now. */
 void forget_file(const char *path);
 
 /* Like unlink. */
@@ -35,10 +35,10 @@ int recreate_if_mapped(const char *path);
  * Gives a file of the map its name and length back. `found` is its length on the disk, or negative if it is missing. Returns whether the
  * map disagreed. Preserves errno.
  */
-int mend_file(const char *path, off_t found);
+int repair_file(const char *path, off_t found);
 
 /* Brings back the files of the map that a folder lacks. It reads the whole map. */
-void mend_folder(const char *folder);
+void repair_folder(const char *folder);
 
 /* A descriptor that can write the file, which the caller closes if it is not fd. PostgreSQL opens SLRU files read-only. */
 int writable(int fd);

@@ -1,4 +1,4 @@
-/* See locks.h. */
+/* Futex locks that are shared with the agent. locks.h describes the lock word. */
 #include "locks.h"
 
 #include <pthread.h>
@@ -29,6 +29,7 @@ static void lock_slow(uint32_t *word, uint32_t me)
         if (!(seen & WAITERS) && !__atomic_compare_exchange_n(word, &seen, seen | WAITERS, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
             continue;
         seen |= WAITERS;
+        /* After a timeout, take the lock over if its owner is dead. */
         if (syscall(SYS_futex, word, FUTEX_WAIT, seen, &wait, NULL, 0) != 0 && errno == ETIMEDOUT
             && kill((pid_t) (seen & ~WAITERS), 0) != 0 && errno == ESRCH
             && __atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
@@ -65,7 +66,7 @@ void map_locks(const char *locks)
         if ((fd = sys_openat(AT_FDCWD, locks, O_RDWR | O_CLOEXEC, 0)) < 0 || sys_fstat(fd, &st) != 0)
             die("cannot open REDOUBT_SHIM_LOCKS", locks);
         for (length = LOCK_SLOT_BYTES; length * 2 <= (size_t) st.st_size;) length *= 2;
-        if (st.st_size < LOCK_SLOT_BYTES) { errno = EINVAL; die("REDOUBT_SHIM_LOCKS is empty:", locks); }
+        if (st.st_size < LOCK_SLOT_BYTES) die_with(EINVAL, "REDOUBT_SHIM_LOCKS is empty:", locks);
     }
     lock_slots = mmap(NULL, length, PROT_READ | PROT_WRITE, fd >= 0 ? MAP_SHARED : MAP_SHARED | MAP_ANONYMOUS, fd, 0);
     if (lock_slots == MAP_FAILED) die("cannot map", "the lock table");

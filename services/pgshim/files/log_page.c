@@ -1,4 +1,4 @@
-/* See log_page.h. */
+/* Maps the page that a primary shares with its agent, and records the ends of commits in it. */
 #include "../base/system.h"
 
 #include "log_page.h"
@@ -12,10 +12,10 @@ void map_log_page(const char *path)
     struct stat st;
     int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
     if (fd < 0 || sys_fstat(fd, &st) != 0) die("cannot open REDOUBT_SHIM_LOG", path);
-    if (st.st_size < (off_t) sizeof *log_page) { errno = EINVAL; die("REDOUBT_SHIM_LOG is too short:", path); }
+    if (st.st_size < (off_t) sizeof *log_page) die_with(EINVAL, "REDOUBT_SHIM_LOG is too short:", path);
     log_page = mmap(NULL, sizeof *log_page, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (log_page == MAP_FAILED) die("cannot map", path);
-    if (log_page->magic != LOG_MAGIC || log_page->version != 1) { errno = EPROTO; die("not made by this agent:", path); }
+    if (log_page->magic != LOG_MAGIC || log_page->version != 1) die_with(EPROTO, "not made by this agent:", path);
     sys_close(fd);
 }
 

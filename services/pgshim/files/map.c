@@ -1,4 +1,4 @@
-/* See map.h. */
+/* The page map's hash table, and the allocator of its entries. map.h describes the layout and the locks. */
 #include "map.h"
 
 #include "locks.h"
@@ -28,16 +28,13 @@ static void start_shared(const char *path)
 {
     struct stat st;
     int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
-    if (strlen(path) >= sizeof map_path) { errno = ENAMETOOLONG; die("REDOUBT_SHIM_MAP", path); }
+    if (strlen(path) >= sizeof map_path) die_with(ENAMETOOLONG, "REDOUBT_SHIM_MAP", path);
     if (fd < 0 || sys_fstat(fd, &st) != 0) die("cannot open REDOUBT_SHIM_MAP", path);
     page_map = mmap(NULL, (size_t) st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (page_map == MAP_FAILED) die("cannot map", path);
     if (page_map->magic != MAP_MAGIC || page_map->version != 1
         || entries_at(page_map->buckets) + page_map->capacity * sizeof *map_entries != (size_t) st.st_size)
-    {
-        errno = EPROTO;
-        die("not made by this agent:", path);
-    }
+        die_with(EPROTO, "not made by this agent:", path);
     madvise(page_map, (size_t) st.st_size, MADV_DONTDUMP);
     strcpy(map_path, path);
     sys_close(fd);

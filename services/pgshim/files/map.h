@@ -57,7 +57,7 @@ struct map_entry
                     uint16_t stored;     /* it takes space in the file, also if those bytes are outdated */
                     uint16_t dirty;      /* the disk may not have those bytes yet */
                     uint16_t pinned;     /* it is neither dropped nor evicted */
-                    uint16_t only;       /* and storage cannot replace it after damage */
+                    uint16_t only;       /* the only copy: it is pinned, and storage cannot replace it after damage */
                     uint16_t visible;    /* it was written with PD_ALL_VISIBLE */
                     uint16_t commands;   /* it has command runs */
                 };
@@ -88,7 +88,7 @@ struct page_map
     struct map_bucket bucket[] __attribute__((aligned(64)));
 };
 
-/* What the map said of one page. */
+/* A copy of one page's state in the map. */
 struct page_state
 {
     uint64_t newest, dropped, written_at;

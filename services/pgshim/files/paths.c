@@ -1,4 +1,4 @@
-/* See paths.h. */
+/* Recognizes relation, SLRU, temporary and WAL files by their paths. */
 #include "paths.h"
 
 #include <stdlib.h>
@@ -43,14 +43,14 @@ const char *resolve_path(const char *path, char *buffer)
     return rel && (tracked_path(rel) || log_file_start(rel)) ? buffer : path;
 }
 
-const char *path_of(int fd, char *path, size_t room)
+const char *path_of(int fd, char *path, size_t capacity)
 {
     char name[32];
     size_t n = strlen(data_folder);
     int saved = errno;
     ssize_t length;
     snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
-    length = readlink(name, path, room - 1);
+    length = readlink(name, path, capacity - 1);
     errno = saved;
     if (length <= 0) return NULL;
     path[length] = 0;

@@ -13,7 +13,7 @@ const char *resolve_path(const char *path, char *buffer);
 
 /* Both return a path relative to the data directory, or NULL for a file outside it. */
 const char *relative_path(const char *path);
-const char *path_of(int fd, char *path, size_t room);
+const char *path_of(int fd, char *path, size_t capacity);
 
 /* Returns the path if it names a relation file or an SLRU file; otherwise NULL. */
 const char *tracked_path(const char *path);

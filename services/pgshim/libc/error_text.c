@@ -7,12 +7,11 @@
 #include "outbound.h"
 
 /* PostgreSQL's %m (pg_strerror_r). The errno stays ENOSPC, because no other gives SQLSTATE 53100. */
-EXPORT char *strerror_r(int error, char *buffer, size_t room)
+EXPORT char *strerror_r(int error, char *buffer, size_t capacity)
 {
-    static char *(*real)(int, char *, size_t);
     if (error == ENOSPC && *no_room_text && is_storage_full()) return no_room_text;
     char *refusal = outbound_error_text(error);
     if (refusal) return refusal;
-    if (!real) *(void **) &real = dlsym(RTLD_NEXT, "strerror_r");
-    return real ? real(error, buffer, room) : "unknown error";
+    REAL(strerror_r);
+    return real ? real(error, buffer, capacity) : "unknown error";
 }

@@ -38,18 +38,18 @@ ssize_t shim_read(int fd, void *buf, size_t count)
 }
 
 /* The check of _FORTIFY_SOURCE. */
-static size_t within(size_t count, size_t room)
+static size_t within(size_t count, size_t size)
 {
-    if (count > room) abort();
+    if (count > size) abort();
     return count;
 }
 
 EXPORT ssize_t read(int fd, void *buf, size_t count) { return shim_read(fd, buf, count); }
-EXPORT ssize_t __read_chk(int fd, void *buf, size_t n, size_t room) { return shim_read(fd, buf, within(n, room)); }
+EXPORT ssize_t __read_chk(int fd, void *buf, size_t n, size_t size) { return shim_read(fd, buf, within(n, size)); }
 EXPORT ssize_t pread(int fd, void *buf, size_t count, off_t off) { return shim_pread(fd, buf, count, off); }
 EXPORT ssize_t pread64(int fd, void *buf, size_t count, off64_t off) { return shim_pread(fd, buf, count, off); }
-EXPORT ssize_t __pread_chk(int fd, void *buf, size_t n, off_t off, size_t room) { return shim_pread(fd, buf, within(n, room), off); }
-EXPORT ssize_t __pread64_chk(int fd, void *buf, size_t n, off64_t off, size_t room) { return shim_pread(fd, buf, within(n, room), off); }
+EXPORT ssize_t __pread_chk(int fd, void *buf, size_t n, off_t off, size_t size) { return shim_pread(fd, buf, within(n, size), off); }
+EXPORT ssize_t __pread64_chk(int fd, void *buf, size_t n, off64_t off, size_t size) { return shim_pread(fd, buf, within(n, size), off); }
 EXPORT ssize_t preadv(int fd, const struct iovec *iov, int n, off_t off) { return shim_preadv(fd, iov, n, off); }
 EXPORT ssize_t preadv64(int fd, const struct iovec *iov, int n, off64_t off) { return shim_preadv(fd, iov, n, off); }
 
@@ -167,11 +167,10 @@ static int shim_fallocate(int fd, int mode, off_t off, off_t length)
 
 static int shim_posix_fallocate(int fd, off_t off, off_t length)
 {
-    static int (*real)(int, off_t, off_t);
     int saved = errno, result;
     if (!has_pages(fd))
     {
-        if (!real) *(void **) &real = dlsym(RTLD_NEXT, "posix_fallocate");
+        REAL(posix_fallocate);
         return real ? real(fd, off, length) : ENOSYS;
     }
     result = shim_fallocate(fd, 0, off, length) == 0 ? 0 : errno;

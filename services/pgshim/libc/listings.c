@@ -1,6 +1,6 @@
 /*
- * A listing of a database's folder includes its deferred files. Those that are deferred when it begins come last, and are left out of what
- * the file system returns. So a file that is created meanwhile is listed exactly once, as a base backup and a database copy require.
+ * Adds deferred files to the listing of a database's folder. Files that are deferred when the listing begins come last, and are left out of
+ * what the file system returns. So a file that is created meanwhile is listed exactly once, as a base backup and a database copy require.
  */
 #include "../base/system.h"
 
@@ -22,8 +22,6 @@ struct listing
 };
 
 static struct listing *listings[MAX_FDS];
-
-#define REAL(name) static __typeof__(name) *real; if (!real) *(void **) &real = dlsym(RTLD_NEXT, #name)
 
 /* glibc's closedir accepts NULL although its header says otherwise, so the compiler must not drop the check. */
 static struct listing *listing_of(DIR *volatile stream) { return stream && dirfd(stream) < MAX_FDS ? listings[dirfd(stream)] : NULL; }
@@ -90,21 +88,21 @@ static struct dirent *next_entry(DIR *stream)
  * A base backup or a copy of a database would leave out a file that was deleted from outside. The postmaster only cleans up, and pg_notify
  * is listed too often.
  */
-static void mend_listed(const char *path)
+static void repair_listed(const char *path)
 {
     char file[MAX_PATH_LEN];
     const char *rel;
     if (!postmaster_pid || *postmaster_pid == getpid() || snprintf(file, sizeof file, "%s/1000", path) >= (int) sizeof file) return;
     if (!(rel = mapped_name(AT_FDCWD, file)) || !tracked_path(rel) || !strncmp(rel, "pg_notify/", 10)) return;
     *strrchr(file, '/') = 0;
-    mend_folder(rel);
+    repair_folder(rel);
 }
 
 EXPORT DIR *opendir(const char *path)
 {
     struct deferred_range folder = deferred_folder(AT_FDCWD, path);
     REAL(opendir);
-    mend_listed(path);
+    repair_listed(path);
     invalidate_lost_slots(path);
     return begin(real(path), folder);
 }

@@ -81,7 +81,11 @@ static int address_of(const struct sockaddr *from, struct in6_addr *address)
 {
     const struct sockaddr_in *v4 = (const void *) from;
     const struct sockaddr_in6 *v6 = (const void *) from;
-    if (from->sa_family == AF_INET6) return *address = v6->sin6_addr, ntohs(v6->sin6_port);
+    if (from->sa_family == AF_INET6)
+    {
+        *address = v6->sin6_addr;
+        return ntohs(v6->sin6_port);
+    }
     *address = (struct in6_addr) { .s6_addr32 = { 0, 0, htonl(0xffff), v4->sin_addr.s_addr } };
     return ntohs(v4->sin_port);
 }
@@ -96,7 +100,10 @@ static int resolves_to(const char *host, const struct in6_addr *wanted)
     is_resolving = 0;
     if (failed) return 0;
     for (struct addrinfo *one = all; one && !found; one = one->ai_next)
-        address_of(one->ai_addr, &address), found = IN6_ARE_ADDR_EQUAL(&address, wanted);
+    {
+        address_of(one->ai_addr, &address);
+        found = IN6_ARE_ADDR_EQUAL(&address, wanted);
+    }
     freeaddrinfo(all);
     return found;
 }
@@ -129,7 +136,7 @@ static int is_within(const char *path, const char *folder)
     return length && !strncmp(path, folder, length) && (!path[length] || path[length] == '/');
 }
 
-/* Of the C library's name services and of syslog. */
+/* Whether a socket belongs to the C library's name services or to syslog. */
 static int is_of_system(const char *path)
 {
     static const char *const folders[] = { "/dev", "/run/dbus", "/run/nscd", "/run/nslcd", "/run/systemd", "/lib/sss" };

@@ -1,4 +1,4 @@
-/* Isolates a branch or a restored copy from other servers. Nothing here is exported. */
+/* Isolates a branch or a restored copy from other servers. */
 #ifndef PGSHIM_OUTBOUND_H
 #define PGSHIM_OUTBOUND_H
 
@@ -7,7 +7,7 @@ __attribute__((visibility("hidden"))) void outbound_start(void);
 /* Whether a copy must not truncate this file. It then sets errno. */
 __attribute__((visibility("hidden"))) int outbound_refuses_overwrite(const char *path);
 
-/* What an error message says for this errno if it is that of a refusal; otherwise NULL. It tells of a file or a program only once. */
+/* The error text if this errno is that of a refusal; otherwise NULL. The text for a file or a program is returned only once. */
 __attribute__((visibility("hidden"))) char *outbound_error_text(int error);
 
 #endif

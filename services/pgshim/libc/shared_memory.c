@@ -8,28 +8,26 @@
 #include "../base/environment.h"
 
 /* PostgreSQL's POSIX shared memory, /PostgreSQL.N, is a file in the agent's folder. */
-static int memory_path(char *out, size_t room, const char *name)
+static int memory_path(char *out, size_t capacity, const char *name)
 {
     if (!*memory_folder || strncmp(name, "/PostgreSQL.", 12) || strchr(name + 1, '/')) return 0;
-    return (size_t) snprintf(out, room, "%s%s", memory_folder, name) < room;
+    return (size_t) snprintf(out, capacity, "%s%s", memory_folder, name) < capacity;
 }
 
 EXPORT int shm_open(const char *name, int flags, mode_t mode)
 {
-    static int (*real)(const char *, int, mode_t);
     char path[sizeof memory_folder + 32];
     if (memory_path(path, sizeof path, name)) return sys_openat(AT_FDCWD, path, flags | O_NOFOLLOW | O_CLOEXEC, mode);
-    if (!real) *(void **) &real = dlsym(RTLD_NEXT, "shm_open");
+    REAL(shm_open);
     if (!real) { errno = ENOSYS; return -1; }
     return real(name, flags, mode);
 }
 
 EXPORT int shm_unlink(const char *name)
 {
-    static int (*real)(const char *);
     char path[sizeof memory_folder + 32];
     if (memory_path(path, sizeof path, name)) return (int) syscall(SYS_unlinkat, AT_FDCWD, path, 0);
-    if (!real) *(void **) &real = dlsym(RTLD_NEXT, "shm_unlink");
+    REAL(shm_unlink);
     if (!real) { errno = ENOSYS; return -1; }
     return real(name);
 }

@@ -2,11 +2,11 @@
 #include "../files/deferred.h"
 #include "../files/descriptors.h"
 
-static int stat_mended(int dir, const char *path, struct stat *st, int flags)
+static int stat_repaired(int dir, const char *path, struct stat *st, int flags)
 {
     const char *rel = path ? mapped_name(dir, path) : NULL;
     int result = (int) syscall(SYS_newfstatat, dir, path, st, flags);
-    if (!rel || (result != 0 && errno != ENOENT) || !mend_file(rel, result == 0 ? st->st_size : -1)) return result;
+    if (!rel || (result != 0 && errno != ENOENT) || !repair_file(rel, result == 0 ? st->st_size : -1)) return result;
     return (int) syscall(SYS_newfstatat, dir, path, st, flags);
 }
 
@@ -14,7 +14,7 @@ static int stat_mended(int dir, const char *path, struct stat *st, int flags)
 static int stat_at(int dir, const char *path, void *st, int flags)
 {
     long entry = deferred_file(dir, path);
-    if (entry == NOT_LISTED) return stat_mended(dir, path, st, flags);
+    if (entry == NOT_LISTED) return stat_repaired(dir, path, st, flags);
     deferred_stat(entry, st);
     return 0;
 }

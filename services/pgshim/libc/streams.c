@@ -1,4 +1,4 @@
-/* stdio bypasses the replaced read. So pages and WAL, as in pg_read_binary_file, get a custom stream whose cookie is the descriptor. */
+/* Replaces fopen. stdio bypasses the replaced read, so pages and WAL, as in pg_read_binary_file, get a custom stream. */
 #include "streams.h"
 
 #include <limits.h>

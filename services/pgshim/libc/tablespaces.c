@@ -14,7 +14,7 @@ static int is_tablespace(const char *path)
 }
 
 /* For example PG_17_202406281. PostgreSQL has just made such a folder at the LOCATION. */
-static int name_version_folder(char *out, size_t room)
+static int name_version_folder(char *out, size_t capacity)
 {
     struct abi_control_file control;
     char major[8] = "";
@@ -23,7 +23,7 @@ static int name_version_folder(char *out, size_t room)
     if (version >= 0) sys_close(version);
     if (!read) { errno = EIO; return 0; }
     major[strspn(major, "0123456789")] = 0;
-    return (size_t) snprintf(out, room, "PG_%s_%u", major, control.catalog_version_no) < room;
+    return (size_t) snprintf(out, capacity, "PG_%s_%u", major, control.catalog_version_no) < capacity;
 }
 
 static int make_folder(const char *path) { return syscall(SYS_mkdirat, AT_FDCWD, path, 0700) == 0 || errno == EEXIST; }

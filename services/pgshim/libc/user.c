@@ -1,4 +1,4 @@
-/* initdb needs a name for its user, and a Kubernetes cluster may choose a user ID that the image does not know (OpenShift). */
+/* Gives an unknown user ID a name, which initdb needs. Kubernetes may choose an ID that the image does not know (OpenShift). */
 #include "../base/system.h"
 
 #include <pwd.h>
@@ -7,10 +7,9 @@
 
 EXPORT struct passwd *getpwuid(uid_t uid)
 {
-    static struct passwd *(*real)(uid_t);
     static struct passwd nameless = { .pw_name = "redoubt", .pw_passwd = "x", .pw_gecos = "", .pw_dir = "/", .pw_shell = "/bin/false" };
     struct passwd *known;
-    if (!real) *(void **) &real = dlsym(RTLD_NEXT, "getpwuid");
+    REAL(getpwuid);
     known = real ? real(uid) : NULL;
     if (known || uid != geteuid()) return known;
     nameless.pw_uid = uid;

@@ -1,4 +1,4 @@
-/* What pg_stat_activity shows of Redoubt. Nothing here is exported. */
+/* What pg_stat_activity shows of Redoubt. */
 #ifndef PGSHIM_ACTIVITY_H
 #define PGSHIM_ACTIVITY_H
 

@@ -1,4 +1,7 @@
-/* See details.h. Programs other than PostgreSQL may pass buffers of any alignment, so fields are copied. */
+/*
+ * Saves and restores the parts of a page that WAL does not have (details.h). Fields are copied, because programs other than PostgreSQL may
+ * pass buffers of any alignment.
+ */
 #include "details.h"
 
 #include "../base/postgres_abi.h"
@@ -9,7 +12,7 @@
 
 #define FIRST_LSN LOG_FILE_SIZE /* below it are the counters that stand in for LSNs where nothing is logged */
 #define BOOTSTRAP_LSN 40        /* of what initdb makes before it writes WAL */
-#define MOST_STEP 7
+#define MAX_STEP 7
 #define TUPLE_HEADER 23
 #define SEQUENCE_SPECIAL (PAGE - 8)
 #define BTREE_SPECIAL (PAGE - 16)
@@ -53,7 +56,7 @@ static int extend_run(struct command_run *run, uint32_t item, uint32_t is_combo,
 {
     uint32_t step = run->count == 1 ? command - run->command : run->step;
     if ((uint32_t) run->first + run->count != item || run->is_combo != is_combo) return 0;
-    if (step > MOST_STEP || command != run->command + step * run->count) return 0;
+    if (step > MAX_STEP || command != run->command + step * run->count) return 0;
     run->step = step;
     run->count++;
     return 1;
@@ -72,7 +75,7 @@ static int find_commands(const char *page, struct page_details *d)
         uint32_t is_combo = (tuple.t_infomask & ABI_HEAP_COMBOCID) != 0;
         if ((tuple.t_cid == 0 && !is_combo) || !may_be_running(&tuple, oldest_running)) continue;
         if (last && extend_run(last, i, is_combo, tuple.t_cid)) continue;
-        if (d->run_count == MOST_RUNS) return 0;
+        if (d->run_count == MAX_RUNS) return 0;
         *(last = &d->runs[d->run_count++]) = (struct command_run) { 0, i, 1, is_combo, 0, tuple.t_cid };
     }
     return 1;
@@ -105,7 +108,7 @@ void find_details(int fd, const char *page, struct page_details *d)
     d->pinned = d->only || (header.pd_special == SEQUENCE_SPECIAL && magic == ABI_SEQ_MAGIC);
 }
 
-/* Command IDs must leave shared memory to the entries that no write can do without. */
+/* Command IDs get an entry only while enough shared memory is left for the entries that writes need. */
 static struct map_entry *add_runs(struct map_entry *entry)
 {
     if (page_map->free || page_map->top / 2 < cache->most_entries) return map_add_extra(entry);

@@ -14,14 +14,14 @@
 
 #pragma GCC visibility push(hidden)
 
-#define MOST_RUNS (PAGE / 24) /* a tuple's header alone takes that much */
+#define MAX_RUNS (PAGE / 24) /* a tuple's header alone takes that much */
 
 struct page_details
 {
     uint64_t lsn; /* 0 if it is no position in the WAL */
     uint8_t pinned, only, visible;
     uint32_t run_count;
-    struct command_run runs[MOST_RUNS];
+    struct command_run runs[MAX_RUNS];
 };
 
 /* For a page that is about to be written. It takes the relation to be logged. */

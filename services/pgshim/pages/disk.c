@@ -1,17 +1,19 @@
 /*
+ * Limits the load on the cache's disk.
+ *
  * Writes: the map counts dirty bytes, the agent writes them back and sets their limits (Writeback.cs). The kernel thus never has to slow a
  * writer, which could be one that writes WAL.
  *
- * Reads: only so many processes may wait for the disk that it answers as fast as storage, on average. The others ask storage, unless the
- * kernel has their page in memory. Averages, because a throttled disk serves a burst at once and then nothing.
+ * Reads: the number of processes that wait for the disk is limited, so that it is as fast as storage on average. The others ask
+ * storage, unless the kernel has their page in memory. Averages are used because a throttled disk serves a burst and then nothing.
  */
 #include "disk.h"
 
 #include "../base/process.h"
 #include "../files/cache.h"
 
-#define MOST_WRITEBACK_WAIT_MS 1000
-#define MOST_DISK_READERS 256
+#define MAX_WRITEBACK_WAIT_MS 1000
+#define MAX_DISK_READERS 256
 #define FROM_MEMORY_US 40    /* a quicker read says nothing of the disk */
 #define READS_OF_ROUND 64
 #define ONE_READ (1ULL << 48) /* in disk_round, above the sum of their microseconds */
@@ -24,7 +26,7 @@ uint32_t cache_tick(void) { return cache ? LOAD(cache->tick) : 0; }
 int disk_takes(const struct page_state *state)
 {
     if (!cache) return 1;
-    if (!state->stored && LOAD(cache->room) <= 0) { take_room(0); return 0; }
+    if (!state->stored && LOAD(cache->room) <= 0) { charge_space(0); return 0; }
     return state->dirty ? LOAD(cache->most_dirty) > 0 : LOAD(page_map->dirty) < LOAD(cache->most_dirty);
 }
 
@@ -41,7 +43,7 @@ void await_writeback(void)
     for (int64_t since = 0; cache && LOAD(page_map->dirty) > LOAD(cache->most_forced);)
     {
         if (!since) since = now_ms();
-        if (now_ms() - since > MOST_WRITEBACK_WAIT_MS || is_interrupted("", since)) return;
+        if (now_ms() - since > MAX_WRITEBACK_WAIT_MS || is_interrupted("", since)) return;
         wake_writeback();
         nanosleep(&pause, NULL);
     }
@@ -64,7 +66,8 @@ int disk_is_busy(int fd, off_t off)
     return cache && LOAD(cache->disk_readers) >= LOAD(cache->most_disk_readers) && !is_in_memory(fd, off);
 }
 
-static void judge_read(int64_t took_us, int pages)
+/* After each round of reads, lowers the limit of readers if the disk was slower than storage, and raises it otherwise. */
+static void adapt_reader_limit(int64_t took_us, int pages)
 {
     uint64_t round, most = LOAD(cache->most_disk_readers), disk_us, miss_us;
     if (took_us <= FROM_MEMORY_US * pages) return;
@@ -74,7 +77,8 @@ static void judge_read(int64_t took_us, int pages)
     disk_us = round % ONE_READ / READS_OF_ROUND;
     miss_us = LOAD(cache->miss_us);
     most = disk_us > miss_us ? most * miss_us / disk_us : most + 1 + most / 8;
-    STORE(cache->most_disk_readers, (uint32_t) (most < 1 ? 1 : most > MOST_DISK_READERS ? MOST_DISK_READERS : most));
+    if (most > MAX_DISK_READERS) most = MAX_DISK_READERS;
+    STORE(cache->most_disk_readers, (uint32_t) (most < 1 ? 1 : most));
 }
 
 ssize_t read_from_disk(int fd, const struct iovec *iov, int n, off_t off)
@@ -87,7 +91,7 @@ ssize_t read_from_disk(int fd, const struct iovec *iov, int n, off_t off)
     __atomic_add_fetch(&cache->disk_readers, 1, __ATOMIC_RELAXED);
     got = sys_preadv(fd, iov, n, off);
     __atomic_sub_fetch(&cache->disk_readers, 1, __ATOMIC_RELAXED);
-    judge_read(now_us() - began, n);
+    adapt_reader_limit(now_us() - began, n);
     return got;
 }
 

@@ -52,7 +52,7 @@ static int agent_connect(void)
     agent_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (agent_fd < 0) return -1;
     memcpy(address.sun_path, socket_path, sizeof address.sun_path);
-    /* A unix socket connects at once or says EAGAIN when the agent's queue is full. */
+    /* A unix socket connects at once or fails with EAGAIN when the agent's queue is full. */
     if (connect(agent_fd, (struct sockaddr *) &address, sizeof address) == 0) return 0;
     agent_close();
     return -1;

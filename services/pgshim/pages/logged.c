@@ -1,6 +1,6 @@
 /*
- * A page's LSN does not prove that storage has the page. An unlogged relation may have copied it, and storage knows nothing of a database
- * that is being copied file by file. The agent knows, because it follows the WAL (LogFacts.cs).
+ * Finds out whether storage has a page. The page's LSN does not prove that: an unlogged relation may have copied it, and storage knows
+ * nothing of a database that is being copied file by file. The agent knows, because it follows the WAL (LogFacts.cs).
  */
 #include "logged.h"
 

@@ -17,17 +17,14 @@ struct marks *marks;
 void marks_map(const char *path)
 {
     struct stat st;
-    int fd = (int) syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
-    if (fd < 0 || syscall(SYS_fstat, fd, &st) != 0) die("cannot open REDOUBT_SHIM_MARKS", path);
+    int fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
+    if (fd < 0 || sys_fstat(fd, &st) != 0) die("cannot open REDOUBT_SHIM_MARKS", path);
     marks = mmap(NULL, (size_t) st.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (marks == MAP_FAILED) die("cannot map", path);
     if (marks->magic != MARKS_MAGIC || marks->version != 1 || !marks->groups || !marks->slots
         || sizeof *marks + (size_t) marks->groups * marks->slots * sizeof (uint64_t) > (size_t) st.st_size)
-    {
-        errno = EPROTO;
-        die("not made by this agent:", path);
-    }
-    syscall(SYS_close, fd);
+        die_with(EPROTO, "not made by this agent:", path);
+    sys_close(fd);
 }
 
 /* GroupRouter.GroupOf, for the main fork. */
@@ -52,18 +49,13 @@ void marks_set(uint32_t relation, uint32_t block, uint64_t lsn)
     if (*mark < lsn) __atomic_store_n(mark, lsn, __ATOMIC_SEQ_CST);
 }
 
-static const char *number(const char *p, uint32_t *value)
-{
-    for (*value = 0; *p >= '0' && *p <= '9'; p++) *value = *value * 10 + (uint32_t) (*p - '0');
-    return p;
-}
-
 uint32_t marks_sum(const char *path, off_t off, size_t length)
 {
     uint32_t relation, segment = 0, sum = 0;
     const char *rest = marks ? strrchr(path, '/') : NULL;
     if (!rest) return 0;
-    if (*(rest = number(rest + 1, &relation)) == '.') rest = number(rest + 1, &segment);
+    rest = parse_decimal(rest + 1, &relation);
+    if (*rest == '.') rest = parse_decimal(rest + 1, &segment);
     if (*rest) return 0; /* no main fork */
     for (off_t block = off / ABI_BLCKSZ; block * ABI_BLCKSZ < off + (off_t) length; block++)
         sum += (uint32_t) (__atomic_load_n(mark_of(relation, segment * ABI_RELSEG_SIZE + (uint32_t) block), __ATOMIC_SEQ_CST) / 8);

@@ -1,5 +1,5 @@
 /*
- * The read path: the page map -> a local page is read, and proven by its checksum; an absent one -> fetch.c -> store.c.
+ * Reads pages. A local page is verified by its checksum in the page map. An absent page is fetched (fetch.c) and cached (store.c).
  *
  * A read takes no file lock. If a page is written or evicted meanwhile, its checksum fails, and it is read again under the lock. A page
  * that still fails is damaged: it becomes absent if storage has it, and otherwise the read fails.
@@ -28,19 +28,19 @@ static uint32_t read_local(int fd, uint32_t block, uint32_t count, char *const *
 {
     struct iovec iov[MAX_BLOCKS];
     ssize_t got;
-    uint32_t proven = 0;
+    uint32_t verified = 0;
     for (uint32_t i = 0; i < count; i++) iov[i] = (struct iovec) { pages[i], PAGE };
     do got = read_from_disk(fd, iov, (int) count, (off_t) block * PAGE);
     while (got < 0 && errno == EINTR);
-    for (; proven < count; proven++, got -= PAGE)
+    for (; verified < count; verified++, got -= PAGE)
     {
-        if (got < PAGE) memset(pages[proven] + (got > 0 ? got : 0), 0, (size_t) (got > 0 ? PAGE - got : PAGE));
-        if (sum_of(pages[proven]) != states[proven].sum) break;
+        if (got < PAGE) memset(pages[verified] + (got > 0 ? got : 0), 0, (size_t) (got > 0 ? PAGE - got : PAGE));
+        if (sum_of(pages[verified]) != states[verified].sum) break;
     }
-    return proven;
+    return verified;
 }
 
-/* From where on storage has a local page. The pages of SLRUs and maps change without a new LSN. */
+/* The LSN from which on storage has a local page. The pages of SLRUs and maps change without a new LSN. */
 static uint64_t lsn_of(int fd, const struct page_state *state)
 {
     uint64_t written = fd_files[fd].is_main_fork ? state->newest : state->written_at;
@@ -94,13 +94,13 @@ static int replace_damaged(int fd, uint32_t block, const struct page_state *stat
 static int read_locked(int fd, uint32_t block, char *const *page, struct page_state *state)
 {
     uint32_t *lock = lock_of_key(fd_files[fd].id.low);
-    int is_local, is_proven;
+    int is_local, is_verified;
     lock_word(lock);
     map_look(fd_files[fd].id, block, 1, state, NO_USE);
     is_local = state->sum > SUM_ZEROS;
-    is_proven = is_local && read_local(fd, block, 1, page, state) == 1;
+    is_verified = is_local && read_local(fd, block, 1, page, state) == 1;
     unlock_word(lock);
-    return is_local && !is_proven ? replace_damaged(fd, block, state) : is_proven;
+    return is_local && !is_verified ? replace_damaged(fd, block, state) : is_verified;
 }
 
 static int fetch_timed(int fd, uint32_t block, uint32_t count, uint64_t at_least, char *const *pages)
@@ -154,8 +154,12 @@ static int read_some(int fd, uint32_t block, uint32_t count, char *const *pages)
     }
 
     if (states[0].sum == SUM_ABSENT) done = read_absent(fd, block, run, pages, states);
-    else if (!(done = read_around_disk(fd, block, run, pages, states)) && !(done = (int) read_local(fd, block, run, pages, states)))
-        done = read_locked(fd, block, pages, states);
+    else
+    {
+        done = read_around_disk(fd, block, run, pages, states);
+        if (!done) done = (int) read_local(fd, block, run, pages, states);
+        if (!done) done = read_locked(fd, block, pages, states);
+    }
     for (int i = 0; i < done; i++) restore_details(fd_files[fd].id, block + (uint32_t) i, &states[i], pages[i]);
     return done;
 }
@@ -189,7 +193,7 @@ char *read_whole_page(int fd, uint32_t block)
     return read_pages(fd, block, 1, &page) == 0 ? page : NULL;
 }
 
-/* Reads what is no whole page into one buffer. */
+/* Reads a range that is not made of whole pages. */
 static int read_parts(int fd, char *to, size_t length, off_t off)
 {
     while (length > 0)
@@ -210,9 +214,9 @@ static int read_buffers(int fd, const struct iovec *iov, off_t off, size_t lengt
     uint32_t count = 0;
     for (size_t at = 0; length > 0 || count > 0;)
     {
-        size_t room = length == 0 || iov->iov_len - at > length ? length : iov->iov_len - at;
-        if (length > 0 && room == 0) iov++, at = 0;
-        else if (room >= PAGE && off % PAGE == 0 && count < MAX_BLOCKS)
+        size_t available = length == 0 || iov->iov_len - at > length ? length : iov->iov_len - at;
+        if (length > 0 && available == 0) iov++, at = 0;
+        else if (available >= PAGE && off % PAGE == 0 && count < MAX_BLOCKS)
         {
             pages[count++] = (char *) iov->iov_base + at;
             at += PAGE, off += PAGE, length -= PAGE;
@@ -224,8 +228,8 @@ static int read_buffers(int fd, const struct iovec *iov, off_t off, size_t lengt
         }
         else
         {
-            if (read_parts(fd, (char *) iov->iov_base + at, room, off) != 0) return -1;
-            at += room, off += (off_t) room, length -= room;
+            if (read_parts(fd, (char *) iov->iov_base + at, available, off) != 0) return -1;
+            at += available, off += (off_t) available, length -= available;
         }
     }
     return 0;

@@ -1,4 +1,4 @@
-/* See sealed_files.h. */
+/* Appends a checksum (the seal) to relation cache files and exported snapshots, and verifies it when they are opened. */
 #include "sealed_files.h"
 
 #include <stdlib.h>
@@ -6,7 +6,7 @@
 #include "../base/process.h"
 #include "../files/checksum.h"
 
-#define MOST_BYTES (64 << 20)
+#define MAX_BYTES (64 << 20)
 
 int is_sealed_file(const char *path)
 {
@@ -18,7 +18,7 @@ static char *read_whole(int fd, size_t *length)
 {
     struct stat st;
     char *bytes;
-    if (sys_fstat(fd, &st) != 0 || st.st_size > MOST_BYTES || !(bytes = calloc(1, (size_t) st.st_size + PAGE))) return NULL;
+    if (sys_fstat(fd, &st) != 0 || st.st_size > MAX_BYTES || !(bytes = calloc(1, (size_t) st.st_size + PAGE))) return NULL;
     *length = (size_t) st.st_size;
     if (sys_pread(fd, bytes, *length, 0) == st.st_size) return bytes;
     free(bytes);

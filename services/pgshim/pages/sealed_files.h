@@ -13,7 +13,7 @@ int is_sealed_file(const char *path);
 /* For the finished file, before it gets its name. Returns 0, or -1 with errno. */
 int seal_file(const char *path);
 
-/* A stream of the proven contents, or NULL with errno. */
+/* A stream of the verified contents, or NULL with errno. */
 FILE *open_sealed_file(const char *path);
 
 #pragma GCC visibility pop

@@ -137,7 +137,7 @@ static int open_target(struct target *t)
     return 1;
 }
 
-/* True a moment ago; try_mark() decides. A page in a buffer costs no system call. */
+/* A first look whose result may be outdated at once; try_mark() decides. A page in a buffer costs no system call. */
 static int seems_absent(struct target *t)
 {
     int buffer;
@@ -199,7 +199,8 @@ static void resolve_conflict(const struct target *t, uint32_t horizon, int is_ca
 
 static void set_lsn(int buffer, uint64_t lsn)
 {
-    page_of(buffer)->xlogid = (uint32_t) (lsn >> 32), page_of(buffer)->xrecoff = (uint32_t) lsn;
+    page_of(buffer)->xlogid = (uint32_t) (lsn >> 32);
+    page_of(buffer)->xrecoff = (uint32_t) lsn;
 }
 
 static int is_map(const struct abi_block *block) { return block->in_use && block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM; }
@@ -253,7 +254,7 @@ static void resolve_prune_conflict(const struct target *t, const struct abi_heap
     resolve_conflict(t, horizon, flags_of(prune) & ABI_XLHP_IS_CATALOG_REL);
 }
 
-/* A record of its own did that before 19. Since then a prune record does, whether or not it prunes. */
+/* Whether the record makes a page all-visible. Before 19 that is a record of its own, and since then any prune record may. */
 static int makes_visible(const struct abi_record *record, int kind)
 {
     if (marks->major < 19) return kind == HEAP2(VISIBLE);
@@ -479,7 +480,7 @@ static int try_skip(struct abi_reader *reader)
         count++;
     }
     skipped = count > 0 && skip(reader, kind, t, count, must_replay);
-    for (int i = 0; i < count; i++) if (t[i].fd >= 0) syscall(SYS_close, t[i].fd);
+    for (int i = 0; i < count; i++) if (t[i].fd >= 0) sys_close(t[i].fd);
     return skipped;
 }
 
@@ -526,7 +527,8 @@ static void redo(struct abi_reader *reader, int rmid)
 {
     if (is_known_build(reader, rmid) && try_skip(reader)) __atomic_add_fetch(&marks->skipped, 1, __ATOMIC_RELAXED);
     else real_redo[rmid](reader);
-    if (pinned_map) pg.ReleaseBuffer(pinned_map), pinned_map = 0;
+    if (pinned_map) pg.ReleaseBuffer(pinned_map);
+    pinned_map = 0;
 }
 
 static void redo_heap2(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP2_ID); }

@@ -1,4 +1,4 @@
-/* Lets a replica skip records (skip.c, marks.c). Nothing here is exported. */
+/* Lets a replica skip records (skip.c, marks.c). */
 #ifndef PGSHIM_SKIP_H
 #define PGSHIM_SKIP_H
 #include <stddef.h>

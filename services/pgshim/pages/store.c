@@ -1,8 +1,8 @@
 /*
- * A fetched page is written only while it is absent, and under the file's lock. So an older page never replaces a newer one.
+ * Caches fetched pages. A page is written only while it is absent, under the file's lock, so an older one never replaces a newer one.
  *
  * It is left out if its bucket counts a change since the request, because a newer version may have been dropped meanwhile, or the file
- * truncated. So it is if replay has skipped one of its records since then (skip.c). A failure never fails the read.
+ * truncated. The same holds if replay has skipped one of its records since then (skip.c). A failure never fails the read.
  */
 #include "store.h"
 
@@ -59,7 +59,7 @@ static void write_run(int fd, const struct fetched *f, uint32_t first, uint32_t 
     for (uint32_t i = 0; i < count; i++)
     {
         iov[i] = (struct iovec) { f->pages[first + i], PAGE };
-        if (!f->states[first + i].stored) take_room(PAGE);
+        if (!f->states[first + i].stored) charge_space(PAGE);
     }
     done = to < 0 ? -1 : sys_pwritev(to, iov, (int) count, (off_t) (f->block + first) * PAGE);
     if (done != (ssize_t) count * PAGE) not_kept(fd, count - (done > 0 ? (uint32_t) (done / PAGE) : 0));

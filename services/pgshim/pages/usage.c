@@ -1,6 +1,6 @@
 /*
- * A new compute warms its cache from a list of the pages that were in use. The agent builds it from these reports (UsageRing.cs): the reads
- * of clients, and the contents of shared buffers, whose pages are seldom read. No process waits, so unread entries can be overwritten.
+ * Reports the pages in use, so that a new compute can warm its cache. The agent (UsageRing.cs) gets the reads of clients, and the contents
+ * of shared buffers, whose pages are seldom read. No process waits, so unread entries can be overwritten.
  */
 #include "usage.h"
 
@@ -11,7 +11,7 @@
 #include "../files/descriptors.h"
 
 #define USAGE_ENTRIES (1 << 17)
-#define USAGE_MOST_PAGES 255
+#define USAGE_MAX_PAGES 255
 #define USAGE_RANDOM 0
 #define USAGE_SCAN 1
 #define USAGE_BUFFERED 2
@@ -20,8 +20,7 @@
 #define SCAN_STEPS 3        /* consecutive steps that make a scan */
 #define SWEEP_MS 2000       /* between the background writer's reports */
 #define SWEEP_BUFFERS 65536 /* in one report */
-#define MOST_BACKEND_TYPES 32
-#define DEFAULT_TABLESPACE 1663
+#define MAX_BACKEND_TYPES 32
 #define GLOBAL_TABLESPACE 1664
 
 struct page_tag { uint32_t spc, db, rel, block; };
@@ -39,7 +38,7 @@ static _Bool (*in_maintenance)(void); /* VACUUM, ANALYZE, CREATE INDEX, REINDEX 
 
 static int is_backend_type(const char *name)
 {
-    for (int type = 0; type < MOST_BACKEND_TYPES; type++)
+    for (int type = 0; type < MAX_BACKEND_TYPES; type++)
         if (!strcmp(backend_type_name(type), name)) return 1;
     return 0;
 }
@@ -101,22 +100,16 @@ static void report_usage(uint32_t kind, struct page_tag first, uint32_t pages)
     __atomic_store_n(&entry->info, (uint32_t) (at / USAGE_ENTRIES + 1) << 16 | kind << 8 | pages, __ATOMIC_RELEASE);
 }
 
-static const char *parse_number(const char *p, uint32_t *value)
-{
-    for (*value = 0; *p >= '0' && *p <= '9'; p++) *value = *value * 10 + (uint32_t) (*p - '0');
-    return p;
-}
-
 /* The first page of a file that tracked_path has accepted; false when it is no main fork. */
 static int parse_main_fork(const char *p, struct page_tag *first)
 {
     *first = (struct page_tag) { GLOBAL_TABLESPACE, 0, 0, 0 };
     if (p[0] == 'g') p += 6;
-    else if (p[0] == 'b') first->spc = DEFAULT_TABLESPACE, p = parse_number(p + 5, &first->db);
-    else if (!strncmp(p, "pg_tblspc/", 10)) p = parse_number(strchr(parse_number(p + 10, &first->spc) + 1, '/') + 1, &first->db);
+    else if (p[0] == 'b') first->spc = ABI_DEFAULTTABLESPACE_OID, p = parse_decimal(p + 5, &first->db);
+    else if (!strncmp(p, "pg_tblspc/", 10)) p = parse_decimal(strchr(parse_decimal(p + 10, &first->spc) + 1, '/') + 1, &first->db);
     else return 0;
-    p = parse_number(p + 1, &first->rel);
-    if (*p == '.') p = parse_number(p + 1, &first->block);
+    p = parse_decimal(p + 1, &first->rel);
+    if (*p == '.') p = parse_decimal(p + 1, &first->block);
     first->block *= (1u << 30) / PAGE;
     return *p == 0;
 }
@@ -124,7 +117,7 @@ static int parse_main_fork(const char *p, struct page_tag *first)
 void report_read(int fd, off_t off, size_t length)
 {
     struct page_tag first;
-    uint32_t block = (uint32_t) (off / PAGE), pages = length / PAGE < USAGE_MOST_PAGES ? (uint32_t) (length / PAGE) : USAGE_MOST_PAGES;
+    uint32_t block = (uint32_t) (off / PAGE), pages = length / PAGE < USAGE_MAX_PAGES ? (uint32_t) (length / PAGE) : USAGE_MAX_PAGES;
     if (pages == 0 || process_role() < ROLE_READS_FOR_CLIENTS || in_maintenance() || is_scratch(fd)
         || !parse_main_fork(fd_paths[fd], &first)) return;
     scans[fd].steps = block - scans[fd].next < SCAN_STEP ? scans[fd].steps + 1 : 0;
@@ -151,7 +144,7 @@ static void report_buffers(void)
         uint32_t state = buffer->state;
         if (!(state & ABI_BM_VALID) || ABI_BUF_STATE_GET_USAGECOUNT(state) < 2 || buffer->tag.forknum != ABI_MAIN_FORKNUM) continue;
         int continues = tag.block == run.block + pages && tag.rel == run.rel && tag.db == run.db && tag.spc == run.spc;
-        if (pages > 0 && (pages == USAGE_MOST_PAGES || !continues))
+        if (pages > 0 && (pages == USAGE_MAX_PAGES || !continues))
             report_usage(USAGE_BUFFERED, run, pages), pages = 0;
         if (pages++ == 0) run = tag;
     }

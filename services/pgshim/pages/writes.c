@@ -1,6 +1,6 @@
 /*
- * The write path: what does the WAL not say of the page (details.c) -> does the disk keep up (disk.c) -> the page is kept; or it is
- * dropped, and the map notes from which LSN on storage has it.
+ * Writes pages. details.c finds what the WAL does not have of a page, and disk.c decides whether the disk keeps up. The page is then
+ * either kept, or dropped; in that case the map notes from which LSN on storage has it.
  *
  * An absent page is one in storage, so a file never grows by absent pages: its new pages are zeros by the map. Where they could not be
  * dropped later, they are also written, so that a full disk fails the statement and not a checkpoint.
@@ -35,7 +35,7 @@ struct change
     struct page_details details;
 };
 
-struct room_wait { int64_t deadline; uint32_t since; };
+struct space_wait { int64_t deadline; uint32_t since; };
 
 static uint32_t *lock_of(int fd) { return lock_of_key(fd_files[fd].id.low); }
 
@@ -54,24 +54,27 @@ static int await_disk(int fd, off_t length)
 {
     if (is_small(fd, length)) return 1;
     await_writeback();
-    return has_room();
+    return await_free_space();
 }
 
 /* Growth that writes nothing needs no space now, but its pages may turn out to be pinned, as in a GIN index that is being built. */
 static int await_reserve(int fd, off_t length)
 {
     if (!cache || is_small(fd, length)) return 1;
-    return __atomic_load_n(&cache->room, __ATOMIC_RELAXED) > -__atomic_load_n(&cache->low, __ATOMIC_RELAXED) / 2 || has_room();
+    return __atomic_load_n(&cache->room, __ATOMIC_RELAXED) > -__atomic_load_n(&cache->low, __ATOMIC_RELAXED) / 2 || await_free_space();
 }
 
 /* After a failed write; hold no lock. Returns whether to try again. */
-static int await_room(struct room_wait *wait)
+static int await_retry(struct space_wait *wait)
 {
     int may_retry;
     if (!cache || errno != ENOSPC) return 0;
     if (!wait->deadline)
-        *wait = (struct room_wait) { replays() ? INT64_MAX : now_ms() + ROOM_WAIT_MS, __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST) };
-    may_retry = wait_for_room(wait->deadline, wait->since) || replays();
+    {
+        wait->deadline = replays() ? INT64_MAX : now_ms() + SPACE_WAIT_MS;
+        wait->since = __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST);
+    }
+    may_retry = await_eviction(wait->deadline, wait->since) || replays();
     errno = ENOSPC;
     return may_retry;
 }
@@ -97,7 +100,7 @@ static int undo_growth(int fd, off_t size)
     return -1;
 }
 
-/* A short relation is not worth the question to the agent while the disk keeps up. */
+/* Whether pages of zeros are only noted in the map. A short relation does not ask the agent while the disk keeps up. */
 static int skips_zeros(int fd, off_t length, const struct page_state *state)
 {
     return fd_files[fd].is_main_fork && !(is_small(fd, length) && disk_takes(state)) && logged_since(fd) != UINT64_MAX;
@@ -128,7 +131,7 @@ static int enter_zeros(int fd, off_t from, off_t to, int is_stored)
 static int add_zeros(int fd, off_t size, off_t end, int is_stored)
 {
     if (!is_stored) return enter_zeros(fd, size, end, 0) == 0 ? resize_file(fd, fd_files[fd].id, end) : -1;
-    take_room((size_t) (end - size));
+    charge_space((size_t) (end - size));
     for (off_t at = size; at < end; at += (off_t) sizeof zeros)
         if (write_all(fd, zeros, end - at < (off_t) sizeof zeros ? (size_t) (end - at) : sizeof zeros, at) != 0)
             return undo_growth(fd, size);
@@ -141,7 +144,7 @@ static int add_zeros(int fd, off_t size, off_t end, int is_stored)
 static int grow(int fd, off_t length)
 {
     const struct page_state new_page = { 0 };
-    struct room_wait wait = { 0 };
+    struct space_wait wait = { 0 };
     for (off_t size; (size = length_of_file(fd)) >= 0 && size < length;)
     {
         off_t end = length - size > GROWS_BY ? size + GROWS_BY : length;
@@ -151,7 +154,7 @@ static int grow(int fd, off_t length)
         if ((size = length_of_file(fd)) >= 0 && size < end) result = add_zeros(fd, size, end, is_stored);
         unlock_word(lock_of(fd));
         wake_writeback();
-        if (result != 0 && !await_room(&wait)) return -1;
+        if (result != 0 && !await_retry(&wait)) return -1;
     }
     return 0;
 }
@@ -186,7 +189,7 @@ static int enter_page(int fd, const struct change *c, int is_stored)
 }
 
 /* Within the file, this needs neither its lock nor a system call. Outdated bytes stay on the disk until their space is needed. */
-static int leave_out(int fd, const struct change *c, off_t size)
+static int drop_page(int fd, const struct change *c, off_t size)
 {
     int result = 0;
     if (end_of(c) <= size) return enter_page(fd, c, 0);
@@ -197,11 +200,11 @@ static int leave_out(int fd, const struct change *c, off_t size)
     return result;
 }
 
-static int keep(int fd, const struct change *c, const struct page_state *state)
+static int keep_page(int fd, const struct change *c, const struct page_state *state)
 {
     int result = 0;
     off_t size;
-    if (!state->stored) take_room(PAGE);
+    if (!state->stored) charge_space(PAGE);
     lock_word(lock_of(fd));
     if ((size = length_of_file(fd)) >= 0)
     {
@@ -218,25 +221,25 @@ static int write_page(int fd, uint32_t block, const char *page, size_t length, o
 {
     struct change c;
     struct page_state state;
-    struct room_wait wait = { 0 };
+    struct space_wait wait = { 0 };
     int may_drop;
     c.block = block, c.sum = sum_of(page), c.page = page, c.length = length;
     if (end_of(&c) > size && !(may_grow(fd, end_of(&c)) && await_reserve(fd, end_of(&c)))) return -1;
     find_details(fd, page, &c.details);
     map_look(fd_files[fd].id, block, 1, &state, NO_USE);
     if (c.sum == SUM_ZEROS && fd_files[fd].is_main_fork) c.details.pinned = c.details.only = 0;
-    if (c.sum == SUM_ZEROS && skips_zeros(fd, end_of(&c), &state) && leave_out(fd, &c, size) == 0) return 0;
+    if (c.sum == SUM_ZEROS && skips_zeros(fd, end_of(&c), &state) && drop_page(fd, &c, size) == 0) return 0;
 
     may_drop = !c.details.pinned && c.sum != SUM_ZEROS;
-    if (may_drop && !disk_takes(&state) && storage_has(fd, c.details.lsn) && leave_out(fd, &c, size) == 0) return 0;
+    if (may_drop && !disk_takes(&state) && storage_has(fd, c.details.lsn) && drop_page(fd, &c, size) == 0) return 0;
     if (end_of(&c) > size && !await_disk(fd, end_of(&c))) return -1;
     if (!state.dirty && !is_small(fd, size)) await_writeback();
-    while (keep(fd, &c, &state) != 0)
+    while (keep_page(fd, &c, &state) != 0)
     {
         int error = errno;
-        if (may_drop && storage_has(fd, c.details.lsn) && leave_out(fd, &c, size) == 0) return 0;
+        if (may_drop && storage_has(fd, c.details.lsn) && drop_page(fd, &c, size) == 0) return 0;
         errno = error;
-        if (!await_room(&wait)) return -1;
+        if (!await_retry(&wait)) return -1;
     }
     return 0;
 }

@@ -1,5 +1,5 @@
 /*
- * Nothing is sent to a client after the primary's lease has expired, because another primary may have the volume.
+ * Guards client connections. Nothing is sent after the primary's lease has expired, because another primary may have the volume.
  *
  * While the agent keeps the file pgshim.closed in its shared memory folder, every TCP client is refused with SQLSTATE 57P03.
  */

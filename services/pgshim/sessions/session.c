@@ -70,7 +70,7 @@ static void add_built_in(struct abi_text *out, struct abi_setting *s)
 static void add_setting(struct abi_text *out, struct abi_setting *s)
 {
     int is_placeholder = s->flags & ABI_GUC_CUSTOM_PLACEHOLDER;
-    char kind = s->source == ABI_PGC_S_SESSION ? 's' : is_of_login(s->source) ? 'd' : 'f';
+    char inherited = is_of_login(s->source) ? 'd' : 'f', kind = s->source == ABI_PGC_S_SESSION ? 's' : inherited;
     if (s->context < ABI_PGC_SUSET || (s->flags & ABI_GUC_NO_RESET)) return;
     if (s->source == ABI_PGC_S_DEFAULT)
     {
@@ -229,8 +229,7 @@ static void define_parameters(void)
                                   internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_cluster, NULL, NULL);
     if (!(find_session_api() && check_session_layouts() && check_session_ids() && has_builtin("setseed") && start_analyses()
           && start_activity())) return;
-    next_analyze_hook = *pg.post_parse_analyze_hook;
-    *pg.post_parse_analyze_hook = after_analysis;
+    CHAIN_HOOK(pg.post_parse_analyze_hook, after_analysis, next_analyze_hook);
     pg.RegisterXactCallback(record_commit_end, NULL);
     start_session_ids();
     start_statements();

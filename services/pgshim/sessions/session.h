@@ -1,3 +1,4 @@
+/* Starts session moves, pooling, and reads on replicas. */
 #ifndef PGSHIM_SESSION_H
 #define PGSHIM_SESSION_H
 

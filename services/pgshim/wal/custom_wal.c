@@ -29,7 +29,7 @@ static struct
     void (*errfinish)(const char *file, int line, const char *function);
 } pg;
 
-/* Of the record that an extension is making. Each has a buffer, or else a page of the extension's own. */
+/* The blocks of the record that an extension is building. Each has a buffer, or else a page of the extension's own. */
 static struct block { int buffer, fork; uint32_t file[3], number; char *page; uint8_t flags; } blocks[ABI_XLR_MAX_BLOCK_ID + 1];
 static int block_count;
 

@@ -16,20 +16,20 @@
 #include "../files/paths.h"
 #include "decoder.h"
 
-#define MOST (256 << 10)        /* ShimWalServer.cs */
+#define MAX_ANSWER_BYTES (256 << 10) /* ShimWalServer.cs */
 
 uint64_t wal_local_from;
 
 static struct sockaddr_un address = { .sun_family = AF_UNIX };
 static int agent = -1;          /* only backends connect, and they do not fork servers */
-static char answer[MOST];
+static char answer[MAX_ANSWER_BYTES];
 static uint64_t answer_at;
 static uint32_t answer_length;
 
 void wal_start(const char *socket, const char *from)
 {
     if (!socket || !*socket || !from) return;
-    if (strlen(socket) >= sizeof address.sun_path) { errno = ENAMETOOLONG; die("REDOUBT_SHIM_WAL_SOCKET", socket); }
+    if (strlen(socket) >= sizeof address.sun_path) die_with(ENAMETOOLONG, "REDOUBT_SHIM_WAL_SOCKET", socket);
     strcpy(address.sun_path, socket);
 
     /* Not strtoull: glibc 2.38 gave it a new version, which older images lack. */
@@ -45,7 +45,7 @@ static int receive(void *buf, size_t count, int timeout_ms)
         int ready = poll(&readable, 1, timeout_ms);
         if (ready < 0 && errno == EINTR) continue;
         if (ready <= 0) return 0;
-        if ((got = syscall(SYS_read, agent, buf, count)) < 0 && errno == EINTR) continue;
+        if ((got = sys_read(agent, buf, count)) < 0 && errno == EINTR) continue;
         if (got <= 0) return 0;
         buf = (char *) buf + got, count -= (size_t) got;
     }
@@ -61,8 +61,8 @@ static int ask(uint64_t at, int timeout_ms)
         if ((agent = (int) syscall(SYS_socket, AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0) return 0;
         if (syscall(SYS_connect, agent, &address, sizeof address) != 0) return 0;
     }
-    if (syscall(SYS_sendto, agent, &at, sizeof at, MSG_NOSIGNAL, NULL, 0) != sizeof at || !receive(&length, sizeof length, timeout_ms)
-        || length <= at % PAGE || length > MOST || !receive(answer, length, timeout_ms)) return 0;
+    if (sys_send(agent, &at, sizeof at, MSG_NOSIGNAL) != sizeof at || !receive(&length, sizeof length, timeout_ms)
+        || length <= at % PAGE || length > MAX_ANSWER_BYTES || !receive(answer, length, timeout_ms)) return 0;
     answer_at = at / PAGE * PAGE, answer_length = length;
     return 1;
 }
@@ -72,7 +72,7 @@ ssize_t wal_read(void *buf, size_t count, uint64_t at, int timeout_ms)
     size_t there;
     if ((at < answer_at || at >= answer_at + answer_length) && !ask(at, timeout_ms))
     {
-        if (agent >= 0) syscall(SYS_close, agent);
+        if (agent >= 0) sys_close(agent);
         agent = -1;
         errno = ENODATA;
         return -1;

@@ -1,4 +1,4 @@
-/* WAL that the agent reads from storage, for a change stream's decoder or a primary. Nothing here is exported. */
+/* WAL that the agent reads from storage, for a change stream's decoder or a primary. */
 #ifndef PGSHIM_DECODER_H
 #define PGSHIM_DECODER_H
 #include <stddef.h>

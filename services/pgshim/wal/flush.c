@@ -25,12 +25,12 @@ static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t 
 {
     /* Let the agent evict older WAL first. The last free space is for the other writes that must not fail. */
     if (cache && __atomic_load_n(&cache->room, __ATOMIC_RELAXED) < -__atomic_load_n(&cache->low, __ATOMIC_RELAXED))
-        wait_for_room(now_ms() + INTERRUPT_POLL_MS, __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST));
+        await_eviction(now_ms() + INTERRUPT_POLL_MS, __atomic_load_n(&cache->measured, __ATOMIC_SEQ_CST));
     for (;;)
     {
         ssize_t done = sys_pwritev(fd, iov, n, off);
         if (!cache || (done < 0 ? errno != ENOSPC : (size_t) done == length)) return done;
-        wait_for_room(INT64_MAX, 0);
+        await_eviction(INT64_MAX, 0);
     }
 }
 
@@ -80,7 +80,7 @@ ssize_t log_write(int fd, const struct iovec *iov, int n, off_t off)
     skipped = overlap_skip(start + (uint64_t) off, length, n);
     if (skipped == length) return (ssize_t) length;
     rest.iov_base = (char *) rest.iov_base + skipped, rest.iov_len -= skipped, off += (off_t) skipped, length -= skipped;
-    take_room(length);
+    charge_space(length);
     allocate_ahead(fd, start, off, length);
     if ((done = write_with_retries(fd, skipped ? &rest : iov, n, off, length)) <= 0) return done;
     log_written(rest.iov_base, start + (uint64_t) off, (size_t) done, (size_t) done == length ? overlap_written() : 0);

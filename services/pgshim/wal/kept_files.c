@@ -154,7 +154,7 @@ int is_unkept_slot(const char *saved)
     if (strncmp(saved, "pg_replslot/", 12) || !ends_with(saved, ".tmp/state") || !is_standby || !is_standby()) return 0;
     fd = sys_openat(AT_FDCWD, saved, O_RDONLY | O_CLOEXEC, 0);
     if (fd < 0) return 1;
-    is_temporary = syscall(SYS_read, fd, &slot, sizeof slot) == sizeof slot && slot.persistency == ABI_RS_TEMPORARY;
+    is_temporary = sys_read(fd, &slot, sizeof slot) == sizeof slot && slot.persistency == ABI_RS_TEMPORARY;
     sys_close(fd);
     return !is_temporary;
 }

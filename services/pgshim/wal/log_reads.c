@@ -1,5 +1,5 @@
 /*
- * The local WAL begins in the middle of a file, with the bootstrap's checkpoint. The agent fetches the earlier part of that file into
+ * Reads WAL files. The local WAL begins in mid-file, with the bootstrap's checkpoint. The agent fetches the earlier part of that file into
  * pg_wal/.earlier, and the oldest file that a replication slot needs. A reader waits while that is in progress. The files in between are
  * empty, and are read from storage.
  *
@@ -80,7 +80,7 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
     uint64_t start, at, first = log_page ? __atomic_load_n(&log_page->first, __ATOMIC_RELAXED) : 0;
     int64_t since = now_ms();
     ssize_t got = -1;
-    int earlier, comes, is_header = is_decoded && off == 0 && count <= PAGE;
+    int earlier, is_fetching, is_header = is_decoded && off == 0 && count <= PAGE;
     /* Past its end, a file would otherwise go on with the next one's WAL. */
     if (off < 0 || off >= LOG_FILE_SIZE || count == 0) return sys_pread(fd, buf, count, off);
     if (count > (size_t) (LOG_FILE_SIZE - off)) count = (size_t) (LOG_FILE_SIZE - off);
@@ -95,14 +95,14 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
     if (start + LOG_FILE_SIZE <= first) return read_older(fd, buf, count, off, at);
     do
     {
-        comes = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);
+        is_fetching = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);
         if ((earlier = sys_openat(AT_FDCWD, "pg_wal/.earlier", O_RDONLY | O_CLOEXEC, 0)) >= 0)
         {
             got = read_earlier(earlier, buf, count < first - at ? count : first - at, off);
             sys_close(earlier);
         }
     }
-    while (got <= 0 && comes && (!is_header || serves_client()) && await_earlier(since));
+    while (got <= 0 && is_fetching && (!is_header || serves_client()) && await_earlier(since));
     if (got > 0) return got;
     if (is_header) return read_kept(fd, buf, count, off, at);
     if (!is_logged)
@@ -117,15 +117,15 @@ ssize_t log_read(int fd, void *buf, size_t count, off_t off, int is_decoded)
 int open_earlier_log(const char *path, int flags, mode_t mode)
 {
     uint64_t start = log_page ? log_file_start(path) : 0;
-    int fd, comes;
+    int fd, is_fetching;
     if (start == 0 || start >= __atomic_load_n(&log_page->first, __ATOMIC_RELAXED)) return -1;
     int64_t since = now_ms();
     do
     {
-        comes = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);
+        is_fetching = __atomic_load_n(&log_page->earlier_comes, __ATOMIC_ACQUIRE);
         fd = sys_openat(AT_FDCWD, path, flags, mode);
     }
-    while (fd < 0 && errno == ENOENT && comes && await_earlier(since));
+    while (fd < 0 && errno == ENOENT && is_fetching && await_earlier(since));
     if (fd < 0) errno = ENOENT;
     return fd;
 }

@@ -1,3 +1,4 @@
+/* Completes the WAL of new relation files before their transaction commits. */
 #ifndef PGSHIM_NEW_FILES_H
 #define PGSHIM_NEW_FILES_H
 

@@ -50,7 +50,7 @@ static struct flushes
 static struct abi_lock *write_lock;
 static struct abi_wal_positions *positions;
 
-/* Of this process's write: all insertions before the first had ended when it began, and the file is final up to the second after it. */
+/* For this process's write: all insertions before `inserted` had ended when it began, and it makes the file final up to `will_be_final`. */
 static uint64_t inserted, will_be_final;
 
 static uint64_t read_position(const uint64_t *position) { return __atomic_load_n(position, __ATOMIC_ACQUIRE); }
@@ -107,7 +107,7 @@ void overlap_resume(uint64_t durable, int (*sync)(void))
     flushes->waiting--;
     written = read_position(&positions->logWriteResult);
 
-    /* Who found the WAL buffers full has written further without a flush, and XLogWrite will call all of it flushed. */
+    /* A process that found the WAL buffers full has written further without a flush, and XLogWrite will call all of it flushed. */
     if (written > durable && written > read_position(&positions->logFlushResult)) sync();
     if (written < durable) __atomic_store_n(&positions->logWriteResult, durable, __ATOMIC_RELEASE);
     flushes->published = pg.GetXLogWriteRecPtr();
@@ -145,7 +145,7 @@ static struct abi_lock *find_write_lock(void)
     return NULL;
 }
 
-/* No header has XLogCtlData. Nobody uses it yet, so PostgreSQL is asked for positions that are put there for a moment. */
+/* No header has XLogCtlData. Nobody uses it yet, so PostgreSQL is asked for positions that are put there briefly. */
 static struct abi_wal_positions *find_positions(void)
 {
     _Bool found = 0;

@@ -1,4 +1,4 @@
-/* Between flush.c and overlap.c. Nothing here is exported. */
+/* Lets flush.c release WALWriteLock while it waits for the write quorum. */
 #ifndef PGSHIM_OVERLAP_H
 #define PGSHIM_OVERLAP_H
 #include <stddef.h>

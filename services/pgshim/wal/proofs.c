@@ -1,4 +1,4 @@
-/* See proofs.h. */
+/* Records checksums of recent WAL pages and the end of the last complete record, from PostgreSQL's buffers as it writes them. */
 #include "proofs.h"
 
 #include "../base/postgres_abi.h"

@@ -1,4 +1,6 @@
 /*
+ * Keeps walsenders from sending WAL that a crash could replace.
+ *
  * PostgreSQL's flush position can be inside a record, and a walsender sends up to it. Only whole records are durable here, and after a
  * crash the next run writes over the beginning of one. A follower that had received it would keep it, and lose all later WAL.
  *

@@ -24,7 +24,7 @@
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_" /* TableFilter.cs */
 #define SET_BITS (1u << 20)
 #define REJECTED_SLOTS 1024
-#define MOST_NAMES 2500 /* of four bytes each, in a startup packet */
+#define MAX_NAMES 2500 /* of four bytes each, in a startup packet */
 #define TABLE_KINDS "rpf"
 
 static struct
@@ -56,7 +56,7 @@ static uint32_t rejected[REJECTED_SLOTS];
 static _Bool has_ancestor_changed, has_catalog_changed;
 
 /* By the place of a name in redoubt.stream_names. */
-static uint32_t holders[MOST_NAMES];
+static uint32_t holders[MAX_NAMES];
 static int holder_count;
 
 static int has(const uint8_t *set, uint32_t oid) { return set[oid % SET_BITS / 8] >> oid % 8 & 1; }
@@ -114,7 +114,7 @@ static int find_holders(void)
 {
     int has_changed = 0;
     holder_count = 0;
-    for (const char *left = names; *left && holder_count < MOST_NAMES; holder_count++)
+    for (const char *left = names; *left && holder_count < MAX_NAMES; holder_count++)
     {
         char schema[ABI_NAMEDATALEN], name[ABI_NAMEDATALEN];
         left = take_name(take_name(left, schema), name);
@@ -126,7 +126,7 @@ static int find_holders(void)
     return has_changed;
 }
 
-/* pgoutput sends a Relation message again only when that table changes, but ours also tell of its ancestors and of the holders. */
+/* pgoutput sends a Relation message again only when that table changes, but ours also describe its ancestors and the holders. */
 static void expire_relation_messages(void)
 {
     if (has_catalog_changed && (find_holders() || has_ancestor_changed)) pg.InvalidateSystemCaches();

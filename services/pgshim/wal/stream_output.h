@@ -1,4 +1,4 @@
-/* What pgoutput sends to a change stream. Nothing here is exported. */
+/* What pgoutput sends to a change stream. */
 #ifndef PGSHIM_STREAM_OUTPUT_H
 #define PGSHIM_STREAM_OUTPUT_H
 

@@ -181,14 +181,30 @@ extern struct pool_api
 
 static inline struct abi_value *value_of(struct abi_setting *setting) { return &MEMBER(struct abi_value, setting, VALUE); }
 
-/* What the gateway has made of this backend. identity/ids.c sets the first, and pool/backend.c the second. */
+/* Installs a hook, and keeps the previous one in `next`. */
+#define CHAIN_HOOK(hook, own, next) ((next) = *(hook), *(hook) = (own))
+
+/* Installs a ProcessUtility_hook, and returns the function that it must call next. */
+static inline utility_hook hook_utility(utility_hook own)
+{
+    utility_hook next = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
+    *pg.ProcessUtility_hook = own;
+    return next;
+}
+
+/* Loops over all entries of one of PostgreSQL's hash tables. The outer loop runs once, to declare the scan. Do not leave it early. */
+#define FOR_EACH_ENTRY(type, entry, table) \
+    for (struct abi_scan scan, *once = (px.hash_seq_init(&scan, table), &scan); once; once = NULL) \
+        for (type *entry; (entry = px.hash_seq_search(&scan));)
+
+/* The backend's role for the gateway. identity/ids.c sets session_id, and pool/backend.c sets is_pooled. */
 extern int session_id; /* 0: the session has none */
 extern _Bool is_pooled;
 
 /* Bytes of a message that are still to be read. */
 struct span { char *data; int len; };
 
-/* api.c. The first finds what raise_error, refuse_file_backups and DefineCustomStringVariable need, or ends the server. */
+/* api.c. find_essential_api finds what raise_error, refuse_file_backups and parameters need, or ends the server. */
 void find_essential_api(void);
 int find_session_api(void);
 /* The format has at most one %s. */

@@ -1,4 +1,4 @@
-/* How a pooled backend reaches PostgreSQL: its symbols, its private hash tables, transactions between a client's own, and sections. */
+/* Helpers for pooling: PostgreSQL's symbols and private hash tables, pgshim's own transactions, signatures, and sections of messages. */
 #include <setjmp.h>
 #include <string.h>
 

@@ -111,7 +111,8 @@ static void forget_snapshot(void *argument)
 static void take_snapshot(void *first_backend)
 {
     static struct abi_callback callback = { .func = forget_snapshot };
-    void *caller = *pg.CurrentMemoryContext, *context = *pg.CurrentMemoryContext = pg.GetMemoryChunkContext(first_backend);
+    void *caller = *pg.CurrentMemoryContext, *context = pg.GetMemoryChunkContext(first_backend);
+    *pg.CurrentMemoryContext = context;
     snapshot = read_list(0);
     *pg.CurrentMemoryContext = caller;
     pg.MemoryContextRegisterResetCallback(context, &callback);

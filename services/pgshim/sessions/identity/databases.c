@@ -1,4 +1,4 @@
-/* PostgreSQL neither drops nor renames a database that has backends. A gateway's session counts too while it has none. */
+/* Keeps a database from being dropped or renamed while a gateway has sessions in it, even sessions without a backend. */
 #include <unistd.h>
 
 #include "identity.h"
@@ -8,7 +8,7 @@
 #define PAUSE_US 250000
 
 static enum { OTHER, DROP, FORCE, RENAME } command;
-static int *doomed;
+static int *to_terminate;
 static utility_hook next_utility;
 static access_hook next_access;
 
@@ -34,8 +34,8 @@ static void on_access(int access, uint32_t catalog, uint32_t object, int part, v
     if (catalog != ABI_DatabaseRelationId || object == *pg.MyDatabaseId) return;
     if ((access == ABI_OAT_DROP && command == DROP) || (access == ABI_OAT_POST_ALTER && command == RENAME)) require_unused(object);
     if (access != ABI_OAT_DROP || command != FORCE) return;
-    doomed = sessions_in(object, NULL);
-    for (const int *id = doomed; *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
+    to_terminate = sessions_in(object, NULL);
+    for (const int *id = to_terminate; *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
 }
 
 /* A node begins with its type. */
@@ -49,17 +49,16 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
 {
     const char *tag = pg.GetCommandTagName(pg.CreateCommandTag(statement));
     void *node = MEMBER(void *, statement, UTILITY_STMT);
-    doomed = NULL;
+    to_terminate = NULL;
     if (IS(tag, "DROP DATABASE")) command = ((struct abi_drop_database *) node)->options ? FORCE : DROP;
     else if (IS(tag, "ALTER DATABASE") && is_rename(node)) command = RENAME;
     else command = OTHER;
     next_utility(statement, text, read_only, context, values, environment, destination, completion);
-    for (; doomed && *doomed; doomed++) confirm_termination(*doomed);
+    for (; to_terminate && *to_terminate; to_terminate++) confirm_termination(*to_terminate);
 }
 
 void start_databases(void)
 {
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
-    *pg.ProcessUtility_hook = run_utility;
-    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
+    next_utility = hook_utility(run_utility);
+    CHAIN_HOOK(pg.object_access_hook, on_access, next_access);
 }

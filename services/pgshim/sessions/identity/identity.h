@@ -11,7 +11,7 @@ enum { NO_SIGNAL, CANCEL_SIGNAL, TERMINATE_SIGNAL, LIST_SESSIONS };
 int send_request(int id, int signal);
 /* Returns whether a gateway has that session, or raises an error if the caller may not signal it. */
 int signal_at_gateway(int id, int signal);
-/* Tells the gateways without waiting: the session may have given up the backend that has got the signal. */
+/* Passes a termination on to the gateways without waiting: the session may have left the backend that got the signal. */
 void confirm_termination(int id);
 
 /* activity.c */

@@ -67,7 +67,7 @@ static int pid_of(int id, int signals)
 
 /* ---- taking an ID ---- */
 
-/* The slot may have its next owner already. */
+/* An exit callback that marks the slot as gone, unless the slot has its next owner already. */
 static void give_up(int code, uintptr_t number)
 {
     (void)code;
@@ -76,7 +76,7 @@ static void give_up(int code, uintptr_t number)
            && !__atomic_compare_exchange_n(&shared->slots[number], &slot, slot | GONE, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) continue;
 }
 
-/* It writes first and looks then, so of two that take one ID at once, at least one sees the other. */
+/* Writes its own slot first and scans the others then. So if two backends take one ID at once, at least one sees the other. */
 static int try_to_take(int id)
 {
     int mine = *pg.MyProcNumber, used = used_slots();
@@ -331,8 +331,7 @@ void start_session_ids(void)
 {
     const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE;
     pg.RequestAddinShmemSpace(shared_size());
-    next_startup_hook = *pg.shmem_startup_hook;
-    *pg.shmem_startup_hook = make_slots;
+    CHAIN_HOOK(pg.shmem_startup_hook, make_slots, next_startup_hook);
 #define REPLACE(since, name, how) if (pg_major >= since) original_##name = replace_builtin(#name, replaced_##name);
     FUNCTIONS(REPLACE)
     methods = *(plain_methods = *pg.PqCommMethods);

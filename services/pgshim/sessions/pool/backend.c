@@ -22,11 +22,11 @@ static void *locks, *portals;
 static struct abi_text out, handover, scratch;
 static _Bool is_usable, is_asked, has_greeted, is_idle, skips_flush, flushes_error;
 
-/* What the gateway has been told. */
+/* What has been reported to the gateway. */
 static struct abi_text obstacles, generation;
-static uint64_t told_digest, told_commit;
-static struct { int idle_timeout, has_replica_transactions; } told_options;
-static _Bool has_told_private, has_told_unflushed;
+static uint64_t reported_digest, reported_commit;
+static struct { int idle_timeout, has_replica_transactions; } reported_options;
+static _Bool reported_private, reported_unflushed;
 
 /* What only a query can find out, and whether it may have changed. */
 static _Bool listens, has_temporary, has_slot, may_listen, may_have_temporary, may_have_slot, is_unreadable;
@@ -152,7 +152,7 @@ static void add_obstacles(struct abi_text *lines, int holds_lock)
 {
     if (may_listen) listens = finds_row(listen_query);
     if (may_have_slot || has_slot) has_slot = finds_row(slot_query);
-    if (temporary_schema() && (may_have_temporary || (!has_temporary && last_commit_end != told_commit)))
+    if (temporary_schema() && (may_have_temporary || (!has_temporary && last_commit_end != reported_commit)))
         has_temporary = finds_row(temporary_query);
     may_listen = may_have_slot = may_have_temporary = 0;
     add_plain_obstacles(lines);
@@ -166,12 +166,12 @@ static void add_obstacles(struct abi_text *lines, int holds_lock)
 /* A session outlives a crash only if its asynchronous commits do. */
 static void report_commit(void)
 {
-    if (last_commit_end == told_commit && !has_told_unflushed) return;
-    struct { uint64_t end, flushed, is_new; } commit = { last_commit_end, px.GetFlushRecPtr(NULL), last_commit_end != told_commit };
+    if (last_commit_end == reported_commit && !reported_unflushed) return;
+    struct { uint64_t end, flushed, is_new; } commit = { last_commit_end, px.GetFlushRecPtr(NULL), last_commit_end != reported_commit };
     _Bool is_unflushed = commit.flushed < commit.end;
-    if (has_told_unflushed || is_unflushed) add_section(&out, 'C', &commit, sizeof commit);
-    told_commit = last_commit_end;
-    has_told_unflushed = is_unflushed;
+    if (reported_unflushed || is_unflushed) add_section(&out, 'C', &commit, sizeof commit);
+    reported_commit = last_commit_end;
+    reported_unflushed = is_unflushed;
 }
 
 static void report_generation(void)
@@ -184,11 +184,11 @@ static void report_generation(void)
 
 static void report_numbers(void)
 {
-    if (told_digest != digest) add_section(&out, 'P', &digest, sizeof digest);
-    __typeof__(told_options) options = { *px.IdleSessionTimeout, has_replica_transactions };
-    if (memcmp(&options, &told_options, sizeof options)) add_section(&out, 'T', &options, sizeof options);
-    told_digest = digest;
-    told_options = options;
+    if (reported_digest != digest) add_section(&out, 'P', &digest, sizeof digest);
+    __typeof__(reported_options) options = { *px.IdleSessionTimeout, has_replica_transactions };
+    if (memcmp(&options, &reported_options, sizeof options)) add_section(&out, 'T', &options, sizeof options);
+    reported_digest = digest;
+    reported_options = options;
 }
 
 static void make_report(void)
@@ -219,9 +219,9 @@ static void make_report(void)
     }
 
     /* These leave traces that another session could see. */
-    if (!has_told_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || is_worn_out()))
+    if (!reported_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || should_retire()))
     {
-        has_told_private = 1;
+        reported_private = 1;
         add_section(&out, 'R', NULL, 0);
     }
     report_meaning(&out);
@@ -305,7 +305,7 @@ static void take_over(void)
         case 'D': defaults = section; break;
         case 'S': has_other_settings |= take_settings(defaults, section); break;
         case 'G': take_generation(section); break;
-        case 'P': take_value(&section, &told_digest, sizeof told_digest); break;
+        case 'P': take_value(&section, &reported_digest, sizeof reported_digest); break;
         case 'Q': sequences = section; break;
         case 'U': unnamed = section; break;
         case 'W': is_newer = 1; break;
@@ -315,8 +315,8 @@ static void take_over(void)
         case 'Z': case 'l': case 'x': case 'm': take_library(tag, section); break;
         case 'C':
             take_value(&section, &commit, sizeof commit);
-            if (commit > last_commit_end) told_commit = last_commit_end = commit;
-            has_told_unflushed = 1;
+            if (commit > last_commit_end) reported_commit = last_commit_end = commit;
+            reported_unflushed = 1;
             break;
         default: refuse_malformed();
         }
@@ -350,9 +350,9 @@ static void read_handover(void)
 /* The client may have missed a reload, or come from another server. The gateway passes on only the values that are new to it. */
 static int confirm(void)
 {
-    for (struct abi_text *kept = parameters; told_digest != digest && kept < parameters + MAX_PARAMETERS && kept->len; kept++)
+    for (struct abi_text *kept = parameters; reported_digest != digest && kept < parameters + MAX_PARAMETERS && kept->len; kept++)
         plain->putmessage('S', kept->data, (size_t) kept->len);
-    told_options.idle_timeout = -1; /* so that the options are reported for the new session */
+    reported_options.idle_timeout = -1; /* so that the options are reported for the new session */
     report_numbers();
     add_section(&out, 'A', NULL, 0);
     send_report();
@@ -452,8 +452,7 @@ static _Bool check_pooled(_Bool *value, void **extra, int source)
     begin_settings();
     begin_code();
     forget_sequences();
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
-    *pg.ProcessUtility_hook = run_utility;
+    next_utility = hook_utility(run_utility);
     methods = *(plain = *pg.PqCommMethods);
     methods.putmessage = put_message;
     methods.flush = flush;

@@ -1,5 +1,5 @@
 /*
- * A backend's compiled code: cached plans, compiled functions, and the expressions of domains and indexes. Its names and literals were
+ * Decides when to drop compiled code: cached plans, functions, and the expressions of domains and indexes. Its names and literals were
  * resolved once, and PostgreSQL does not notice all that would resolve them differently.
  *
  * Invariant: a session uses another's code only while nothing has happened since its compilation that could change what a text means.
@@ -7,39 +7,37 @@
 #include "pool.h"
 
 #define MAX_BACKEND_BYTES (256 << 20)
-#define DROPS_BETWEEN_LOOKS 256
+#define DROPS_BETWEEN_CHECKS 256
 
 #define NAME(name, in_17, in_18) name,
 enum cache { ABI_CACHES(NAME) CACHES };
 
 static int cache_ids[CACHES];
-static _Bool is_foreign; /* some is of earlier sessions */
-static _Bool is_private; /* some may be wrong for the next */
+static _Bool is_foreign; /* some code was compiled for earlier sessions */
+static _Bool is_private; /* some code may be wrong for the next session */
 static _Bool watches_catalogs, is_flushing, has_changed_function, must_retire;
 static int64_t reloaded_at;
 static int depth; /* of calls with SECURITY DEFINER or a SET clause */
 static _Bool (*next_needs_hook)(uint32_t function);
 static void (*next_call_hook)(int event, struct abi_function_info *function, uintptr_t *argument);
 
-/* The next call takes each for replaced. One that is replaced while it runs is never freed, hence the limit. */
+/* Makes each compiled function look replaced to its next call. One that is running is then never freed, hence the memory limit. */
 static void drop_functions(void)
 {
     static void *table;
     static unsigned drops;
-    struct abi_scan scan;
     if (!table && !(table = find_table(*px.TopMemoryContext, pg_major == 17 ? "PLpgSQL function hash" : "Cached function hash"))) return;
-    px.hash_seq_init(&scan, table);
-    for (void *entry; (entry = px.hash_seq_search(&scan));)
+    FOR_EACH_ENTRY(void, entry, table)
     {
         void *function = MEMBER(void *, entry, COMPILED);
         if (!function || MEMBER(void *, function, FN_HASHKEY) != entry)
             raise_error(ABI_FATAL, "57P03", "PostgreSQL has an unexpected layout of compiled functions", NULL);
         MEMBER(uint32_t, function, FN_XMIN) = 0;
     }
-    if (++drops % DROPS_BETWEEN_LOOKS == 0) must_retire |= px.MemoryContextMemAllocated(*px.TopMemoryContext, 1) > MAX_BACKEND_BYTES;
+    if (++drops % DROPS_BETWEEN_CHECKS == 0) must_retire |= px.MemoryContextMemAllocated(*px.TopMemoryContext, 1) > MAX_BACKEND_BYTES;
 }
 
-int is_worn_out(void) { return must_retire; }
+int should_retire(void) { return must_retire; }
 
 void note_compiled_text(void *parse_state)
 {
@@ -157,7 +155,9 @@ static void around_call(int event, struct abi_function_info *function, uintptr_t
 {
     if (event != ABI_FHET_START) depth--;
     if (next_call_hook) next_call_hook(event, function, argument);
-    if (event == ABI_FHET_START) before_use(function->fn_oid, ABI_SECURITY_LOCAL_USERID_CHANGE), depth++;
+    if (event != ABI_FHET_START) return;
+    before_use(function->fn_oid, ABI_SECURITY_LOCAL_USERID_CHANGE);
+    depth++;
 }
 
 /* A login trigger runs under settings that no report shows. */
@@ -167,6 +167,6 @@ void begin_code(void)
     px.CacheRegisterSyscacheCallback(cache_ids[name] = pg_major == 17 ? in_17 : in_18, on_catalog_change, name);
     if ((watches_catalogs = pg_major <= ABI_NEWEST_WITH_CACHES)) { ABI_CACHES(WATCH) }
     is_private = 1;
-    next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
-    next_call_hook = *pg.fmgr_hook, *pg.fmgr_hook = around_call;
+    CHAIN_HOOK(pg.needs_fmgr_hook, before_function, next_needs_hook);
+    CHAIN_HOOK(pg.fmgr_hook, around_call, next_call_hook);
 }

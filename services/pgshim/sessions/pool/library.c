@@ -1,7 +1,7 @@
 /*
  * A backend's library has the definitions that the gateway has sent it, and plan sources for those that were used lately. It also has
  * directories, each with the names of one session's statements. A handover only selects a directory. A statement enters PostgreSQL's table
- * when PostgreSQL first looks for its name, which it tells by calling the table's hash function.
+ * when PostgreSQL first looks for its name, which shows as a call of the table's hash function.
  *
  * A directory is a header, a hash table of 32-bit offsets with linear probing, and entries. Its writer is
  * Redoubt.Gateway/Sessions/Pooling/StatementDirectory.cs.
@@ -20,7 +20,7 @@ _Bool is_binding;
 
 static void *items;
 static struct span directory;
-static uint32_t tenure; /* counts handovers; an entry that has this number is bound or deallocated */
+static uint32_t handover_number; /* counts handovers; an entry that has this number is bound or deallocated */
 static uint64_t bindings;
 
 static struct item *find_item(int64_t id)
@@ -86,10 +86,10 @@ static void provide(struct entry *entry)
     *px.PG_exception_stack = NULL;
     ++*px.InterruptHoldoffCount;
     is_binding = 1;
-    if (entry && entry->taken_in != tenure)
+    if (entry && entry->taken_in != handover_number)
     {
         struct item *item = find_item(entry->definition);
-        entry->taken_in = tenure;
+        entry->taken_in = handover_number;
         notes.reported_bytes -= item->bytes.len; /* the directory's header has counted it, and enter_note does so again */
         bind_statement(item, entry->name, entry->prepared_at);
     }
@@ -118,14 +118,14 @@ void bind_all_statements(void)
 void deallocate_unbound(void)
 {
     for (uint32_t slot = 0; slot < slot_count(); slot++)
-        if (entry_at(slot) && entry_at(slot)->taken_in != tenure) report_removal(entry_at(slot)->name);
+        if (entry_at(slot) && entry_at(slot)->taken_in != handover_number) report_removal(entry_at(slot)->name);
     directory.len = 0;
     notes.reported_bytes = 0;
 }
 
 /* ---- handovers ---- */
 
-/* It leaves at most three quarters, so that the walk is rare. */
+/* Leaves at most three quarters of MAX_SOURCES, so that this walk is rare. */
 static void drop_unused_sources(void)
 {
     for (struct note *note = notes.newest, *older; note; note = older)
@@ -137,10 +137,8 @@ static void drop_unused_sources(void)
 
 static void unbind_named(void)
 {
-    struct abi_scan scan;
     is_binding = 1; /* or each removal would bind its name again */
-    px.hash_seq_init(&scan, notes.table);
-    for (struct abi_prepared *prepared; (prepared = px.hash_seq_search(&scan));)
+    FOR_EACH_ENTRY(struct abi_prepared, prepared, notes.table)
     {
         struct note *note = note_of(prepared->plansource);
         unbind_note(note);
@@ -156,7 +154,7 @@ void unbind_statements(void)
     if (notes.unnamed) unbind_note(notes.unnamed);
     if (notes.named_count > 0) unbind_named();
     if (notes.count > MAX_SOURCES) drop_unused_sources();
-    if (!++tenure) raise_error(ABI_ERROR, "57P03", "the backend has had too many handovers", NULL);
+    if (!++handover_number) raise_error(ABI_ERROR, "57P03", "the backend has had too many handovers", NULL);
     directory.len = 0;
     notes.reported_bytes = 0;
 }
@@ -180,9 +178,7 @@ static void remove_item(struct item *item)
 
 static void remove_all_items(void)
 {
-    struct abi_scan scan;
-    px.hash_seq_init(&scan, items);
-    for (struct item *item; (item = px.hash_seq_search(&scan));) remove_item(item);
+    FOR_EACH_ENTRY(struct item, item, items) remove_item(item);
 }
 
 static void select_directory(struct item *item)

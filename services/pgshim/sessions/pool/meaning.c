@@ -1,19 +1,19 @@
 /*
- * A new configuration does not reach all servers at once. So a session carries a digest of the parameters that decide what a read
- * answers, and a replica leaves it to the primary while its own values differ.
+ * Detects a replica whose configuration differs from a session's, because a change does not reach all servers at once. The session carries
+ * a digest of the parameters that affect a read's result, and a replica leaves it to the primary while its own digest differs.
  */
 #include <string.h>
 
 #include "pool.h"
 
-/* Beside the LITERAL_SETTINGS. */
+/* The digest covers these and the LITERAL_SETTINGS. */
 static const char *const names[] = {
     "search_path", "row_security", "default_text_search_config", "bytea_output", "xmlbinary", "extra_float_digits", "lc_numeric", "lc_time",
     "quote_all_identifiers", "gin_fuzzy_search_limit", "default_transaction_isolation", "statement_timeout", "transaction_timeout",
 };
 #define NAMES ((int) (sizeof names / sizeof *names))
 
-static uint64_t own, told;
+static uint64_t own, reported;
 static int64_t own_as_of, agreed_as_of; /* times of reloads */
 
 static uint64_t own_digest(void)
@@ -35,13 +35,15 @@ void note_other_settings(void) { own = 0; }
 
 void report_meaning(struct abi_text *out)
 {
-    if (told != own_digest()) told = own, add_section(out, 'F', &told, sizeof told);
+    if (reported == own_digest()) return;
+    reported = own;
+    add_section(out, 'F', &reported, sizeof reported);
 }
 
 void take_meaning(struct span digest)
 {
-    take_value(&digest, &told, sizeof told);
-    agreed_as_of = told == own_digest() ? *px.PgReloadTime : -1;
+    take_value(&digest, &reported, sizeof reported);
+    agreed_as_of = reported == own_digest() ? *px.PgReloadTime : -1;
 }
 
 int has_sessions_meaning(void) { return agreed_as_of == *px.PgReloadTime; }

@@ -153,7 +153,7 @@ static void add_definition(struct abi_text *out, struct note *note, _Bool from_s
     describe_analysis(out, note->analysis, 0);
 }
 
-static int fits(struct note *note, long room) { return (long) strlen(MEMBER(char *, note->source, QUERY_STRING)) < room; }
+static int fits(struct note *note, long max_bytes) { return (long) strlen(MEMBER(char *, note->source, QUERY_STRING)) < max_bytes; }
 
 void enter_note(struct note *note, const char *name, int size)
 {
@@ -167,9 +167,7 @@ void enter_note(struct note *note, const char *name, int size)
 
 static void report_named(struct abi_text *out)
 {
-    struct abi_scan scan;
-    px.hash_seq_init(&scan, notes.table);
-    for (struct abi_prepared *entry; (entry = px.hash_seq_search(&scan));)
+    FOR_EACH_ENTRY(struct abi_prepared, entry, notes.table)
     {
         struct note *note = note_of(entry->plansource);
         if (!note) note = note_now(entry->plansource);
@@ -306,7 +304,8 @@ void complete_columns(void)
         *pg.CurrentMemoryContext = MEMBER(void *, note->source, CONTEXT);
         if (note->columns) MEMBER(void *, note->source, RESULT_DESC) = read_columns(note->columns), note->columns = NULL;
     }
-    *pg.CurrentMemoryContext = caller, notes.may_lack_columns = 0;
+    *pg.CurrentMemoryContext = caller;
+    notes.may_lack_columns = 0;
 }
 
 /* PostgreSQL's pointer to the unnamed statement is private, so the gateway has just parsed an empty one. */

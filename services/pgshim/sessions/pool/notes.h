@@ -1,11 +1,11 @@
-/* What notes.c knows of each plan source, and shares with library.c. */
+/* A note is what pgshim records about one plan source. notes.c and library.c share this. */
 #ifndef PGSHIM_SESSIONS_NOTES_H
 #define PGSHIM_SESSIONS_NOTES_H
 #include "pool.h"
 
 #pragma GCC visibility push(hidden)
 
-/* Lives in its source's memory context, whose end tells of DEALLOCATE, Close and DISCARD alike. */
+/* A note lives in its source's memory context. The context's reset callback thus detects DEALLOCATE, Close and DISCARD alike. */
 struct note
 {
     struct abi_callback callback;
@@ -29,7 +29,7 @@ extern struct notes
 } notes;
 
 struct note *note_of(struct abi_plan_source *);
-/* An unbound one, with a saved source. It needs a transaction, which may have failed. */
+/* Makes an unbound note with a saved source. It needs a transaction, which may have failed. */
 struct note *make_note(struct span definition);
 /* It needs a transaction that has not failed. */
 void complete_columns(void);

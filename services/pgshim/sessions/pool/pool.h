@@ -31,11 +31,11 @@ void deallocate_unbound(void);
 void begin_code(void);
 /* Keeps the code that is being compiled from other sessions, if its text may depend on the time. */
 void note_compiled_text(void *parse_state);
-/* What a text means may change now. */
+/* Call it when the meaning of a statement's text may change. */
 void outdate_code(void);
-/* "Newer": the session has logged in after the backend began, and after the last handover that said so. */
+/* "Newer": the session has logged in after the backend began, and after the last handover with that flag. */
 void take_code(int is_other_session, int has_other_settings, int is_newer);
-int is_worn_out(void);
+int should_retire(void);
 
 /* meaning.c */
 void note_other_settings(void);

@@ -17,7 +17,7 @@
 #define TYPE 'z'
 #define MAX_WAIT_NS 20000000
 #define PAUSE_US 200
-#define LOCK_LOOK_MS 20
+#define LOCK_CHECK_MS 20
 #define MAX_SKEW_US 10000000
 #define WAIT_CLASS 0xFF000000U
 
@@ -108,7 +108,7 @@ static int is_portable(uint32_t function)
         && (volatility != 'v' || is_after_begin);
 }
 
-/* PostgreSQL tells of each function before an expression can call it: also of operators, and after it has inlined others. */
+/* PostgreSQL reports each function before an expression can call it: also those of operators, and after it has inlined others. */
 static void on_access(int access, uint32_t catalog, uint32_t object, int part, void *argument)
 {
     if (is_guarded && access == ABI_OAT_FUNCTION_EXECUTE && !is_portable(object)) refuse(UNSUITABLE);
@@ -193,7 +193,7 @@ static void leave_lock_wait(void)
 static void watch_locks(void)
 {
     if (!lock_timer) lock_timer = pr.RegisterTimeout(ABI_USER_TIMEOUT, leave_lock_wait);
-    pr.enable_timeout_every(lock_timer, pr.GetCurrentTimestamp() + LOCK_LOOK_MS * 1000, LOCK_LOOK_MS);
+    pr.enable_timeout_every(lock_timer, pr.GetCurrentTimestamp() + LOCK_CHECK_MS * 1000, LOCK_CHECK_MS);
 }
 
 /* ---- a transaction that the primary takes over ---- */
@@ -345,8 +345,7 @@ void begin_reads(void)
     has_begun = 1;
     is_reader = pg.RecoveryInProgress();
     is_guarded = is_reader && !*pg.MyProcPort; /* a parallel worker gets no order */
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
-    *pg.ProcessUtility_hook = run_utility;
+    next_utility = hook_utility(run_utility);
     methods = *(plain = *pg.PqCommMethods);
     methods.putmessage = put_message;
     methods.flush = flush;
@@ -355,9 +354,9 @@ void begin_reads(void)
     *pg.ExecutorRun_hook = run;
     if (!is_reader) return;
     if (is_guarded) watch_locks();
-    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
-    next_permissions = *pr.ExecutorCheckPerms_hook, *pr.ExecutorCheckPerms_hook = on_permissions;
-    next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
+    CHAIN_HOOK(pg.object_access_hook, on_access, next_access);
+    CHAIN_HOOK(pr.ExecutorCheckPerms_hook, on_permissions, next_permissions);
+    CHAIN_HOOK(pg.needs_fmgr_hook, before_function, next_needs_hook);
     pg.RegisterXactCallback(after_transaction, NULL);
     pg.RegisterSubXactCallback(after_subtransaction, NULL);
 }

@@ -23,7 +23,7 @@ static struct value *first_value(void) { return (struct value *) values.data; }
 
 static struct value *end_of_values(void) { return (struct value *) (values.data + values.len); }
 
-/* 0 stands for that of lastval. */
+/* A sequence of 0 finds the value that lastval returns. */
 static struct value *find_value(uint32_t sequence)
 {
     for (struct value *value = first_value(); value < end_of_values(); value++)
@@ -64,11 +64,13 @@ static int is_advanced(const struct abi_sequence *entry) { return entry->last_va
 /* Returns how many sequences nextval was called for, and one of them. */
 static int count_advanced(void *table, uint32_t *sequence)
 {
-    struct abi_scan scan;
     int count = 0;
-    px.hash_seq_init(&scan, table);
-    for (struct abi_sequence *entry; (entry = px.hash_seq_search(&scan));)
-        if (is_advanced(entry)) count++, *sequence = entry->relid;
+    FOR_EACH_ENTRY(struct abi_sequence, entry, table)
+    {
+        if (!is_advanced(entry)) continue;
+        count++;
+        *sequence = entry->relid;
+    }
     return count;
 }
 
@@ -184,16 +186,13 @@ static void restore(const struct reservation *reservation)
 /* PostgreSQL's pointer is private, but lastval marks the entry that it reads. Rather than wait for a lock, lastval is undefined. */
 static uint32_t find_last(void *table)
 {
-    struct abi_scan scan;
-    struct abi_sequence *entry;
     uint32_t last = 0;
     int is_locked = 1, knows_last = find_value(0) != NULL;
     if (count_advanced(table, &last) == 1) return last;
     need_transaction();
 
     /* Lock each sequence that lastval may read, and clear all marks. */
-    px.hash_seq_init(&scan, table);
-    while ((entry = px.hash_seq_search(&scan)))
+    FOR_EACH_ENTRY(struct abi_sequence, entry, table)
     {
         struct value *value = is_advanced(entry) ? find_value(entry->relid) : NULL;
         if (value && (entry->lxid || value->is_last || !knows_last))
@@ -201,8 +200,7 @@ static uint32_t find_last(void *table)
         entry->lxid = 0;
     }
     if (!is_locked || !attempt(call_lastval)) return 0;
-    px.hash_seq_init(&scan, table);
-    while ((entry = px.hash_seq_search(&scan)))
+    FOR_EACH_ENTRY(struct abi_sequence, entry, table)
         if (entry->lxid) last = entry->relid;
     return last;
 }
@@ -224,11 +222,8 @@ static void keep_value(const struct abi_sequence *entry)
 /* Each use of a sequence marks the entry with its transaction. Returns whether any was used since the marks were cleared. */
 static int keep_used_values(void *table)
 {
-    struct abi_scan scan;
-    struct abi_sequence *entry;
     int is_used = 0, may_have_advanced = 0;
-    px.hash_seq_init(&scan, table);
-    while ((entry = px.hash_seq_search(&scan)))
+    FOR_EACH_ENTRY(struct abi_sequence, entry, table)
     {
         if (!entry->lxid || !entry->last_valid || has_too_many) continue;
         keep_value(entry);
@@ -243,8 +238,7 @@ static int keep_used_values(void *table)
     }
 
     /* Between transactions PostgreSQL does not need the marks. */
-    px.hash_seq_init(&scan, table);
-    while ((entry = px.hash_seq_search(&scan))) entry->lxid = 0;
+    FOR_EACH_ENTRY(struct abi_sequence, entry, table) entry->lxid = 0;
     return 1;
 }
 

@@ -20,7 +20,7 @@
 static void *table;
 static struct abi_node *ring; /* guc_nondef_list: all parameters whose source is not the default */
 
-/* As the defaults: the server's values before the login covered them, and the reload that they are from. */
+/* The server's values before the login overrode them, in the format of the defaults, and the time of their reload. */
 static struct abi_text covered;
 static int64_t covered_at;
 
@@ -177,13 +177,12 @@ void report_login(struct abi_text *out)
     add_section(out, 'D', defaults.data, defaults.len);
 }
 
-/* Those that a session has made: the others come with the server's configuration or with the defaults. */
+/* Returns the placeholders that a session has made. The others come with the server's configuration or with the defaults. */
 static struct abi_setting **find_placeholders(int *count)
 {
-    struct abi_scan scan;
+    struct entry { const char *name; struct abi_setting *setting; };
     clear_text(&sorted);
-    px.hash_seq_init(&scan, table);
-    for (struct { const char *name; struct abi_setting *setting; } *entry; (entry = px.hash_seq_search(&scan));)
+    FOR_EACH_ENTRY(struct entry, entry, table)
         if (is_placeholder(entry->setting) && entry->setting->reset_source == ABI_PGC_S_DEFAULT)
             pg.appendBinaryStringInfo(&sorted, &entry->setting, sizeof entry->setting);
     return sort(count);

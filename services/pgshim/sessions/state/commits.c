@@ -1,5 +1,5 @@
 /*
- * What the primary's agent must know to vouch for a read on a replica (docs/internals/replica-reads.md): which exclusive locks a replica
+ * Gives the primary's agent the facts for a safe read on a replica (docs/internals/replica-reads.md): which exclusive locks a replica
  * must have replayed, and which commits it may have replayed although the primary does not show them yet.
  *
  * From before its commit record until others can see the commit, a process has a mark in the page that it shares with the agent: an LSN
@@ -101,8 +101,7 @@ int start_commits(void)
           && FIND(IsSubTransaction) && FIND(RegisterResourceReleaseCallback))) return 0;
     pg.RegisterXactCallback(before_commit, NULL);
     pc.RegisterResourceReleaseCallback(after_release, NULL);
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
-    *pg.ProcessUtility_hook = run_utility;
-    next_access = *pg.object_access_hook, *pg.object_access_hook = on_access;
+    next_utility = hook_utility(run_utility);
+    CHAIN_HOOK(pg.object_access_hook, on_access, next_access);
     return 1;
 }

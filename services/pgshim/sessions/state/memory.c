@@ -1,5 +1,5 @@
 /*
- * What a backend may keep where nobody can read it: the seed of random(), the globals of a procedural language, the memory of an
+ * Detects state that cannot be read out of a backend: the seed of random(), the globals of a procedural language, the memory of an
  * extension, and dblink's connections. Each keeps the session from moving (decision 0159).
  */
 #define _GNU_SOURCE
@@ -116,7 +116,7 @@ static _Bool before_function(uint32_t function)
     return next_needs_hook && next_needs_hook(function);
 }
 
-/* PostgreSQL does not ask about a function that is SECURITY DEFINER or has a SET clause. It tells of each call instead. */
+/* PostgreSQL does not ask about a function that is SECURITY DEFINER or has a SET clause. It reports each call instead. */
 static void around_call(int event, struct abi_function_info *function, uintptr_t *argument)
 {
     if (session_id && event == ABI_FHET_START) note_function(function->fn_oid);
@@ -161,10 +161,8 @@ void start_memory(void)
     next_check_seed = seed->check_hook;
     seed->check_hook = check_seed;
     original_setseed = replace_builtin("setseed", replaced_setseed);
-    next_needs_hook = *pg.needs_fmgr_hook;
-    *pg.needs_fmgr_hook = before_function;
-    next_call_hook = *pg.fmgr_hook;
-    *pg.fmgr_hook = around_call;
+    CHAIN_HOOK(pg.needs_fmgr_hook, before_function, next_needs_hook);
+    CHAIN_HOOK(pg.fmgr_hook, around_call, next_call_hook);
     pg.DefineCustomStringVariable("redoubt.stateless_libraries", "Lists libraries and languages whose use lets a session move.", NULL,
                                   &stateless, "", ABI_PGC_USERSET, ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
 }

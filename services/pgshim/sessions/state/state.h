@@ -1,4 +1,4 @@
-/* What else a backend holds for its session, and what of it keeps the session from moving. */
+/* A session's state besides settings and statements, and the parts of it that keep the session from moving. */
 #ifndef PGSHIM_SESSIONS_STATE_H
 #define PGSHIM_SESSIONS_STATE_H
 #include "../api/api.h"

@@ -44,8 +44,7 @@ static void find_generation(void)
 
 void start_unlogged(void)
 {
-    next_startup_hook = *pg.shmem_startup_hook;
-    *pg.shmem_startup_hook = find_generation;
+    CHAIN_HOOK(pg.shmem_startup_hook, find_generation, next_startup_hook);
 }
 
 uint64_t unlogged_generation(void) { return generation; }
@@ -118,8 +117,7 @@ void restore_unlogged(char *line)
     }
     if (!lost_count || next_run) return;
     next_run = *pg.ExecutorRun_hook ? *pg.ExecutorRun_hook : pg.standard_ExecutorRun;
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
+    next_utility = hook_utility(run_utility);
     *pg.ExecutorRun_hook = run;
-    *pg.ProcessUtility_hook = run_utility;
     pg.RegisterXactCallback(at_transaction_end, NULL);
 }

@@ -11,7 +11,7 @@
 #define CACHED_DIGESTS 256
 
 enum kind { RELATION, FUNCTION, ALL_PLANS, ROLES };
-enum rows { OF_OBJECT, OF_DATABASE, OF_USERS, ALL };
+enum rows { OF_OBJECT, OF_DATABASE, OF_USERS, ALL }; /* which rows of a catalog count; OF_USERS: all that are not built in */
 
 /* Each catalog is named by an index whose first column is an OID. */
 static const struct { enum kind kind; enum rows rows; const char *index; } catalogs[] = {

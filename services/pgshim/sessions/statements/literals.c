@@ -102,6 +102,6 @@ int start_literals(void)
     *error_context_stack = outer, parser_callback = probe.errcallback.callback;
     if (!check_that(SESSION_MOVES, known, "layout of ParseCallbackState")) return 0;
     FUNCTIONS(REPLACE)
-    next_needs_hook = *pg.needs_fmgr_hook, *pg.needs_fmgr_hook = before_function;
+    CHAIN_HOOK(pg.needs_fmgr_hook, before_function, next_needs_hook);
     return 1;
 }

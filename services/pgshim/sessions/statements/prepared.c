@@ -1,6 +1,6 @@
 /*
- * A session's prepared statements: the settings under which each was prepared, the rows that its client expects of it, and how one
- * comes back that a schema change has outdated.
+ * Lists and restores a session's prepared statements, with the settings under which each was prepared and the columns that its client
+ * expects. That includes statements that a schema change has outdated.
  */
 #define _GNU_SOURCE
 #include <stdlib.h>
@@ -48,8 +48,7 @@ void start_statements(void)
     methods = *(plain = *pg.PqCommMethods);
     methods.putmessage = put_message;
     *pg.PqCommMethods = &methods;
-    next_utility = *pg.ProcessUtility_hook ? *pg.ProcessUtility_hook : pg.standard_ProcessUtility;
-    *pg.ProcessUtility_hook = run_utility;
+    next_utility = hook_utility(run_utility);
 }
 
 /* ---- the settings under which statements are prepared ---- */

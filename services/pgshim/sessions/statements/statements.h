@@ -19,7 +19,7 @@ int start_bases(void);
 char *take_basis(struct abi_plan_source *);
 int basis_holds(char *basis);
 
-/* analysis.c. Of a prepared statement; it lives in the memory of that. */
+/* analysis.c. The last analysis of a prepared statement. It lives in that statement's memory context. */
 struct analysis
 {
     struct abi_plan_source *source;
