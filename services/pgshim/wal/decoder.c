@@ -9,11 +9,9 @@
 #include "../base/system.h"
 
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "../files/paths.h"
 #include "decoder.h"
 
 #define MAX_ANSWER_BYTES (256 << 10) /* ShimWalServer.cs */

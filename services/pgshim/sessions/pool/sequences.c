@@ -3,8 +3,6 @@
  * the session has brought. A SECURITY DEFINER function may trust them, so each is signed, and counts only on the server that signed it.
  * The numbers that a sequence's CACHE has reserved for the session follow it in the same way, and go back into that table.
  */
-#include <string.h>
-
 #include "pool.h"
 
 #define MAX_VALUES 1024
