@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
@@ -21,7 +20,6 @@ public sealed class VerifyController(
     private static readonly TimeSpan RunningPeriod = TimeSpan.FromSeconds(10);
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
-    /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel)
     {
         caches.Clusters.Changed += Enqueue;

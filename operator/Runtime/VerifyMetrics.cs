@@ -11,11 +11,9 @@ public sealed class VerifyMetrics(IMetricFactory factory)
     public Gauge LastSuccess { get; } = Create(factory, "last_success_timestamp_seconds", "When a test restore last succeeded.");
     public Gauge Duration { get; } = Create(factory, "duration_seconds", "How long the last test restore took.");
 
-    /// <summary>All of the above.</summary>
     public IEnumerable<Gauge> Gauges => [Failed, Deadline, LastSuccess, Duration];
 
     /// <param name="status">Null removes its series.</param>
-    /// <param name="timeout">How long a test restore may take.</param>
     public void Set(ObjectKey cluster, VerifyStatus? status, TimeSpan timeout)
     {
         Put(Failed, status is null ? null : status is { Phase: VerifyPhases.Invalid } or { Last.Result: VerifyResult.Failed } ? 1 : 0);

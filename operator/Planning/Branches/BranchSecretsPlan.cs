@@ -8,7 +8,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// The two Secrets for clients, which outlast resets, and the Secret of the volume. That one is kept up to date only for a pod, so an
+/// Maintains a branch's two client Secrets, which outlast resets, and its volume's Secret. The volume's is updated only for a pod, so an
 /// idle branch costs nothing when the cluster's parameters change or a certificate ages.
 /// </summary>
 internal static class BranchSecretsPlan
@@ -28,9 +28,8 @@ internal static class BranchSecretsPlan
     }
 
     /// <summary>The scripts of the volume; null when they are lost.</summary>
-    public static BranchScripts? Scripts(BranchDraft draft, string volume) => draft.Status.Scripts > 0
-        ? NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)))
-        : new BranchScripts([]);
+    public static BranchScripts? Scripts(BranchDraft draft, string volume) =>
+        draft.Status.Scripts > 0 ? NextVolumePlan.ScriptsIn(draft.VolumeSecret(volume)) : new BranchScripts([]);
 
     /// <summary>Brings the Secret that a pod mounts up to date.</summary>
     /// <param name="cluster">From <see cref="BranchBuilder.AsCluster"/>.</param>
@@ -46,12 +45,14 @@ internal static class BranchSecretsPlan
         }
 
         var files = BranchBuilder.Config(draft.Branch, cluster);
-        (files[BranchBuilder.SuperuserKey], files[BranchBuilder.AppKey]) = (superuser, app);
-        (files[TlsIdentity.AuthoritiesFile], files[BranchBuilder.ScriptsKey]) = (trusted, scripts.ToJson());
+        files[BranchBuilder.SuperuserKey] = superuser;
+        files[BranchBuilder.AppKey] = app;
+        files[TlsIdentity.AuthoritiesFile] = trusted;
+        files[BranchBuilder.ScriptsKey] = scripts.ToJson();
 
         // The cluster's own certificates tell when a new CA is trusted everywhere, and may sign.
         string signer = tls!.Metadata.Annotation(Names.SignerAnnotation) ?? "";
-        var existing = draft.Secret(BranchNames.VolumeSecret(draft.Name, volume));
+        var existing = draft.VolumeSecret(volume);
         var due = RenewalOf(existing, signer);
         if (due > draft.View.Now)
         {

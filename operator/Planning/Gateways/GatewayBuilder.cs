@@ -8,10 +8,10 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Gateways;
 
-/// <summary>A gateway's pod, and the objects around the gateways.</summary>
+/// <summary>Builds a gateway's pod, and the gateways' Services, disruption budget and network policy.</summary>
 public static class GatewayBuilder
 {
-    /// <summary>On a gateway: hash of what it cannot run without, of its resources and its settings. Another hash replaces it.</summary>
+    /// <summary>Annotation with the hash of a gateway's volume, certificate, resources and settings. A change replaces it.</summary>
     public const string RequiredAnnotation = "redoubt.dev/required-hash";
 
     private const string BranchPort = "branches";
@@ -19,7 +19,6 @@ public static class GatewayBuilder
 
     /// <param name="cluster">A cluster with gateways.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="volumeId">Id of the gateway volume.</param>
     /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
     public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
     {
@@ -73,20 +72,14 @@ public static class GatewayBuilder
     /// Kubernetes has the field from 1.31 on, and 1.29 refuses a Service with it. No kubelet is newer than its API server.
     /// <c>PreferSameZone</c>, the later name of the value, needs 1.34.
     /// </summary>
-    public static string? TrafficDistribution(GatewaySpec spec, IEnumerable<V1Node> nodes)
-    {
-        return spec.PreferSameZone != false && nodes.Any(HasField) ? "PreferClose" : null;
+    public static string? TrafficDistribution(GatewaySpec spec, IEnumerable<V1Node> nodes) =>
+        spec.PreferSameZone != false && nodes.Any(HasTrafficDistribution) ? "PreferClose" : null;
 
-        static bool HasField(V1Node node) =>
-            Version.TryParse(node.Status?.NodeInfo?.KubeletVersion?.TrimStart('v').Split('-', '+')[0], out var version)
-            && version >= new Version(1, 31);
-    }
-
-    /// <summary>The address for branches' host names. Its target port has a name, so a gateway without that gets no client.</summary>
+    /// <summary>The Service for branches' host names. Its target port is named, so a gateway without that port gets no client.</summary>
     public static V1Service Branches(DatabaseCluster cluster) =>
         Service(cluster, Names.BranchService(cluster.Metadata.Name), Port(BranchPort, Ports.Postgres));
 
-    /// <summary>Names every gateway, for agents and for cancel requests. One that starts or stops has sessions too.</summary>
+    /// <summary>The headless Service for agents and cancel requests. It includes unready gateways, which have sessions too.</summary>
     public static V1Service Links(DatabaseCluster cluster)
     {
         var service = Service(
@@ -109,17 +102,17 @@ public static class GatewayBuilder
     /// <summary>Clients come from everywhere, and links only from the cluster's computes.</summary>
     public static V1NetworkPolicy Network(DatabaseCluster cluster, string operatorNamespace)
     {
+        var computes = new V1LabelSelector { MatchLabels = Names.ComputeSelector(cluster.Metadata.Name) };
         var policy = PolicyBuilder.Network(
             cluster, Names.Gateway, Selector(cluster), Ports.GatewayHttp, operatorNamespace,
             new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.Postgres)] });
-        var computes = new V1LabelSelector { MatchLabels = Names.ComputeSelector(cluster.Metadata.Name) };
-        policy.Spec.Ingress.Add(new V1NetworkPolicyIngressRule
-        {
-            FromProperty = [new V1NetworkPolicyPeer { PodSelector = computes }],
-            Ports = [PolicyBuilder.Port(Ports.GatewayLink)],
-        });
+        policy.Spec.Ingress.Add(PolicyBuilder.From(Ports.GatewayLink, new V1NetworkPolicyPeer { PodSelector = computes }));
         return policy;
     }
+
+    private static bool HasTrafficDistribution(V1Node node) =>
+        Version.TryParse(node.Status?.NodeInfo?.KubeletVersion?.TrimStart('v').Split('-', '+')[0], out var version)
+        && version >= new Version(1, 31);
 
     private static V1Container Container(DatabaseCluster cluster, string volumeId, string image, V1ResourceRequirements? resources)
     {

@@ -4,7 +4,7 @@ using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>The operator's judgement about a pool, free of input and output.</summary>
+/// <summary>Plans one storage pool, as a pure function without I/O.</summary>
 internal static class PoolPlanner
 {
     public static PoolDraft Plan(PoolView view)
@@ -30,12 +30,12 @@ internal static class PoolPlanner
         {
             // Nothing can be created, and no disk is let go: a silent node may have copies that no claim names.
             new ClaimPlan(draft).Plan();
-            draft.Status = PoolStatusPlan.Tell(draft);
+            draft.Status = PoolStatusPlan.Build(draft);
             return draft;
         }
 
         draft.Problems.AddRange(view.Refusals.Where(r => r.IsTold).Select(r => new Problem("ApplyFailed", r.Error.Message)));
-        Surround(draft);
+        PlanSharedObjects(draft);
         new ClaimPlan(draft).Plan();
         new MoveRequestPlan(draft).Plan();
         if (PoolSecrets.Plan(draft) is { } id)
@@ -45,11 +45,11 @@ internal static class PoolPlanner
             new SharedGatewayPlan(draft).Plan(id);
         }
 
-        draft.Status = PoolStatusPlan.Tell(draft);
+        draft.Status = PoolStatusPlan.Build(draft);
         return draft;
     }
 
-    private static void Surround(PoolDraft draft)
+    private static void PlanSharedObjects(PoolDraft draft)
     {
         var pool = draft.Pool;
         var inside = draft.View.Claims.Where(claim => claim.Status?.QuotaBytes is not null).Select(claim => claim.Namespace());

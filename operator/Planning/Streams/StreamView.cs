@@ -17,10 +17,9 @@ public sealed record StreamView
     /// <summary>UTC, in whole seconds.</summary>
     public required DateTime Now { get; init; }
 
-    /// <summary>The streams of its namespace.</summary>
     public IReadOnlyList<ChangeStream> Neighbours { get; init; } = [];
 
-    /// <summary>Those with its label, which an earlier stream of its name may have left.</summary>
+    /// <summary>The pods with the stream's label, including those that an earlier stream of its name has left.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
     public IReadOnlyList<V1Secret> ClusterSecrets { get; init; } = [];

@@ -21,7 +21,6 @@ internal sealed class OrphanReports
     /// <summary>Raised with a cluster whose orphans have changed.</summary>
     public event Action<ObjectKey>? Changed;
 
-    /// <summary>Replaces the orphans of one kind of object.</summary>
     public void Set(ObjectKey cluster, ResourceType kind, IReadOnlyList<Orphan> orphans)
     {
         if (!orphans.SequenceEqual(Of(cluster, kind)))
@@ -36,7 +35,7 @@ internal sealed class OrphanReports
 
     public void Forget(ObjectKey cluster) => _clusters.TryRemove(cluster, out _);
 
-    /// <summary>One thread at a time for a cluster.</summary>
+    /// <summary>Adds the condition and its event to a plan. One thread at a time for a cluster.</summary>
     public ClusterPlan AddTo(ClusterPlan plan, ClusterSnapshot seen, bool knowsStreams)
     {
         var cluster = seen.Cluster;

@@ -20,7 +20,7 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.Phase"/>
     [JsonPropertyName("phase")] public string? Phase { get; init; }
 
-    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase tells it.</summary>
+    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase implies it.</summary>
     [JsonPropertyName("reached")] public string? Reached { get; init; }
 
     /// <inheritdoc cref="ImportReport.Server"/>
@@ -109,7 +109,7 @@ public sealed record ImportStatus
 
     /// <summary>For <see cref="ImportOrder.Reached"/>; null: it has not begun.</summary>
     [JsonIgnore]
-    public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) is not ImportMilestone.None and var reached ? reached : null;
+    public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) switch { ImportMilestone.None => null, var reached => reached };
 
     /// <summary>The status of an order that no agent has seen yet.</summary>
     public static ImportStatus Of(ImportOrder order) => new()

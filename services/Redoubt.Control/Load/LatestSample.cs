@@ -4,17 +4,16 @@ namespace Redoubt.Control.Load;
 /// <param name="Time">The end of the sampled second.</param>
 public sealed record LatestSample(string Instance, DateTimeOffset Time)
 {
-    /// <summary>Sessions that were active.</summary>
     public int Active { get; init; }
 
-    /// <summary>Those of them that waited for a lock.</summary>
+    /// <summary>Active sessions that waited for a lock.</summary>
     public int Waiting { get; init; }
 
     /// <summary>For how long more than half of the active sessions had waited for locks, in every sample.</summary>
     public int ContendedSeconds { get; init; }
 
     /// <summary>
-    /// Of its blockers, the one that was waited for most. The times are those of its series of samples, which pauses only between the
+    /// The blocker that was waited for most. The times are those of its series of samples, which pauses only between the
     /// attempts of clients that retry. In such a pause nobody may be <see cref="Waiting"/>.
     /// </summary>
     public LockBlocker? Blocker { get; init; }

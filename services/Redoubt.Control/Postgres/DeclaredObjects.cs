@@ -25,7 +25,6 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
         $"SQL has changed what the manifest or a Secret sets, and that stays until they change: {string.Join("; ", changes)}";
 
     /// <summary>The inverse of <see cref="ToJson"/>.</summary>
-    /// <exception cref="JsonException">The text is no such document.</exception>
     public static DeclaredObjects Parse(string json)
     {
         var declared = JsonSerializer.Deserialize(json, DeclaredJson.Default.DeclaredObjects) ?? throw new JsonException("It is null.");
@@ -40,12 +39,10 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
     /// <summary>The document. Its bytes are part of the hash of the operator's ConfigMap.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, DeclaredJson.Default.DeclaredObjects);
 
-    /// <summary>A role.</summary>
     /// <param name="Login">Whether it may log in.</param>
     /// <param name="MemberOf">Roles whose rights it has.</param>
     public sealed record Role(string Name, bool Login, IReadOnlyList<string>? MemberOf);
 
-    /// <summary>A database.</summary>
     /// <param name="Owner">Role that owns it; null: whoever does.</param>
     public sealed record Database(string Name, string? Owner, IReadOnlyList<string>? Extensions);
 }

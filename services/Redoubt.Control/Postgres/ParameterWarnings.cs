@@ -1,8 +1,8 @@
 namespace Redoubt.Control.Postgres;
 
 /// <summary>
-/// Parameters that PostgreSQL takes and that have no effect here, or another one than their user expects. They are set all the same.
-/// What depends on the disk, the memory or the volume is the agent's to add.
+/// Warnings about parameters that PostgreSQL accepts, but that have no effect or an unexpected one here. The parameters are still set. The
+/// agent adds the warnings that depend on the disk, the memory or the volume.
 /// </summary>
 public static class ParameterWarnings
 {
@@ -58,7 +58,6 @@ public static class ParameterWarnings
         new("syslog_split_messages", Always, NoLogFiles),
     ];
 
-    /// <summary>The parameters that may get a warning.</summary>
     public static IEnumerable<string> Names => Rules.Select(r => r.Name);
 
     /// <summary>A <see cref="Sentence"/> for each parameter that deserves one.</summary>

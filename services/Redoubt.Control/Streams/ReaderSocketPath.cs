@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Redoubt.Control.Streams;
 
-/// <summary>Where a reader's socket can be. PostgreSQL listens in a folder beside it, and such paths end at 107 bytes.</summary>
+/// <summary>Chooses and validates a reader's socket path. PostgreSQL listens in a folder beside it; such paths end at 107 bytes.</summary>
 public static class ReaderSocketPath
 {
     /// <summary>What <see cref="IsValid"/> asks for.</summary>
@@ -11,7 +11,6 @@ public static class ReaderSocketPath
 
     private const string Name = "reader.sock";
 
-    /// <summary>Whether a reader can listen there.</summary>
     public static bool IsValid(string path) =>
         Path.IsPathRooted(path) && Path.GetFileName(path).Length > 0 && Encoding.UTF8.GetByteCount(path) <= 100
         && Path.GetDirectoryName(path) is { } folder && Encoding.UTF8.GetByteCount(folder) <= 76 && folder.AsSpan().IndexOfAny(",:\"") < 0;

@@ -8,13 +8,12 @@ namespace Redoubt.Control.Streams;
 /// </summary>
 public static class StreamFormats
 {
-    /// <summary>That of release 0.2.0.</summary>
+    /// <summary>The format of release 0.2.0.</summary>
     public const int First = 1;
 
     /// <summary>The highest that this release reads.</summary>
     public const int Current = 2;
 
-    /// <summary>The format that a definition needs.</summary>
     public static int Of(StreamDefinition stream) => stream switch
     {
         { DecimalHandling: not null } or { SkipTruncates: true } => 2,

@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Upgrades;
 
-/// <summary>What the agent of a branch of a newer major version says about that upgrade. The volume keeps the last one.</summary>
+/// <summary>The progress and result of a major upgrade, as the agent of its branch reports them. The volume keeps the last one.</summary>
 public sealed record UpgradeReport
 {
     /// <summary>The major version of the data that it starts from.</summary>
@@ -18,7 +18,6 @@ public sealed record UpgradeReport
     /// <summary>The errors, warnings, reports and scripts of pg_upgrade, at most 16 KiB; null when it has none.</summary>
     public string? Output { get; init; }
 
-    /// <summary>What it has found in the database.</summary>
     public IReadOnlyList<UpgradeFinding>? Findings { get; init; }
 
     /// <summary>Milliseconds of each stage that a real upgrade spends inside its pause.</summary>

@@ -12,7 +12,7 @@ internal static class BranchOption
     public const string Name = "redoubt.branch";
 
     /// <summary>The largest edit distance of a mistyped name. One more would refuse <c>report.branch</c>.</summary>
-    private const int MaxSlips = 2;
+    private const int MaxTypos = 2;
 
     /// <summary>The switches of <c>process_postgres_switches</c> (tcop/postgres.c) that take an argument.</summary>
     private static readonly SearchValues<char> WithArgument = SearchValues.Create("BCcDdfhkNprStvW-");
@@ -47,7 +47,7 @@ internal static class BranchOption
     }
 
     /// <summary>PostgreSQL accepts any name with a dot, so a typo in the option would silently lead a client to the cluster.</summary>
-    /// <param name="name">Of a setting that is not this parameter.</param>
+    /// <param name="name">The name of any setting but this parameter.</param>
     /// <param name="value">Its value, in which the option lands when a separator is wrong.</param>
     /// <exception cref="RefusedException">The setting looks as if it was meant to select a branch.</exception>
     public static void RefuseMistyped(string name, string value)
@@ -56,7 +56,7 @@ internal static class BranchOption
         string letters = string.Concat(key.Where(char.IsAsciiLetter));
         bool isUnknown = key.StartsWith("redoubt.", StringComparison.Ordinal) && !OtherNames.Contains(key);
         bool hasBothWords = letters.Contains("redoubt", StringComparison.Ordinal) && letters.Contains("branch", StringComparison.Ordinal);
-        if (isUnknown || hasBothWords || IsNear(letters, "redoubtbranch", MaxSlips))
+        if (isUnknown || hasBothWords || IsNear(letters, "redoubtbranch", MaxTypos))
         {
             throw Mistyped($"unrecognized option {UserText.Quote(name)}");
         }
@@ -68,7 +68,6 @@ internal static class BranchOption
     }
 
     /// <summary>Removes every setting of the parameter, and of <c>redoubt.cluster</c>, from <c>options</c>.</summary>
-    /// <param name="options">Command-line switches for the backend.</param>
     /// <param name="branches">Gets the values.</param>
     /// <param name="clusters">Gets those of <c>redoubt.cluster</c>.</param>
     /// <returns>The other switches, with their escapes as they were.</returns>

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using k8s.Models;
 using Redoubt.CommandLine;
 using Redoubt.Kubectl.Api;
@@ -8,7 +7,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary><c>kubectl redoubt bench</c>.</summary>
+/// <summary><c>kubectl redoubt bench</c>: runs pgbench in a temporary database, through a port-forward.</summary>
 internal static class BenchVerb
 {
     private const string Remedy = "install it: apt-get install postgresql, or brew install libpq";
@@ -51,7 +50,9 @@ internal static class BenchVerb
 
         try
         {
-            var created = await ChildProcess.CaptureAsync(Named(tunnel.Client(psql, create), database), create[^1], deadline);
+            var creation = tunnel.Client(psql, create);
+            creation.Environment["PGAPPNAME"] = database;
+            var created = await ChildProcess.CaptureAsync(creation, create[^1], deadline);
             if (created.ExitCode != 0)
             {
                 await Console.Error.WriteAsync(created.Errors);
@@ -60,7 +61,12 @@ internal static class BenchVerb
 
             var loaded = await ChildProcess.CaptureAsync(
                 tunnel.Client(pgbench, ["--initialize", "--quiet", "--scale=10"], database), "pgbench --initialize", deadline);
-            Console.WriteLine(loaded.ExitCode == 0 ? loaded.LastError : throw new CliException(loaded.LastError, loaded.ExitCode));
+            if (loaded.ExitCode != 0)
+            {
+                throw new CliException(loaded.LastError, loaded.ExitCode);
+            }
+
+            Console.WriteLine(loaded.LastError);
             string[] arguments = ["--client=8", "--jobs=2", "--time=30", "--progress=5", .. passed];
             return await ChildProcess.RunAsync(tunnel.Client(pgbench, arguments, database), call.Signals);
         }
@@ -72,12 +78,6 @@ internal static class BenchVerb
                     $"The database may be left behind ({error}); as the superuser, run DROP DATABASE IF EXISTS {database} WITH (FORCE)");
             }
         }
-    }
-
-    private static ProcessStartInfo Named(ProcessStartInfo client, string application)
-    {
-        client.Environment["PGAPPNAME"] = application;
-        return client;
     }
 
     /// <summary>Drops the database, through a new port-forward if need be: the run's one ends with its pod, as in a failover.</summary>

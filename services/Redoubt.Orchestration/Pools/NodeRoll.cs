@@ -50,9 +50,8 @@ internal static class NodeRoll
         return null;
     }
 
-    /// <param name="Name">Unique in the pool.</param>
-    /// <param name="IsOutdated">False from the moment at which its restart is ordered.</param>
-    /// <param name="IsUp">False from that moment until the new process answers. An outdated node that is not up restarts unchecked.</param>
+    /// <param name="IsOutdated">False as soon as its restart is ordered.</param>
+    /// <param name="IsUp">False from then until the new process answers. An outdated node that is not up restarts unchecked.</param>
     internal sealed record Node(string Name, bool IsOutdated, bool IsUp);
 
     /// <param name="Name">Its cluster's, for the message.</param>
@@ -65,7 +64,6 @@ internal static class NodeRoll
     internal sealed record Copy(int Index, string? Node, bool IsComplete);
 
     /// <summary>Both are null when no node is outdated.</summary>
-    /// <param name="Restart">The node that restarts now.</param>
     /// <param name="WaitsFor">Completes "Waiting for".</param>
     internal sealed record Step(string? Restart, string? WaitsFor);
 }

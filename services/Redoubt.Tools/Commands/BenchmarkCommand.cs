@@ -2,7 +2,6 @@ using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Commands;
 using Redoubt.CommandLine;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Zones;
@@ -138,8 +137,7 @@ internal sealed class BenchmarkCommand : Command
 
         if (copies < _benchmark.CopiesForZoneDelay)
         {
-            throw new CliException(
-                "With one copy nothing leaves the primary's zone; use --zone-delay with --copies 3 or 6.", CliException.WrongUsage);
+            throw CliException.Usage("With one copy nothing leaves the primary's zone; use --zone-delay with --copies 3 or 6.");
         }
 
         return new ZoneNetwork(delay);

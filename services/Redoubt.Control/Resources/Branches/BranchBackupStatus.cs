@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>How the backup of a branch is, on both platforms.</summary>
+/// <summary>The state of a branch's backup, on both platforms.</summary>
 public sealed record BranchBackupStatus
 {
     /// <summary>The branch's scripts have not run, so nothing is archived.</summary>
@@ -14,7 +14,7 @@ public sealed record BranchBackupStatus
     /// <summary>Commits reach the archive and can be restored.</summary>
     public const string Restorable = "restorable";
 
-    /// <summary><see cref="Message"/> says why they do not.</summary>
+    /// <summary>Commits do not reach the archive; <see cref="Message"/> has the reason.</summary>
     public const string Failing = "failing";
 
     /// <summary>The backup is turned off, or the volume is gone. The archive stays.</summary>

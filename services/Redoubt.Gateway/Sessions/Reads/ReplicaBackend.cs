@@ -14,11 +14,11 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     private static readonly byte[] Rollback = new MessageBuilder('Q').Text("ROLLBACK").ToArray();
 
-    private readonly Backend _backend;
-    private readonly RelaySocket _socket;
-    private readonly StatementLibrary _library;
+    private readonly PooledBackend _pooled;
     private readonly ByteQueue _input = new();
-    private IUser? _user;
+
+    // The session that has borrowed the backend.
+    private SessionReads? _user;
     private bool _isRunning;
     private bool _isInTransaction;
     private bool _isSpoiled;
@@ -27,27 +27,14 @@ internal sealed class ReplicaBackend : ISocketOwner
     /// <summary>Takes over a backend with a <see cref="Backend.Report"/>; only in work that was posted to the loop.</summary>
     public ReplicaBackend(ReplicaPool pool, Backend backend, StartupPacket startup)
     {
-        var pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
-        (Pool, Key, _backend, _socket, _library) = (pool, pooled.Key, backend, pooled.Socket, pooled.Library);
+        Pool = pool;
+        _pooled = new PooledBackend(pool.Shared.Loop, backend, startup, this);
         Node = new LinkedListNode<ReplicaBackend>(this);
-    }
-
-    /// <summary>The session that has borrowed the backend.</summary>
-    internal interface IUser
-    {
-        /// <summary><see cref="Answer"/> is complete, or too long.</summary>
-        void OnAnswer();
-
-        /// <summary>It is closed. <see cref="Answer"/> may have its last error.</summary>
-        void OnLost();
-
-        /// <inheritdoc cref="ISocketOwner.OnFault"/>
-        void OnFault(Exception exception);
     }
 
     public ReplicaPool Pool { get; }
 
-    public PoolKey Key { get; }
+    public PoolKey Key => _pooled.Key;
 
     /// <summary>In its pool's list while it is idle.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
@@ -61,13 +48,11 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     public ReplicaAnswer Answer { get; } = new();
 
-    public void Start() => _socket.Start();
+    public void Start() => _pooled.Socket.Start();
 
     /// <param name="user">Is called back once.</param>
-    /// <param name="order">A <see cref="ReadOrder"/>.</param>
-    /// <param name="image">Null if it has the session's state.</param>
-    /// <param name="request">A whole one.</param>
-    public void Run(IUser user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
+    /// <param name="image">Null if the backend has the session's state already.</param>
+    public void Run(SessionReads user, byte[] order, SessionImage? image, ReadOnlySpan<byte> request)
     {
         _user = user;
         _isRunning = true;
@@ -75,8 +60,8 @@ internal sealed class ReplicaBackend : ISocketOwner
         var buffer = Pool.Shared.TakeBuffer();
         if (image is not null)
         {
-            bool withUnnamed = request is not ([(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..]);
-            image.WriteHandover(buffer, _library, withUnnamed);
+            bool withUnnamed = !Frames.ReplacesUnnamed(request);
+            image.WriteHandover(buffer, _pooled.Library, withUnnamed);
             Answer.AwaitsConfirmation = true;
             Handovers++;
             if (!withUnnamed)
@@ -86,7 +71,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         }
 
         buffer.Write(request);
-        _socket.Send([.. order, .. buffer.WrittenSpan]);
+        _pooled.Socket.Send([.. order, .. buffer.WrittenSpan]);
     }
 
     /// <summary>Cancels the running statement. The signal may arrive late, so no other session gets the backend.</summary>
@@ -99,7 +84,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         }
     }
 
-    /// <summary>Its user is done with it. What is under way is given up.</summary>
+    /// <summary>Ends the session's use of the backend, and abandons what is under way.</summary>
     public void Release()
     {
         _user = null;
@@ -111,7 +96,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         else if (_isInTransaction)
         {
             _isRunning = true;
-            _socket.Send(Rollback);
+            _pooled.Socket.Send(Rollback);
         }
         else
         {
@@ -124,9 +109,13 @@ internal sealed class ReplicaBackend : ISocketOwner
         if (!IsClosed)
         {
             IsClosed = true;
-            _ = _isRunning && !_socket.HasEnded ? _backend.CancelAsync() : null;
-            _socket.Send(Frames.Terminate);
-            _socket.Dispose();
+            if (_isRunning && !_pooled.Socket.HasEnded)
+            {
+                _ = _pooled.Backend.CancelAsync();
+            }
+
+            _pooled.Socket.Send(Frames.Terminate);
+            _pooled.Socket.Dispose();
             _input.Clear();
             Pool.Remove(this);
         }
@@ -143,7 +132,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         _input.Append(data);
         for (int size; !IsClosed && (size = Frames.SizeOfFirst(_input.Span)) > 0;)
         {
-            // A whole answer may be waiting for the primary. What follows it is the backend's last word.
+            // A whole answer may be waiting for the primary. What follows it is the backend's last message.
             if (Answer.Status != default)
             {
                 Lose();
@@ -185,7 +174,7 @@ internal sealed class ReplicaBackend : ISocketOwner
     {
         while (_isRunning && _isCancelled && !IsClosed)
         {
-            await _backend.CancelAsync();
+            await _pooled.Backend.CancelAsync();
             await Task.Delay(CancelAgainMs);
         }
     }

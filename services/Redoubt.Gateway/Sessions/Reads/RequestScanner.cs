@@ -8,7 +8,7 @@ namespace Redoubt.Gateway.Sessions.Reads;
 
 /// <summary>Finds the first request in a session's held bytes, and what its statements seem to be.</summary>
 /// <param name="image">Has the statements that were prepared before the open transaction.</param>
-/// <param name="maxBytes">Of a request that is routed.</param>
+/// <param name="maxBytes">The largest request that may go to a replica.</param>
 internal sealed class RequestScanner(SessionImage image, int maxBytes)
 {
     private readonly Dictionary<string, StatementHint> _ofRequest = new(StringComparer.Ordinal);
@@ -27,8 +27,8 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
             long size = rest.Length < MessageTracker.HeaderBytes ? MessageTracker.HeaderBytes
                 : 1L + BinaryPrimitives.ReadUInt32BigEndian(rest[1..]);
             char type = rest.IsEmpty ? 'S' : (char)rest[0];
-            if (size < MessageTracker.HeaderBytes || at + size > maxBytes
-                || !(type is 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S' || (type == 'Q' && at == 0)))
+            bool isRoutable = type is 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S' || (type == 'Q' && at == 0);
+            if (!isRoutable || size < MessageTracker.HeaderBytes || at + size > maxBytes)
             {
                 return request;
             }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Archive;
-using Redoubt.Local;
 
 namespace Redoubt.Tools.Bench.Archiving;
 
@@ -58,7 +57,8 @@ internal sealed class RegionsBench(BenchRun run) : Measurement(run)
     {
         using var load = new PgBench(from.ConnectionString).StartAtRate(Clients, LongestSeconds, Rate);
         await Task.Delay(Settle, Cancellation);
-        var (demoting, pause) = (from.Supervisor.Host.Peer.DemoteAsync(isForced: false), Stopwatch.StartNew());
+        var demoting = from.Supervisor.Host.Peer.DemoteAsync(isForced: false);
+        var pause = Stopwatch.StartNew();
         while (!demoting.IsFaulted && await TryCommitAsync(from))
         {
             pause.Restart();

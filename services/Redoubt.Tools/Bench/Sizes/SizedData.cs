@@ -29,7 +29,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
         }
     }
 
-    /// <summary>Appends so many pages to <c>sparse</c>.</summary>
+    /// <summary>Appends this many pages to <c>sparse</c>.</summary>
     public Task AppendAsync(int pages) => RunAsync($"INSERT INTO sparse (note) SELECT repeat('x', 400) FROM generate_series(1, {pages})");
 
     /// <summary>Creates <c>dense</c>, whose pages are full and do not compress.</summary>
@@ -50,7 +50,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
         await copy.CompleteAsync(Cancellation);
     }
 
-    /// <summary>Creates a schema for each tenant, with so many empty tables in all.</summary>
+    /// <summary>Creates a schema for each tenant, with this many empty tables in all.</summary>
     public async Task CreateTenantsAsync(int tables)
     {
         foreach (var (tenant, numbers) in Enumerable.Range(0, tables).Chunk(TablesInSchema).Index())

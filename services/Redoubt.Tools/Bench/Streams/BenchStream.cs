@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Redoubt.Control.Streams;
-using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Supervision;
@@ -25,7 +24,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         new StreamDefinition { Name = Name, Id = Guid.NewGuid(), Database = "postgres", TopicPrefix = Name, Folder = _folder },
         cancellation);
 
-    /// <summary>Does a drill to the stream's process.</summary>
+    /// <summary>Runs a drill, such as stop or start, on the stream's process.</summary>
     public Task DrillAsync(string kind) => cluster.Supervisor.Drills.RunAsync(kind, $"stream-{Name}", 0);
 
     /// <exception cref="CliException">It has stopped.</exception>
@@ -93,6 +92,5 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _control.DisposeAsync();
 }
