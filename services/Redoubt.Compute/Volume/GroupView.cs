@@ -51,7 +51,21 @@ public sealed class GroupView
             .ThenBy(t => t.Count) // they differ only by redundant truncations, which some copies have dropped
             .Select(t => t.OrderBy(x => x.Epoch).ToArray())
             .FirstOrDefault() ?? [];
-        return new GroupView(group, [.. all.Select(a => new Member(a.Segment, a.State, Cut(a.State.RecordEnd, a.State, history), DurableTo(a.State, history)))], history);
+        return new GroupView(group, [.. all.Select(a => new Member(a.Segment, a.State, ValidEnd(a.Segment.Name, a.State, history), DurableTo(a.State, history)))], history);
+    }
+
+    /// <summary>Where a state's last whole record ends that is valid under a list of truncations in force. Its SCL may be further, inside a record of
+    /// which not all parts came: nobody was ever told that such a record is durable.</summary>
+    /// <exception cref="VolumeMismatchException">The segment's program does not know of records in parts.</exception>
+    private static ulong ValidEnd(string name, SegmentState state, IReadOnlyList<Truncation> history)
+    {
+        if (state.Scl != 0 && state.RecordEnd == 0)
+        {
+            throw new VolumeMismatchException(
+                $"{name} does not report where its last complete record ends: it runs an older release; run the same version everywhere.");
+        }
+
+        return Cut(state.RecordEnd, state, history);
     }
 
     /// <summary>What is left of a copy's WAL up to a position, after the truncations that the copy has missed.</summary>
@@ -81,8 +95,7 @@ public sealed class GroupView
     /// <summary>One answer.</summary>
     /// <param name="Segment">Who.</param>
     /// <param name="State">What it said.</param>
-    /// <param name="ValidEnd">End of its last whole record, cut where truncations in force cut it. Its SCL may be further, inside a record of
-    /// which not all parts came: nobody was ever told that such a record is durable.</param>
+    /// <param name="ValidEnd">End of its last whole record, cut where truncations in force cut it.</param>
     /// <param name="KnownVdl">A position up to which the volume is durable.</param>
     public sealed record Member(ISegment Segment, SegmentState State, ulong ValidEnd, ulong KnownVdl);
 }
