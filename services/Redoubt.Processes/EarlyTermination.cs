@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Redoubt.Processes;
 
 /// <summary>
-/// The kernel drops a signal for which a container's first process has no handler, and the kubelet sends SIGTERM only once. A pod that
-/// is deleted while it starts would therefore go on, and serve, until its grace period is over.
+/// Lets SIGTERM end a container's first process while it starts. The kernel drops a signal for which that process has no handler, and the
+/// kubelet sends it only once. A pod that is deleted would therefore serve until its grace period is over.
 /// </summary>
 public static partial class EarlyTermination
 {

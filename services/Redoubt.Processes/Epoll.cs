@@ -19,7 +19,6 @@ public sealed unsafe partial class Epoll : IDisposable
     private readonly SafeFileHandle _handle = new(Check(Create(OpenFlags.CloseOnExec)), ownsHandle: true);
 
     /// <summary>Watches a descriptor for its end, and with <paramref name="forData"/> for bytes too.</summary>
-    /// <exception cref="IOException">The kernel refuses it.</exception>
     public void Add(SafeHandle descriptor, long token, bool forData = true)
     {
         byte* watched = stackalloc byte[16];
@@ -31,7 +30,6 @@ public sealed unsafe partial class Epoll : IDisposable
     /// <summary>Stops watching a descriptor that another thread or a child process may keep open a while longer.</summary>
     public void Remove(SafeHandle descriptor) => _ = Control(_handle, RemoveOperation, descriptor, null);
 
-    /// <summary>Waits until descriptors are ready.</summary>
     /// <returns>How many of their tokens it has written.</returns>
     public int Wait(Span<long> tokens)
     {

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace Redoubt.Processes;
 
-/// <summary>Addresses of other processes, whose names are resolved at each connection.</summary>
+/// <summary>Parses the addresses of other processes. Their names are resolved at each connection.</summary>
 public static class HostAndPort
 {
     /// <summary>Reads <c>HOST:PORT</c>, with an IPv6 address in brackets; null when it is none.</summary>

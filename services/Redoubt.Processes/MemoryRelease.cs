@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace Redoubt.Processes;
 
-/// <summary>Returns the garbage of a process that has nothing to do to the system. Not thread-safe.</summary>
+/// <summary>Returns an idle process's garbage to the system. Not thread-safe.</summary>
 internal sealed class MemoryRelease
 {
     /// <summary>Status requests make garbage, which the collector would let grow to the size of the processor's cache.</summary>
     private const long MaxGarbageBytes = 2 << 20;
 
-    /// <summary>Of a core.</summary>
+    /// <summary>A process that uses less than this share of a core counts as idle.</summary>
     private const double QuietShare = 0.02;
 
     private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(5);
@@ -26,14 +26,16 @@ internal sealed class MemoryRelease
         }
 
         ProcessMemory.Release();
-        (_allocated, _live) = (GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(forceFullCollection: false));
+        _allocated = GC.GetTotalAllocatedBytes();
+        _live = GC.GetTotalMemory(forceFullCollection: false);
     }
 
-    /// <summary>The same where work may come at any time: only after a while without any, and seldom with a large heap.</summary>
+    /// <summary>Collects in a process that may get work at any time: only after an idle while, and seldom with a large heap.</summary>
     /// <param name="free">Gives up buffers first.</param>
     public void RunIfQuiet(Action? free = null)
     {
-        var (elapsed, cpu) = (Stopwatch.GetElapsedTime(_since.At), Environment.CpuUsage.TotalTime);
+        var elapsed = Stopwatch.GetElapsedTime(_since.At);
+        var cpu = Environment.CpuUsage.TotalTime;
         if (elapsed < QuietFor)
         {
             return;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Redoubt.Processes;
 
-/// <summary>Counts in messages.</summary>
+/// <summary>Formats a count with its noun, for messages.</summary>
 public static class Plural
 {
     /// <summary>A number with its noun: <c>1 copy</c>, <c>6 copies</c>.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Redoubt.Processes;
 
-/// <summary>Ends another thread's poll(2): an eventfd(2).</summary>
+/// <summary>An eventfd(2) that wakes another thread from poll(2).</summary>
 internal sealed partial class PollSignal : IDisposable
 {
     private readonly SafeFileHandle _handle = Create(0, OpenFlags.CloseOnExec) is >= 0 and var descriptor

@@ -6,7 +6,7 @@ namespace Redoubt.Processes;
 /// <summary>Keeps data from the other users of the machine, as a stock data directory does.</summary>
 public static partial class PrivateFiles
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const uint GroupAndOthers = 0b000_111_111, SameOwner = uint.MaxValue;
 
     /// <summary>What this process and its children create from now on is for its owner alone.</summary>
@@ -34,9 +34,7 @@ public static partial class PrivateFiles
     }
 
     /// <summary>Closes a folder, and so all that is in it, to other users.</summary>
-    /// <param name="folder">It exists.</param>
     /// <param name="passing">PostgreSQL's account. Under root it is another one, whose group may pass through to its own files.</param>
-    /// <exception cref="IOException">Its group cannot be changed.</exception>
     public static void Close(string folder, OsAccount? passing = null)
     {
         bool isPassed = passing is { MustChange: true };

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Redoubt.Processes;
 
-/// <summary>execv(3), which .NET lacks.</summary>
+/// <summary>Replaces this process by another program with execv(3), which .NET lacks.</summary>
 public static partial class ProcessImage
 {
     /// <summary>Runs a program in place of this one, with the same process ID, environment and standard streams.</summary>

@@ -6,7 +6,6 @@ public static class SplitMix
     /// <summary>One step of the generator: its increment, then <see cref="Mix"/>.</summary>
     public static ulong Step(ulong x) => Mix(x + 0x9E3779B97F4A7C15);
 
-    /// <summary>The finalizer.</summary>
     public static ulong Mix(ulong x)
     {
         x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9;

@@ -1,11 +1,10 @@
 using System.Globalization;
-using System.Text;
 
 namespace Redoubt.Processes;
 
 /// <summary>
-/// In a storage copy's folder, it names the volume that has replaced this one (docs/decisions/0288). It is read at each use, because a user
-/// withdraws it by deleting it.
+/// A file in a storage copy's folder that names the volume which has replaced this one (docs/decisions/0288). It is read at each use,
+/// because a user withdraws it by deleting it.
 /// </summary>
 /// <param name="Volume">The first line.</param>
 /// <param name="Since">The second line: until then the successor had no commit of its own. Null: not known.</param>

@@ -8,7 +8,7 @@ internal static unsafe partial class ThreadUsage
     // sys/resource.h: RUSAGE_THREAD, and the length of struct rusage and the place of ru_inblock in longs.
     private const int OfThread = 1, Longs = 18, InBlock = 11;
 
-    /// <summary>Units of 512 bytes that it has had read from disks, and not from the page cache. 0 if the kernel does not count.</summary>
+    /// <summary>Sectors of 512 bytes that this thread has read from disks, not the page cache. 0 if the kernel does not count.</summary>
     public static long SectorsRead
     {
         get

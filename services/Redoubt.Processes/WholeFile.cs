@@ -35,6 +35,6 @@ public static class WholeFile
         }
     }
 
-    /// <summary>The same for a text, in UTF-8.</summary>
+    /// <summary>Replaces a file with a text, in UTF-8.</summary>
     public static void Replace(string path, string text, bool isDurable = false) => Replace(path, Encoding.UTF8.GetBytes(text), isDurable);
 }

@@ -17,7 +17,6 @@ namespace Redoubt.Cli.Commands;
 /// <summary>Starts a local cluster, waits until it is ready and prints its URIs: the end of <c>up</c> and of every restore.</summary>
 internal static class ClusterStart
 {
-    /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
     public static async Task<int> StartAsync(
         ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation, Manifest? manifest = null)
     {
@@ -41,7 +40,7 @@ internal static class ClusterStart
         async () => (await ControlClient.TryAskAsync(paths, new ControlRequest.Starting(), cancellation))?.Status,
         () => LockFile.IsHeld(paths.Lock) ? null : "The cluster has stopped; repeat the command.", $"see {paths.Logs}.", cancellation));
 
-    /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
+    /// <summary>Applies the parts of a manifest that need a running cluster, and prints the result.</summary>
     public static async Task<int> FinishAsync(ClusterStatus status, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
         InPlaceRecord.Delete(paths);
@@ -71,7 +70,7 @@ internal static class ClusterStart
         return Math.Max(Print(status), isComplete ? 0 : CliException.Failed);
     }
 
-    /// <summary>A shell that lets go of this program: in a session of its own, without a terminal, with its output in a log.</summary>
+    /// <summary>Starts this program again in the background: in its own session, without a terminal, with its output in a log.</summary>
     public static ProcessStartInfo Detached(string log, params string[] arguments) => new(
         "/bin/sh",
         [
@@ -91,7 +90,7 @@ internal static class ClusterStart
 
         var status = await WaitUntilReadyAsync(
             async () => (await ControlClient.TryAskAsync(paths, new ControlRequest.Starting(), cancellation))?.Status,
-            () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } said ? said : null,
+            () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } output ? output : null,
             $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
         NoticeGatewayPort(spec, status);
@@ -128,10 +127,12 @@ internal static class ClusterStart
     }
 
     private static async Task<ClusterStatus> WaitUntilReadyAsync(
-        Func<Task<ClusterStatus?>> read, Func<string?> complaint, string remedy, CancellationToken cancellation)
+        Func<Task<ClusterStatus?>> read, Func<string?> readFailure, string remedy, CancellationToken cancellation)
     {
-        var (lines, watch, started) = (new StartProgress(), new StartWatch(), Stopwatch.StartNew());
-        string? said = null;
+        var progress = new StartProgress();
+        var watch = new StartWatch();
+        var started = Stopwatch.StartNew();
+        string? lastMessage = null;
         while (!watch.IsOverdue)
         {
             var status = await read();
@@ -142,16 +143,16 @@ internal static class ClusterStart
 
             if (status is { Phase: ClusterPhases.Failed })
             {
-                throw new CliException($"The cluster did not start: {status.Message?.TrimEnd('.')}", $"{remedy}");
+                throw new CliException($"The cluster did not start: {status.Message}", remedy);
             }
 
-            if (status is null && complaint() is { } words)
+            if (status is null && readFailure() is { } failure)
             {
-                throw new CliException(words);
+                throw new CliException(failure);
             }
 
-            said = status?.Message ?? said;
-            if (status is not null && lines.Next(status, started.Elapsed) is { } line)
+            lastMessage = status?.Message ?? lastMessage;
+            if (status is not null && progress.Next(status, started.Elapsed) is { } line)
             {
                 Console.WriteLine($"  {line}");
             }
@@ -162,9 +163,8 @@ internal static class ClusterStart
             }
         }
 
-        throw new CliException(
-            $"The cluster was not ready within {StartWatch.Deadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}",
-            $"{remedy}");
+        string detail = lastMessage is null ? "" : $": {lastMessage}";
+        throw new CliException($"The cluster was not ready within {StartWatch.Deadline.TotalMinutes:0} minutes{detail}", remedy);
     }
 
     private static string ReadFrom(string file, long offset)
@@ -180,12 +180,17 @@ internal static class ClusterStart
     {
         var endpoints = status.Endpoints!;
         string direct = endpoints.Shown(endpoints.Primary)!;
-        return endpoints.Shown(endpoints.Gateway) is not { } gateway ? [direct]
-            : status.DefaultUri == endpoints.Gateway ? [gateway, $"{direct} (the primary, without the gateway)"]
+        if (endpoints.Shown(endpoints.Gateway) is not { } gateway)
+        {
+            return [direct];
+        }
+
+        return status.DefaultUri == endpoints.Gateway
+            ? [gateway, $"{direct} (the primary, without the gateway)"]
             : [direct, $"{gateway} (the gateway, after a promotion)"];
     }
 
-    /// <summary>Says so if a gateway that was just started has another port than the one it was given.</summary>
+    /// <summary>Prints a notice if a new gateway did not get the port that it was given.</summary>
     public static void NoticeGatewayPort(ClusterSpec spec, ClusterStatus status)
     {
         if (status.Endpoints?.Gateway is { } uri && new Uri(uri).Port is var port && port != spec.GatewayPort)
@@ -196,7 +201,7 @@ internal static class ClusterStart
 
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
 
-    /// <summary>A sentence for each thing that the manifest or an option asks for, and that clients do not find.</summary>
+    /// <summary>One sentence for each declared object that is missing, and for each replica or gateway that does not serve.</summary>
     private static IEnumerable<string> Missing(ClusterStatus status) => status.Processes.SelectMany(process => process switch
     {
         { Role: ProcessRoles.Primary, DeclarationsMissing: { } missing } => missing,
@@ -206,7 +211,7 @@ internal static class ClusterStart
         _ => [],
     }).Select(sentence => $"Missing: {sentence.TrimEnd('.')}.");
 
-    /// <summary>Prints each parameter's warning once, though primary and replicas all have it, and what a copy holds back.</summary>
+    /// <summary>Prints the warnings of all processes, each only once, and the subscriptions that a restored copy holds back.</summary>
     public static void PrintWarnings(ClusterStatus status, TextWriter to)
     {
         foreach (string warning in status.Processes.SelectMany(p => p.ParameterWarnings ?? []).DistinctBy(w => w.Split(' ')[0]))
@@ -239,12 +244,12 @@ internal static class ClusterStart
         }
     }
 
-    /// <summary>Says how it is, and what of the manifest is not in force: then the exit status is 1.</summary>
+    /// <summary>Prints the cluster's phase, URIs and warnings. The exit status is 1 if a part of the manifest is not applied.</summary>
     public static int Print(ClusterStatus status)
     {
         if (status.Phase == ClusterPhases.Failed && Refused(status) == 0)
         {
-            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}", "fix that, then run down and up for it.");
+            throw new CliException($"{status.Name} has failed: {status.Message}", "fix that, then run down and up for it.");
         }
 
         bool isReady = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping;
@@ -261,7 +266,7 @@ internal static class ClusterStart
             Console.WriteLine(line);
         }
 
-        if (status.Endpoints is { Ro: { } reads } && status.Processes.Any(p => p is { Role: ProcessRoles.Replica, AsOf: null }))
+        if (status.Endpoints is { Ro: { } reads } && GatewayStatus.HasReplica(status))
         {
             Console.WriteLine($"{status.Endpoints.Shown(reads)} (reads, spread over the replicas)");
         }

@@ -4,7 +4,7 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Commands;
 
-/// <summary><c>./redoubt kind</c> is a script with a help of its own. The launcher starts it without building this program.</summary>
+/// <summary><c>./redoubt kind</c> runs kind.sh, which has its own help. The launcher starts it without building this program.</summary>
 internal static class KindCommand
 {
     public static Command Create()

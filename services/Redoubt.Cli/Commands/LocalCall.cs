@@ -22,7 +22,7 @@ internal sealed class LocalCall : Call
 
     public Option<string?> Dir { get; }
 
-    /// <summary>Eighty columns are a guess when nobody looks. This also binds Spectre to the present <see cref="Console.Out"/>.</summary>
+    /// <summary>Lifts the default of 80 columns when output is redirected. It also binds Spectre to <see cref="Console.Out"/>.</summary>
     public static void WidenTables()
     {
         if (Console.IsOutputRedirected)
@@ -60,7 +60,7 @@ internal sealed class LocalCall : Call
         return paths;
     }
 
-    /// <summary>Has the supervisor do something, and prints its sentence about that.</summary>
+    /// <summary>Sends a request to the supervisor, and prints its answer.</summary>
     public async Task RequestAsync(ControlRequest request, bool destructive = false) =>
         await ControlClient.RunAsync(Paths(destructive), request, Cancellation);
 

@@ -12,7 +12,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary>A cluster's status as text: first whether it works and how to connect, then its processes.</summary>
 internal static class StatusText
 {
-    /// <summary>Plain lines, so that a URI stays in one piece.</summary>
+    /// <summary>Plain lines and no table, so that a URI is never wrapped.</summary>
     public static IEnumerable<string> Summary(ClusterStatus status)
     {
         yield return $"{status.Name}: {status.Phase}, PostgreSQL {status.Postgres}";
@@ -98,12 +98,14 @@ internal static class StatusText
         segment.Shards?.Held switch { [] => ", WAL only", [var shard] => $", shard {shard}", _ => "" };
 
     /// <summary>Null unless the archive reaches further back than the copies do.</summary>
-    private static string? Archived(ClusterStatus status) =>
-        status.Processes.SelectMany(process => process.Segments ?? []).Select(segment => segment.Archive?.Window)
-            .Where(window => window?.From is not null).MaxBy(window => Lsn.Parse(window!.From!).Value) is { } latest
-        && Lsn.Parse(latest.From!) < Lsn.Parse(status.History!.FromLsn!)
+    private static string? Archived(ClusterStatus status)
+    {
+        var latest = status.Processes.SelectMany(process => process.Segments ?? []).Select(segment => segment.Archive?.Window)
+            .Where(window => window?.From is not null).MaxBy(window => Lsn.Parse(window!.From!).Value);
+        return latest is not null && Lsn.Parse(latest.From!) < Lsn.Parse(status.History!.FromLsn!)
             ? $"and through the archive from {(latest.FromTime is { } time ? $"{time.UtcDateTime.AddSeconds(1):s}Z" : latest.From)}"
             : null;
+    }
 
     private static string? History(HistoryStatus? history)
     {

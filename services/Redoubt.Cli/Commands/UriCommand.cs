@@ -6,7 +6,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands;
 
-/// <summary><c>./redoubt uri</c>.</summary>
+/// <summary><c>./redoubt uri</c>: prints the connection URI of a cluster, a replica or a branch.</summary>
 internal static class UriCommand
 {
     public static Command Create()
@@ -35,8 +35,12 @@ internal static class UriCommand
 
         if (branch is not null)
         {
-            var request = replica is null ? new BranchRequest(BranchVerb.Show, SharedOptions.RequireBranchName(branch)) { User = user }
-                : throw CliException.Usage("A branch has no replicas", "give --branch or --replica.");
+            if (replica is not null)
+            {
+                throw CliException.Usage("A branch has no replicas", "give --branch or --replica.");
+            }
+
+            var request = new BranchRequest(BranchVerb.Show, SharedOptions.RequireBranchName(branch)) { User = user };
             return (await BranchCalls.AskAsync(paths, request, cancellation)).Branches[0].Uri;
         }
 

@@ -3,7 +3,7 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Inspect;
 
-/// <summary><c>./redoubt bindir</c>.</summary>
+/// <summary><c>./redoubt bindir</c>: prints the folder of PostgreSQL's programs.</summary>
 internal static class BinDirCommand
 {
     public static Command Create()

@@ -8,9 +8,8 @@ namespace Redoubt.Cli.Inspect;
 /// <summary>A row of <c>./redoubt list</c>.</summary>
 /// <param name="Name">Its folder's name, which is what <c>--name</c> takes.</param>
 /// <param name="State">The phase that <c>status</c> shows, or <c>Damaged</c>, or <c>Unresponsive</c>.</param>
-/// <param name="Port">Where the gateway listens, or else the primary; of a stopped cluster, the port that it asks for.</param>
+/// <param name="Port">The gateway's port, or else the primary's. For a stopped cluster, the port that it will ask for.</param>
 /// <param name="Bytes">Disk space in use; holes in files do not count.</param>
-/// <param name="Dir">Its folder.</param>
 /// <param name="Message">Why it is not ready.</param>
 internal sealed record ListedCluster(string Name, string State, int? Port, long? Bytes, string Dir, string? Message = null)
 {
@@ -58,7 +57,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
         }
     }
 
-    /// <remarks>.NET tells the length of a file only, and a compute's files are mostly holes.</remarks>
+    /// <remarks>.NET gives only the length of a file, and a compute's files are mostly holes.</remarks>
     private static Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation) =>
         DiskUsage.OfAsync([paths.Folder, .. TenantClaims.All(paths).Select(each => each.Claim.DataDir())], cancellation);
 }

@@ -33,7 +33,7 @@ internal sealed class CommandTree : CommandProgram
     /// <summary>Decides whether a word that may be something else names a cluster.</summary>
     public Func<string, bool> ClusterExists { get; set; } = name => File.Exists(ClusterPaths.Of(name, null).Spec);
 
-    /// <summary>Tells <see cref="CommandName"/> of the commands.</summary>
+    /// <summary>Gives <see cref="CommandName"/> the names of all commands.</summary>
     public static void Announce() => CommandName.Commands = new(() => [.. Create().Subcommands.Select(c => c.Name), "--help"]);
 
     public static CommandTree Create(ToolsProgram.CreateCommand? createTool = null) => Create(Installation.IsPresent, createTool);
@@ -42,7 +42,6 @@ internal sealed class CommandTree : CommandProgram
     public static CommandTree Create(bool isInstalled, ToolsProgram.CreateCommand? createTool = null) =>
         new(isInstalled, createTool ?? (name => new Command(name)));
 
-    /// <exception cref="CliException">The arguments fit no command.</exception>
     public static ParseResult Parse(IReadOnlyList<string> arguments, ToolsProgram.CreateCommand? createTool = null) =>
         Create(createTool).Accept(arguments);
 

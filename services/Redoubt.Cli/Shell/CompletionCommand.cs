@@ -108,9 +108,12 @@ internal static class CompletionCommand
             """;
     }
 
-    private static string ValuesOf(Option option) => option.Name == "--name" ? "_redoubt_clusters"
-        : PathOptions.Contains(option.Name) ? "false"
-        : Echo(option.Choices());
+    private static string ValuesOf(Option option) => option.Name switch
+    {
+        "--name" => "_redoubt_clusters",
+        _ when PathOptions.Contains(option.Name) => "false",
+        _ => Echo(option.Choices()),
+    };
 
     private static IEnumerable<string> WordsOf(Command command) => command.Offered()
         .Concat(command.Arguments.SelectMany(argument => argument.Choices())).Concat(command.OptionNames()).Append("--help").Distinct();

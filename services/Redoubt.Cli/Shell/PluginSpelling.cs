@@ -4,17 +4,14 @@ using Redoubt.CommandLine;
 
 namespace Redoubt.Cli.Shell;
 
-/// <summary>
-/// Reads a line as <c>kubectl redoubt</c> spells it, with the cluster as an argument. A line that has a meaning here keeps it.
-/// </summary>
+/// <summary>Accepts the cluster as an argument, as <c>kubectl redoubt</c> does. A line that is valid here keeps its meaning.</summary>
 internal sealed partial class PluginSpelling(Func<string[], ParseResult> parse, Func<string, bool> clusterExists)
 {
-    /// <summary>Not where a word could be taken for another name, as in <c>replica add NAME</c>.</summary>
+    /// <summary>False where the word could be another name, as in <c>replica add NAME</c>.</summary>
     public static bool TakesClusterName(Command command) => command.Arguments.Count == 0
         && command.Options.Any(option => option.Aliases.Contains("--cluster"))
         && command.Words() is [_] or ["import" or "archive" or "verify", _];
 
-    /// <summary>The line in this program's own spelling.</summary>
     /// <exception cref="CliException">It is ambiguous.</exception>
     public string[] Translate(string[] line)
     {

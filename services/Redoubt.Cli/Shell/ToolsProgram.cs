@@ -13,7 +13,7 @@ internal static class ToolsProgram
 {
     private const string Project = "Redoubt.Tools";
 
-    /// <summary>Makes the command <c>bench</c>, <c>test</c>, <c>pack</c>, <c>simulate</c>, or the <c>redo</c> of <c>verify</c>.</summary>
+    /// <summary>Makes the command <c>bench</c>, <c>test</c>, <c>pack</c>, <c>simulate</c> or <c>verify redo</c>.</summary>
     public delegate Command CreateCommand(string name);
 
     public static bool Handles(string[] arguments)

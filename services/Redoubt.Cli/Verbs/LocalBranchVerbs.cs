@@ -10,7 +10,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.Cli.Verbs;
 
-/// <summary>Sends the requests for branches to the supervisor. A result's document is the branch as it lists it.</summary>
+/// <summary>Sends the <c>branch</c> commands to the supervisor. Their JSON output is the branch as <c>branch list</c> shows it.</summary>
 internal sealed class LocalBranchVerbs : BranchVerbs<LocalCall>
 {
     private readonly Option<string?> _newDir = ClusterOptions.NewDir();

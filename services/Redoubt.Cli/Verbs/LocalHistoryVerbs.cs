@@ -1,5 +1,4 @@
 using Redoubt.Cli.Commands;
-using Redoubt.CommandLine;
 using Redoubt.CommandLine.Verbs;
 using Redoubt.Control.History;
 using Redoubt.Local.Clusters;

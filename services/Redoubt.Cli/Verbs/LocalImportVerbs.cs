@@ -17,7 +17,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.Cli.Verbs;
 
-/// <summary>Gives the order of an import or export to a local cluster, which a start creates if need be.</summary>
+/// <summary>Starts and controls an import or export on a local cluster. A start creates the cluster if there is none.</summary>
 internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
 {
     private readonly Option<int?> _copies =
@@ -179,7 +179,7 @@ internal sealed class LocalImportVerbs : ImportVerbs<LocalCall>
         return await ImportProgress.ShowAsync(paths, client => client.StartAsync(order, uri, cancellation));
     }
 
-    /// <summary>The order is there before the first start, so PostgreSQL needs no restart. A refusal leaves no cluster.</summary>
+    /// <summary>Saves the order before the first start, so PostgreSQL needs no restart. A refusal leaves no cluster.</summary>
     private static async Task<ImportStatus> CreateAsync(
         ClusterSpec spec, ClusterPaths paths, ImportOrder order, string uri, CancellationToken cancellation)
     {

@@ -1,6 +1,5 @@
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Commands.WebConsole;
-using Redoubt.CommandLine;
 using Redoubt.CommandLine.Verbs;
 using Redoubt.Control.Load;
 using Redoubt.Local.Load;

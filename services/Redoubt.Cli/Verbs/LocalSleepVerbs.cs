@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Redoubt.Cli.Commands;
-using Redoubt.CommandLine;
 using Redoubt.CommandLine.Verbs;
 using Redoubt.Control.Status;
 using Redoubt.Local.Requests;

@@ -145,8 +145,8 @@ internal sealed class LocalSnapshotVerbs : SnapshotVerbs<LocalCall>
         snapshot.Copies,
         snapshot.NeededBy.Length > 0 ? snapshot.NeededBy : null);
 
-    /// <summary>A snapshot as JSON says it.</summary>
-    /// <param name="Copies">Copies that can serve it, of the group that has fewest; null: they were not counted.</param>
+    /// <summary>A snapshot as <c>-o json</c> prints it.</summary>
+    /// <param name="Copies">Copies that can serve it, in the group that has fewest; null: they were not counted.</param>
     /// <param name="NeededBy">What reads it; null: nothing in particular.</param>
     /// <param name="Milliseconds">How long storage took to make it; null: it was there.</param>
     private sealed record Shown(

@@ -6,12 +6,11 @@ using Redoubt.CommandLine.Verbs;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
-using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
 
 namespace Redoubt.Cli.Verbs;
 
-/// <summary>Has the supervisor upgrade a local cluster.</summary>
+/// <summary>Asks the supervisor for a major upgrade of a local cluster, and prints the outcome.</summary>
 internal sealed class LocalUpgradeVerbs : UpgradeVerbs<LocalCall>
 {
     protected override Task<int> RollBackAsync(LocalCall call, bool force) => Rollback.RunAsync(call, force);

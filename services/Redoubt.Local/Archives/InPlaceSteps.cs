@@ -10,7 +10,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary><see cref="InPlace"/> with folders. The view comes from the disk, and each step can be repeated after a kill.</summary>
+/// <summary>Carries out the steps of an <see cref="InPlace"/> restore by renaming folders. Each can be repeated after a kill.</summary>
 internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : IPlatform<InPlace.View, InPlace.Step>, IDisposable
 {
     private readonly ClusterPaths _prepared = InPlaceRecord.Prepared(paths), _kept = record.KeptBeside(paths);
@@ -44,7 +44,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
     }
 
-    /// <summary>Keeps other commands out of the prepared folder. New files replace those of a restore that has moved nothing.</summary>
+    /// <summary>Locks the prepared folder. New files replace those of an earlier restore that has not moved anything yet.</summary>
     public void Claim(Action<ClusterPaths>? write)
     {
         _ = Directory.CreateDirectory(_prepared.Folder);
@@ -121,7 +121,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
     }
 
-    /// <summary>It reads the source from the file that storage will read.</summary>
+    /// <summary>Verifies that the archive can be restored, reading the source from the same file that storage will read.</summary>
     private async Task ProveAsync(CancellationToken cancellation)
     {
         var source = RestoreDocument.Parse(await File.ReadAllBytesAsync(_prepared.Restore, cancellation));
@@ -136,7 +136,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
         catch (CliException e)
         {
-            throw new CliException($"{e.Message.TrimEnd('.')}", "repair the archive, or name another recovery target.");
+            throw new CliException(e.Message, "repair the archive, or name another recovery target.");
         }
 
         // That may have taken hours, in which the cluster was in use.
@@ -166,7 +166,7 @@ internal sealed class InPlaceSteps(ClusterPaths paths, InPlaceRecord record) : I
         }
     }
 
-    /// <summary>Beside the restored cluster the previous one is a copy, without the archive, the streams and the import.</summary>
+    /// <summary>Turns the previous cluster into a stopped copy, without the archive, the streams and the import.</summary>
     private void Retire()
     {
         _previousLock ??= Hold(_kept, $"The previous state of {record.Name} runs; stop it with ./redoubt down --dir {_kept.Folder}");

@@ -3,7 +3,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary>What the storage of a running cluster says of its archive.</summary>
+/// <summary>Asks a running cluster's storage about its archive.</summary>
 internal static class LiveArchive
 {
     /// <returns>A state for each copy and group; none if the cluster is stopped.</returns>

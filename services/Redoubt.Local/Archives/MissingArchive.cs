@@ -5,11 +5,10 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary>Answers a restore to a time or an LSN of a cluster that has no archive with the commands that use its history.</summary>
+/// <summary>Refuses a point-in-time restore of a cluster without an archive, and names the history commands that work instead.</summary>
 internal static class MissingArchive
 {
     /// <summary>Call it before any other obstacle is named, so that nobody deletes branches for a restore that cannot work.</summary>
-    /// <exception cref="CliException">The cluster has no archive, and the target is a point.</exception>
     public static void Refuse(ClusterPaths paths, RecoveryTarget? target)
     {
         string? point = target switch

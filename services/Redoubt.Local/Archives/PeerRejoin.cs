@@ -12,10 +12,10 @@ namespace Redoubt.Local.Archives;
 /// <summary>Makes a diverged cluster its peer's standby: an in-place restore from the peer's archive, which it then follows.</summary>
 internal static class PeerRejoin
 {
-    /// <summary>Its <see cref="InPlaceRecord.Request"/>.</summary>
+    /// <summary>The <see cref="InPlaceRecord.Request"/> of a rejoin.</summary>
     public const string Request = "rejoin";
 
-    /// <summary>Takes it as far as the start of the cluster.</summary>
+    /// <summary>Does all steps but the last, which is to start the cluster.</summary>
     /// <exception cref="CliException">The cluster has not diverged, or cannot get another volume.</exception>
     public static async Task RunAsync(ClusterPaths paths, CancellationToken cancellation)
     {

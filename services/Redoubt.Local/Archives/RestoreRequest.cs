@@ -2,10 +2,9 @@ using Redoubt.Archive.Targets;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary>What shall be restored, as options or a manifest say it.</summary>
-/// <param name="Url">Of the store, or of a volume's folder in it.</param>
+/// <summary>What to restore, as given by options or a manifest.</summary>
+/// <param name="Url">The URL of the store, or of a volume's folder in it.</param>
 /// <param name="KeyFile">File with the archive's key; null: it is not encrypted.</param>
-/// <param name="Target">Up to where.</param>
 internal sealed record RestoreRequest(string Url, string? KeyFile, RecoveryTarget Target)
 {
     /// <summary>Null: the one that the URL names, or the current volume of the one cluster that archives there.</summary>
@@ -17,7 +16,7 @@ internal sealed record RestoreRequest(string Url, string? KeyFile, RecoveryTarge
     /// <summary>Several volumes are listed for the user to choose from, also when they are all of one cluster.</summary>
     public bool AsksWhichVolume { get; init; }
 
-    /// <summary>How a time was understood, for the user; null: there is nothing to say.</summary>
+    /// <summary>A sentence that tells the user how a time was understood; null: none is needed.</summary>
     public string? Understood { get; init; }
 
     /// <summary>The major version of PostgreSQL that the archive must have; null: any.</summary>

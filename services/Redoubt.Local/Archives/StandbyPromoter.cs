@@ -10,11 +10,11 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Archives;
 
-/// <summary><see cref="StandbyPromotion"/> for the command, which reads the archive itself and has the supervisor record the end.</summary>
+/// <summary>Runs a <see cref="StandbyPromotion"/> in the command: it reads the archive's end, and the supervisor records it.</summary>
 internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlatform<StandbyPromotion.View, StandbyPromotion.Step>
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), SayEvery = TimeSpan.FromSeconds(5);
-    private readonly Stopwatch _sinceSaid = Stopwatch.StartNew();
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), ProgressInterval = TimeSpan.FromSeconds(5);
+    private readonly Stopwatch _sinceProgress = Stopwatch.StartNew();
     private readonly FollowedArchive? _followed = ClusterSpec.Load(paths.Spec) is { IsPaired: false } spec ? spec.Follows : null;
     private ClusterStatus? _status;
     private RestorePoint? _end;
@@ -43,8 +43,8 @@ internal sealed class StandbyPromoter(ClusterPaths paths, bool isForced) : IPlat
             case StandbyPromotion.Step.Refuse:
                 throw new CliException($"{_status.Name} is not promoted: {_successor!.Warning}; restore {_followed!.Place.TrimEnd('/')}/"
                     + $"{_successor.Volume} as a new cluster, or promote this one as it is with {force}");
-            case StandbyPromotion.Step.AwaitReplay when _sinceSaid.Elapsed > SayEvery:
-                _sinceSaid.Restart();
+            case StandbyPromotion.Step.AwaitReplay when _sinceProgress.Elapsed > ProgressInterval:
+                _sinceProgress.Restart();
                 Console.WriteLine($"waiting for WAL up to {new Lsn(_end!.At)}, now at {_status.Vdl}; --force skips the wait");
                 break;
             case StandbyPromotion.Step.AwaitReplay:

@@ -19,12 +19,12 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
 {
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A restore of any size goes on while it advances, and fails when it has not for this long.</summary>
+    /// <summary>A restore may take any time, but fails when it has made no progress for this long.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>The same, while storage names a reason why it cannot go on.</summary>
+    /// <summary>The shorter timeout that applies while storage reports a problem.</summary>
     private static readonly TimeSpan ProblemTimeout = TimeSpan.FromMinutes(1);
-    private readonly Stopwatch _unchanged = new(), _told = Stopwatch.StartNew();
+    private readonly Stopwatch _unchanged = new(), _sinceProgress = Stopwatch.StartNew();
     private readonly SeedingWatch _seeding = new();
     private Supervisor? _supervisor;
     private RestoreTest.Scratch _scratch;
@@ -79,7 +79,8 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
 
         string? problem = copying.Select(report => report.Problem).Concat(status.Processes.Select(process => process.Seeding?.Problem))
             .FirstOrDefault(text => text is not null);
-        var (isReady, hasFailed) = (status.Phase == ClusterPhases.Ready, status.Phase == ClusterPhases.Failed);
+        bool isReady = status.Phase == ClusterPhases.Ready;
+        bool hasFailed = status.Phase == ClusterPhases.Failed;
         _state = hasFailed ? status.Message ?? "a process of the scratch cluster cannot start"
             : problem ?? (isReady ? $"{pages} of {copying.Sum(report => report.Of)} pages copied" : status.Message ?? status.Phase);
         bool isOverdue = _unchanged.Elapsed > (problem is null ? StallTimeout : ProblemTimeout);
@@ -91,18 +92,23 @@ internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<Res
         switch (step)
         {
             case RestoreTest.Step.Create:
-                (_supervisor, _scratch) = (await create(), RestoreTest.Scratch.Exists);
+                _supervisor = await create();
+                _scratch = RestoreTest.Scratch.Exists;
                 break;
-            case RestoreTest.Step.Await when _told.Elapsed > TimeSpan.FromSeconds(10):
-                _told.Restart();
+            case RestoreTest.Step.Await when _sinceProgress.Elapsed > TimeSpan.FromSeconds(10):
+                _sinceProgress.Restart();
                 Console.Error.WriteLine($"restoring: {_state}");
                 break;
             case RestoreTest.Step.Await:
                 await Task.Delay(PollPeriod, cancellation);
                 break;
             default:
-                string stalled = $"it made no progress for {_unchanged.Elapsed.TotalMinutes:0} min: {_state}";
-                _failure = step == RestoreTest.Step.Pass ? null : step == RestoreTest.Step.FailOverdue ? stalled : _state;
+                _failure = step switch
+                {
+                    RestoreTest.Step.Pass => null,
+                    RestoreTest.Step.FailOverdue => $"it made no progress for {_unchanged.Elapsed.TotalMinutes:0} min: {_state}",
+                    _ => _state,
+                };
                 _scratch = RestoreTest.Scratch.Judged;
                 break;
         }

@@ -1,6 +1,6 @@
 namespace Redoubt.Local.Archives;
 
-/// <summary>How <c>archive check --restore</c> ended, as its JSON says it.</summary>
+/// <summary>The result of <c>archive check --restore</c>, which is also its JSON output.</summary>
 /// <param name="Lsn">The recovery target: the end of the archive.</param>
 /// <param name="Time">Commit time of the newest transaction up to it; null: there is none.</param>
 /// <param name="Seconds">Until PostgreSQL ran and all pages were copied, or until the failure.</param>

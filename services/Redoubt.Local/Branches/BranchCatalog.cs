@@ -17,7 +17,7 @@ internal sealed class BranchCatalog(BranchHost host)
     /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
     public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
 
-    /// <summary>A record that storage does not list counts so long: a creation that was interrupted may still take effect.</summary>
+    /// <summary>How long a record that storage does not list stays in use: an interrupted creation may still take effect.</summary>
     private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -32,10 +32,9 @@ internal sealed class BranchCatalog(BranchHost host)
     /// <summary>False until storage has answered.</summary>
     public bool IsKnown => _all is not null;
 
-    /// <summary>Whether storage should be asked again.</summary>
     public bool IsStale => _all is not { } all || _isInDoubt || _undecided.Length > 0 || all.Any(HasExpired);
 
-    /// <summary>Those that have not expired, oldest first.</summary>
+    /// <summary>The branches that have not expired, oldest first.</summary>
     public IReadOnlyList<Branch> Live => [.. (_all ?? []).Where(branch => !HasExpired(branch))];
 
     /// <summary>When the next one expires, in Unix milliseconds; null: none does.</summary>
@@ -80,8 +79,7 @@ internal sealed class BranchCatalog(BranchHost host)
         }
     }
 
-    /// <summary>The branch of that name. The caller holds the lock.</summary>
-    /// <exception cref="CliException">There is none.</exception>
+    /// <summary>Finds a branch by name, or throws. The caller holds the lock.</summary>
     public async Task<Branch> RequireAsync(string name)
     {
         if (Find(name) is null)
@@ -132,13 +130,16 @@ internal sealed class BranchCatalog(BranchHost host)
         }
     }
 
-    /// <summary>The result, unless it is a failure.</summary>
+    /// <summary>Returns the result, or throws if it is a failure.</summary>
     /// <param name="whenOpen">What to tell the user if the outcome is open.</param>
-    /// <exception cref="CliException">It is.</exception>
-    public CallResult Require(CallResult result, string whenOpen) => result.Error is not { } error ? result
-        : throw (!result.IsOpen ? LocalStorage.Refusal(error) : new CliException(
-            $"The outcome is open, because too few copies of {host.Spec.Name} answer ({error}): {whenOpen}; "
-            + $"see ./redoubt status {host.Options}"));
+    public CallResult Require(CallResult result, string whenOpen) => result switch
+    {
+        { Error: null } => result,
+        { IsOpen: false } => throw LocalStorage.Refusal(result.Error),
+        _ => throw new CliException(
+            $"The outcome is open, because too few copies of {host.Spec.Name} answer ({result.Error}): {whenOpen}; "
+            + $"see ./redoubt status {host.Options}"),
+    };
 
     private static bool HasExpired(Branch branch) => IsPast(branch.ExpiresUnixMs);
 
@@ -162,7 +163,8 @@ internal sealed class BranchCatalog(BranchHost host)
 
         // Others read without the lock: a name is closed before the list changes, and opened after.
         _undecided = [.. _undecided, .. undecided];
-        (_all, _isInDoubt) = (all, false);
+        _all = all;
+        _isInDoubt = false;
         _undecided = undecided;
         foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
         {

@@ -14,7 +14,7 @@ namespace Redoubt.Local.Branches;
 /// <summary>Creates, resets, updates and deletes branches. The caller holds the catalog's lock.</summary>
 internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, BranchComputes computes)
 {
-    /// <summary>For the trial branch of a supervisor that is killed.</summary>
+    /// <summary>A trial branch expires, in case its supervisor is killed before it can delete it.</summary>
     private static readonly TimeSpan TrialLifetime = TimeSpan.FromDays(1);
 
     /// <summary>The role in the URI of a branch with a script.</summary>
@@ -52,14 +52,16 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
         var (wanted, parent, recordOf) = Successor(old);
-        (wanted.Name, wanted.Replaces, wanted.Backup) = (old.Name, old.Volume, old.Backup is not null);
+        wanted.Name = old.Name;
+        wanted.Replaces = old.Volume;
+        wanted.Backup = old.Backup is not null;
         var made = await MakeAsync(wanted, parent, request.At, recordOf);
         await computes.StopAsync(old.Volume);
         host.Folder.Delete(old.Volume);
         return made;
     }
 
-    /// <summary>Makes under another name what a reset would; null: that has neither a script nor a major upgrade to rehearse.</summary>
+    /// <summary>Creates what a reset would, under another name. Null: there is no script or major upgrade to rehearse.</summary>
     public async Task<Branch?> CreateTrialAsync(BranchRequest request, string name)
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
@@ -117,7 +119,6 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         BranchCompute.DeleteLog(host.Paths, branch.Name);
     }
 
-    /// <exception cref="CliException">It is being detached, or the outcome of its reset is open.</exception>
     public Branch RequireOpen(Branch branch)
     {
         if (catalog.IsUndecided(branch.Name))
@@ -126,9 +127,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
                 $"Branch {branch.Name} is closed, because {BranchCatalog.OpenReset}", $"see ./redoubt status {host.Options}");
         }
 
-        return catalog.DetachedInto(branch.Volume) is not { } cluster ? branch : throw new CliException(
-            $"Branch {branch.Name} is being detached into {cluster}; finish that by repeating ./redoubt branch detach {branch.Name} "
-            + $"--as {cluster} {host.Options}, or undo it by destroying {cluster}.");
+        if (catalog.DetachedInto(branch.Volume) is { } cluster)
+        {
+            throw new CliException(
+                $"Branch {branch.Name} is being detached into {cluster}",
+                $"finish that by repeating ./redoubt branch detach {branch.Name} "
+                + $"--as {cluster} {host.Options}, or undo it by destroying {cluster}.");
+        }
+
+        return branch;
     }
 
     private static long? Expiry(BranchRequest request) =>
@@ -138,8 +145,9 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
     {
         if (isBackedUp && host.Spec.Archive is null)
         {
-            throw new CliException($"A branch's backup needs the cluster's archive, and {host.Spec.Name} runs without one; "
-                + $"run ./redoubt down {host.Options}, then ./redoubt up --archive URL {host.Options}");
+            throw new CliException(
+                $"A branch's backup needs the cluster's archive, and {host.Spec.Name} runs without one",
+                $"run ./redoubt down {host.Options}, then ./redoubt up --archive URL {host.Options}");
         }
     }
 
@@ -165,14 +173,16 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         catalog.Find(child.ParentName) is { } parent
         && (parent.Volume == child.ParentVolume || host.Folder.Require(parent).Lineage == record.ParentLineage)
             ? parent
-            : throw new CliException($"Branch {child.Name} cannot be reset, because its parent {child.ParentName} has been deleted; "
-                + "keep it as it is, or delete it and create it again from another parent.");
+            : throw new CliException(
+                $"Branch {child.Name} cannot be reset, because its parent {child.ParentName} has been deleted",
+                "keep it as it is, or delete it and create it again from another parent.");
 
     private async Task<Branch> MakeAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at, Func<string, BranchRecord> recordOf)
     {
         RequireArchive(wanted.Backup);
         host.RequireQuorum();
-        (wanted.Root, wanted.ParentVolume) = (host.Root, parent?.Volume ?? host.Root);
+        wanted.Root = host.Root;
+        wanted.ParentVolume = parent?.Volume ?? host.Root;
         await PlaceAsync(wanted, parent, at);
         var maker = new BranchMaker(host, catalog, computes, wanted, recordOf);
         await Workflow.RunAsync(BranchCreation.Plan, maker, host.Stopping);

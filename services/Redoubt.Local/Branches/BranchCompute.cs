@@ -13,7 +13,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>One compute of <see cref="BranchDemand"/>: from a client's arrival until it is released, fails, or is stopped.</summary>
+/// <summary>Runs a branch's compute by <see cref="BranchDemand"/>, from a client's arrival until it is released, fails or stops.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no handle.")]
 internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<BranchDemand.View, BranchDemand.Step>
 {
@@ -24,7 +24,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
     private static readonly TimeSpan StartingPoll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(5);
 
-    /// <summary>After a failure clients are refused at once for so long. The next one starts another attempt.</summary>
+    /// <summary>After a failure, clients are refused for this long. The next client then starts another attempt.</summary>
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
@@ -44,13 +44,12 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
     /// <summary>Null before it is started, and from when it is being removed.</summary>
     public ManagedProcess? Process => _process;
 
-    /// <summary>Why it has given up.</summary>
     public string? Failure => _failure;
 
     /// <summary>What clients learn of the failure before they log in. A script's error can quote rows.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>What its agent has last said about the branch's major upgrade.</summary>
+    /// <summary>The agent's last report on the branch's major upgrade.</summary>
     public UpgradeReport? Upgrade { get; private set; }
 
     /// <summary>Completes when the process and its files are gone.</summary>
@@ -65,7 +64,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         File.Delete(paths.LogOf(NameOf(branch)) + ".1");
     }
 
-    /// <summary>Asks it to end.</summary>
+    /// <summary>Asks the compute to end.</summary>
     /// <param name="discard">Its volume is gone, so PostgreSQL is killed instead of shut down.</param>
     public void Stop(bool discard)
     {
@@ -81,12 +80,12 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
             if (_process is not null)
             {
                 // The agent notices changed files within seconds. A signal would end one that is still starting.
-                _files.WriteSettings(_sleepAfterMs = sleepAfterMs ?? _sleepAfterMs);
+                _sleepAfterMs = sleepAfterMs ?? _sleepAfterMs;
+                _files.WriteSettings(_sleepAfterMs);
             }
         }
     }
 
-    /// <summary>Runs it to its end.</summary>
     /// <param name="failed">Called once <see cref="Failure"/> is set.</param>
     /// <param name="ending">Called last, before <see cref="Ended"/> completes.</param>
     public async Task RunAsync(Action failed, Action ending)
@@ -119,15 +118,19 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
         }
     }
 
-    /// <exception cref="CliException">It has failed.</exception>
     public async Task<BranchDemand.View> ObserveAsync(CancellationToken cancellation)
     {
         var process = _stop.IsCancellationRequested ? null : _process;
         _report = process is null ? null : await host.Cluster.Status.ProbeAsync(process);
-        string? said = _report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
+        string? reported = _report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
         Upgrade = _report?.Upgrade ?? Upgrade;
-        said = Upgrade is { Stage: UpgradeStages.Failed, Failure: { } why } ? why : said;
-        return (_report?.ScriptError ?? said ?? process?.Failure) is { } failure ? throw new CliException(failure) : new BranchDemand.View(
+        reported = Upgrade is { Stage: UpgradeStages.Failed, Failure: { } why } ? why : reported;
+        if ((_report?.ScriptError ?? reported ?? process?.Failure) is { } failure)
+        {
+            throw new CliException(failure);
+        }
+
+        return new BranchDemand.View(
             MayRun: !_stop.IsCancellationRequested, _process is not null, IsWanted: !_certified.IsRunning, _report,
             ReleaseAfter: _sleepAfterMs > 0 ? TimeSpan.FromMilliseconds(2 * _sleepAfterMs) : null);
     }
@@ -177,9 +180,9 @@ internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<
             _certified.Restart();
         }
 
-        var pause = !serves && process.State != ProcessStates.Stopped ? StartingPoll
-            : _sleepAfterMs > 0 && _sleepAfterMs < LongestPoll.TotalMilliseconds ? TimeSpan.FromMilliseconds(_sleepAfterMs)
-            : LongestPoll;
+        bool isStarting = !serves && process.State != ProcessStates.Stopped;
+        var idlePoll = _sleepAfterMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(_sleepAfterMs, LongestPoll.TotalMilliseconds)) : LongestPoll;
+        var pause = isStarting ? StartingPoll : idlePoll;
         await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -18,14 +18,12 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
     /// <summary>Many branches may be awake at once, whatever the cluster itself is given.</summary>
     private const string SharedBuffers = "32MB";
 
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
     /// <summary>The superuser, and the application's role if there is one.</summary>
     private string[] _ownRoles = [];
 
     public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
 
-    /// <summary>Writes all files, and says how the process is started.</summary>
+    /// <summary>Writes all files, and returns the definition of the process.</summary>
     /// <param name="newerBin">The programs of its major version; null: it has the cluster's.</param>
     public ManagedProcess.Definition Prepare(BranchRecord record, string? newerBin)
     {
@@ -120,7 +118,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
         Write("server", authority.IssueForHosts([$"{branch.Name}.branch.localhost"], now, lifetime));
 
         void Write(string folder, IssuedCertificate issued) =>
-            ClusterCertificates.Write(Directory.CreateDirectory(In(folder), OwnerOnly).FullName, issued, trusted);
+            ClusterCertificates.Write(Directory.CreateDirectory(In(folder), PrivateFiles.OwnerOnly).FullName, issued, trusted);
     }
 
     private string In(string name) => Path.Combine(Folder, name);

@@ -7,7 +7,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>The computes of the branches that have one now: at most one each. A branch without one costs nothing here.</summary>
+/// <summary>The running computes of a cluster's branches, at most one for each branch.</summary>
 internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -79,7 +79,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
             string logs = $"./redoubt logs {BranchCompute.NameOf(branch.Name)} {host.Options}";
             if (compute.Failure is { } failure)
             {
-                throw new CliException($"Branch {branch.Name} cannot start: {failure.TrimEnd('.')}", $"see {logs}");
+                throw new CliException($"Branch {branch.Name} cannot start: {failure}", $"see {logs}");
             }
 
             if (compute.Process is not { } process)
@@ -125,7 +125,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         }
     }
 
-    /// <summary>Tells the computes of a storage process's new address. A sleeping one learns it at its next poll or wake.</summary>
+    /// <summary>Gives the computes a storage process's new address. A sleeping one learns it at its next poll or wake.</summary>
     public Task MoveAsync(string segments, bool wakes) =>
         Task.WhenAll(All.Select(c => c.Process).OfType<ManagedProcess>().Select(process => MoveAsync(process, segments, wakes)));
 
@@ -135,7 +135,10 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         {
             Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = segments },
         });
-        await (wakes ? WakeAsync(process) : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (wakes)
+        {
+            await WakeAsync(process).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <summary>Shuts all down, and starts no more.</summary>
@@ -166,6 +169,6 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
         Changed?.Invoke();
     }
 
-    /// <summary>Its volume is gone, or may be: it must take no further commit.</summary>
+    /// <summary>Whether the branch's volume is gone, or may be. Such a branch must take no further commit.</summary>
     private bool IsDiscarded(Branch branch) => !catalog.Has(branch.Volume) || catalog.IsUndecided(branch.Name);
 }

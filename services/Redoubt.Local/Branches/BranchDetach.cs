@@ -28,10 +28,11 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
     {
         var branch = changes.RequireOpen(
             Branch ?? throw new CliException("The branch has just been reset or deleted", "run the command again."));
-        var (paths, of) = (new ClusterPaths(target.Folder), host.Cluster.Stored);
+        var paths = new ClusterPaths(target.Folder);
+        var source = host.Cluster.Stored;
         SnapshotRestore.RequireNew(target.Name, paths);
-        SnapshotRestore.RequireUnusedName(host.Paths, of, target.Name);
-        var like = SnapshotRestore.Like(of, target.Name, target.Port, groups: null);
+        SnapshotRestore.RequireUnusedName(host.Paths, source, target.Name);
+        var like = SnapshotRestore.Like(source, target.Name, target.Port, groups: null);
         _copy = (like with { Primary = "compute", Replicas = [], Postgres = host.VersionOf(branch) }, paths);
         host.RequireQuorum();
         await Workflow.RunAsync(Detach.Plan, this, host.Stopping);
@@ -64,8 +65,8 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
                 break;
             case Detach.Step.TakeSnapshot when host.Folder.HasUnsavedRows(volume):
                 throw new CliException(
-                    "Storage could not take the branch's unlogged tables, so the new cluster would lack their rows; "
-                    + "raise the branch's --max-size or empty those tables, connect to it once, and run the command again.");
+                    "Storage could not take the branch's unlogged tables, so the new cluster would lack their rows",
+                    "raise the branch's --max-size or empty those tables, connect to it once, and run the command again.");
             case Detach.Step.TakeSnapshot:
                 await DeleteSnapshotsAsync();
                 await WriteCopyAsync(_copy.Spec, _copy.Paths);
@@ -73,7 +74,11 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
                 break;
             case Detach.Step.Finish or Detach.Step.Reopen:
                 await DeleteSnapshotsAsync();
-                await (step == Detach.Step.Finish && Branch is { } branch ? changes.DeleteAsync(branch) : Task.CompletedTask);
+                if (step == Detach.Step.Finish && Branch is { } branch)
+                {
+                    await changes.DeleteAsync(branch);
+                }
+
                 _view = _view with { Copy = Detach.Copy.Gone, IsClosed = false };
                 break;
         }
@@ -81,7 +86,8 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
 
     private async Task WriteCopyAsync(ClusterSpec spec, ClusterPaths paths)
     {
-        var (branch, of) = (Branch ?? throw new CliException("The branch has just expired."), host.Cluster.Stored);
+        var branch = Branch ?? throw new CliException("The branch has just expired.");
+        var of = host.Cluster.Stored;
         string name = SnapshotPrefix + Guid.NewGuid().ToString("N")[..8];
         var take = new StorageCall.TakeSnapshot(volume, name, $"cluster {spec.Name}, until all is copied");
         var pin = (await host.AskAsync(host.Client.CallAsync(host.Root, take, host.Stopping))).Snapshot!;

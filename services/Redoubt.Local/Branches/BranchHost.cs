@@ -26,7 +26,6 @@ internal sealed class BranchHost(ClusterHost cluster, CancellationToken stopping
     /// <summary>Cancelled when the cluster stops, or leaves the volume.</summary>
     public CancellationToken Stopping => stopping;
 
-    /// <summary>The major version of a branch.</summary>
     public int VersionOf(Branch branch) => branch.PgVersion == 0 ? Spec.Postgres : (int)branch.PgVersion;
 
     /// <exception cref="CliException">Storage refuses the call, or does not answer.</exception>

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>Branches as people are shown them: storage's entry, the record, and the state of the compute.</summary>
+/// <summary>Describes branches for <c>branch list</c>, from storage's entry, the local record and the compute's state.</summary>
 internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, BranchComputes computes)
 {
     /// <summary>A copy that hangs must not hold up every command on branches.</summary>

@@ -8,7 +8,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary><see cref="BranchCreation"/> for a command, which gives up at a failure. The caller holds the catalog's lock.</summary>
+/// <summary>Runs a <see cref="BranchCreation"/> for a command, and gives up at a failure. The caller holds the catalog's lock.</summary>
 internal sealed class BranchMaker(
     BranchHost host, BranchCatalog catalog, BranchComputes computes, CreateBranchRequest wanted, Func<string, BranchRecord> recordOf)
     : IPlatform<BranchCreation.View, BranchCreation.Step>
@@ -36,13 +36,18 @@ internal sealed class BranchMaker(
                     host.Folder.Delete(wanted.Volume);
                 }
 
-                (wanted.Volume, Result, _hasScripts, _isInDoubt) = (Guid.NewGuid().ToString("D"), null, false, false);
+                wanted.Volume = Guid.NewGuid().ToString("D");
+                Result = null;
+                _hasScripts = false;
+                _isInDoubt = false;
                 break;
             case BranchCreation.Step.RecordScripts:
                 var record = recordOf(wanted.Volume);
                 host.Folder.Write(wanted.Volume, record);
-                (wanted.ExpiresUnixMs, wanted.Owner, _hasScripts) = (record.ExpiresUnixMs, record.Owner, true);
+                wanted.ExpiresUnixMs = record.ExpiresUnixMs;
+                wanted.Owner = record.Owner;
                 wanted.LastScript = record.LastScript;
+                _hasScripts = true;
                 break;
             case BranchCreation.Step.Create:
                 Result = await catalog.CallAsync(new StorageCall.Create(wanted));

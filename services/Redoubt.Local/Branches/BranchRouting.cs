@@ -13,10 +13,9 @@ namespace Redoubt.Local.Branches;
 /// <summary>Keeps the gateway's list of branches current, and starts a compute for each branch for which a client waits there.</summary>
 internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, BranchComputes computes) : IDisposable
 {
-    /// <summary>Between two looks at a gateway that starts.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>For a gateway to listen and to take the list.</summary>
+    /// <summary>How long a gateway gets to listen and to accept the list.</summary>
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(5);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
     private readonly Lock _gate = new();
@@ -24,7 +23,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     private volatile GatewayRoutes? _routes;
     private int? _pid;
 
-    /// <summary>By volume. A port changes only between two runs of the cluster.</summary>
+    /// <summary>The branches' ports, by volume. A port changes only between two runs of the cluster.</summary>
     private Dictionary<string, int?> _ports = [];
 
     /// <summary>Waits until the gateway has the list, also while it is starting.</summary>
@@ -47,14 +46,14 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
                 return problem;
             }
 
-            await await Task.WhenAny(heard, Task.Delay(Pause, cancellation));
+            await await Task.WhenAny(heard, Task.Delay(PollInterval, cancellation));
         }
 
         _ = Track(null, listens: false);
         return null;
     }
 
-    /// <summary>Also needed after a change here: a compute that was being removed when its client came has ended by then.</summary>
+    /// <summary>Starts the computes that clients wait for. Call it after a local change too: a compute may have just ended.</summary>
     public void StartWanted()
     {
         foreach (var branch in _routes?.Wanted.Select(catalog.Find).OfType<Branch>() ?? [])
@@ -65,7 +64,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Each process of the gateway gets a poll of its own, so that what an earlier one had never counts.</summary>
+    /// <summary>Keeps one poll for each gateway process, so that the list of an earlier process never counts as current.</summary>
     private GatewayRoutes? Track(ManagedProcess? gateway, bool listens)
     {
         lock (_gate)
@@ -74,7 +73,8 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
             if (pid != _pid)
             {
                 _routes?.Want(null);
-                (_routes, _pid) = (null, pid);
+                _routes = null;
+                _pid = pid;
             }
 
             if (pid is null || (_routes is null && !listens))
@@ -116,8 +116,10 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
         return authority.Sign(message);
     }
 
-    private string? RefusalOf(Branch branch) => catalog.DetachedInto(branch.Volume) is { } cluster
-        ? $"it is being detached into the cluster {cluster}"
-        : catalog.IsUndecided(branch.Name) ? BranchCatalog.OpenReset
-        : computes.Of(branch.Volume)?.Refusal;
+    private string? RefusalOf(Branch branch) => catalog.DetachedInto(branch.Volume) switch
+    {
+        { } cluster => $"it is being detached into the cluster {cluster}",
+        _ when catalog.IsUndecided(branch.Name) => BranchCatalog.OpenReset,
+        _ => computes.Of(branch.Volume)?.Refusal,
+    };
 }

@@ -51,21 +51,18 @@ internal sealed class LocalBranches : IAsyncDisposable
     /// <summary>The names of the branches; those of the records until storage has answered.</summary>
     public IReadOnlyList<string> Names => _catalog.IsKnown ? [.. _catalog.Live.Select(branch => branch.Name)] : _host.Folder.Names();
 
-    /// <summary>Begins the background work.</summary>
     public void Start()
     {
         _host.Folder.DeleteComputeFolders();
         _running = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ApplyAsync));
     }
 
-    /// <summary>Has the background work look again, as after the gateway has changed.</summary>
+    /// <summary>Wakes the background work, for example after the gateway has changed.</summary>
     public void Notify() => _changed.Raise();
 
-    /// <summary>Null while there is no branch.</summary>
     public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
 
     /// <param name="hasLeft">Whether the command that asks has ended.</param>
-    /// <exception cref="CliException">It cannot be done; the message says why.</exception>
     public async Task<BranchAnswer> HandleAsync(BranchRequest request, Func<bool>? hasLeft = null)
     {
         try
@@ -138,7 +135,8 @@ internal sealed class LocalBranches : IAsyncDisposable
         var branch = _changes.RequireOpen(await FindAsync(request));
         _ = await AnswerAsync([branch]);
         var process = await Computes.ReadyAsync(branch);
-        var compute = await _host.Cluster.Status.DescribeAsync(process) with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
+        var member = await _host.Cluster.Status.DescribeAsync(process);
+        var compute = member with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
         return await AnswerAsync([branch], request.User) with { Compute = compute };
     }
 
@@ -190,39 +188,33 @@ internal sealed class LocalBranches : IAsyncDisposable
         return new BranchAnswer(await _listing.DescribeAsync(branches, user)) { Notice = notice };
     }
 
-    /// <returns>What to tell the user; null: there was one.</returns>
+    /// <returns>A notice for the user; null: the cluster had a gateway already.</returns>
     private async Task<string?> AddGatewayAsync()
     {
-        await _addingGateway.WaitAsync(_host.Stopping);
-        try
+        using var turn = await _addingGateway.EnterAsync(_host.Stopping);
+        if (_host.Cluster.Gateway.Process is not null)
         {
-            if (_host.Cluster.Gateway.Process is not null)
-            {
-                return null;
-            }
-
-            _ = RepositoryLayout.Service("Redoubt.Gateway");
-            ClusterSpec wanted;
-            lock (ClusterSpec.Updating)
-            {
-                wanted = _host.Cluster.Stored.WithGateway();
-                wanted.Save(_host.Paths.Spec);
-            }
-
-            await _host.Cluster.SetGatewayAsync(wanted);
-            return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.GatewayPort}. "
-                + "The primary's address and sessions are unchanged.";
+            return null;
         }
-        finally
+
+        _ = RepositoryLayout.Service("Redoubt.Gateway");
+        ClusterSpec wanted;
+        lock (ClusterSpec.Updating)
         {
-            _addingGateway.Release();
+            wanted = _host.Cluster.Stored.WithGateway();
+            wanted.Save(_host.Paths.Spec);
         }
+
+        await _host.Cluster.SetGatewayAsync(wanted);
+        return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.GatewayPort}. "
+            + "The primary's address and sessions are unchanged.";
     }
 
     /// <summary>Asks storage whenever the catalog is stale. It has its own loop because storage may take long to fail.</summary>
     private async Task ReadAsync()
     {
-        for (var pause = ShortestRetry; ;)
+        var pause = ShortestRetry;
+        while (true)
         {
             var next = _changed.Next;
             if (!_catalog.IsStale)
@@ -249,7 +241,8 @@ internal sealed class LocalBranches : IAsyncDisposable
             await Computes.StopGoneAsync();
             double untilExpiry = Math.Clamp(
                 (expiry ?? 0) - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1, 1, LongestWaitForExpiry.TotalMilliseconds);
-            var timeout = !isSent ? LongestRetry : expiry is null ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(untilExpiry);
+            var untilNext = expiry is null ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(untilExpiry);
+            var timeout = isSent ? untilNext : LongestRetry;
             await next.WaitAsync(timeout, _host.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _host.Stopping.ThrowIfCancellationRequested();
             if (!next.IsCompleted)

@@ -6,7 +6,7 @@ using static Redoubt.Orchestration.Branches.ResetRehearsal;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary><see cref="ResetRehearsal"/> for a command. The catalog's lock is free while the scripts run.</summary>
+/// <summary>Tries a reset on a temporary branch (<see cref="ResetRehearsal"/>). The catalog's lock is free while scripts run.</summary>
 internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes, BranchChanges changes, BranchRequest request)
     : IPlatform<Trial, Step>
 {
@@ -42,8 +42,9 @@ internal sealed class TrialBranch(BranchCatalog catalog, BranchComputes computes
                 _state = _failure is null ? Trial.Open : Trial.Failed;
                 break;
             case Step.Refuse:
-                throw new CliException($"Branch {request.Name} is unchanged, because it would not open after the reset "
-                    + $"({_failure!.TrimEnd('.')}); fix that, or delete the branch and create it anew.");
+                throw new CliException(
+                    $"Branch {request.Name} is unchanged, because it would not open after the reset ({_failure!.TrimEnd('.')})",
+                    "fix that, or delete the branch and create it anew.");
         }
     }
 

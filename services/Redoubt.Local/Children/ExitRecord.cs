@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Local.Children;
 
-/// <summary>Why a process exits or does not come up, from its standard error and its exit statuses. Thread-safe.</summary>
+/// <summary>Finds out why a process exits or does not start, from its standard error and exit statuses. Thread-safe.</summary>
 internal sealed partial class ExitRecord
 {
     /// <summary>After so many equal exits in a row, without being ready in between, a process counts as unable to start.</summary>
@@ -20,7 +20,6 @@ internal sealed partial class ExitRecord
     /// <summary>The reason of the last exit; null when the process has been ready since.</summary>
     public string? Reason => Volatile.Read(ref _reason);
 
-    /// <summary>The last warning of the current run.</summary>
     public string? Warning => Volatile.Read(ref _warning);
 
     /// <summary>Whether the process keeps exiting in the same way.</summary>
@@ -43,12 +42,12 @@ internal sealed partial class ExitRecord
         }
     }
 
-    /// <summary>A new run begins.</summary>
     public void Started()
     {
         lock (_gate)
         {
-            (_error, _warning) = (null, null);
+            _error = null;
+            _warning = null;
         }
     }
 
@@ -61,7 +60,8 @@ internal sealed partial class ExitRecord
             _reason = status > Signalled && (status != Signalled + Abort || _error is null)
                 ? $"killed by signal {status - Signalled}"
                 : _error ?? $"exited with status {status}";
-            (_exits, _status) = (status == _status ? _exits + 1 : 1, status);
+            _exits = status == _status ? _exits + 1 : 1;
+            _status = status;
         }
     }
 
@@ -70,7 +70,9 @@ internal sealed partial class ExitRecord
     {
         lock (_gate)
         {
-            (_reason, _warning, _exits) = (null, null, 0);
+            _reason = null;
+            _warning = null;
+            _exits = 0;
         }
     }
 

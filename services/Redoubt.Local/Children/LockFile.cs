@@ -3,7 +3,6 @@ namespace Redoubt.Local.Children;
 /// <summary>A file that a supervisor holds open while it lives.</summary>
 internal static class LockFile
 {
-    /// <summary>Whether a process has a lock file open.</summary>
     public static bool IsHeld(string file)
     {
         try

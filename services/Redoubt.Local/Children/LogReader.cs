@@ -45,7 +45,6 @@ internal sealed partial class LogReader(string path) : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _reader?.Dispose();
 
     private static StreamReader? Open(string file)

@@ -2,8 +2,8 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Children;
 
-/// <summary>Says that a tenant of a storage pool is one of a cluster's copies.</summary>
-/// <param name="OwnerId">What that folder is known by after a rename.</param>
+/// <summary>Records that a tenant of a storage pool is one of a cluster's copies.</summary>
+/// <param name="OwnerId">Identifies the cluster's folder, <paramref name="Owner"/>, also after a rename.</param>
 /// <param name="Run">The last run that was ordered; 0: it has been stopped.</param>
 internal sealed record TenantClaim(DiskPlacement Placement, Guid Volume, string Owner, string OwnerId, ulong Run)
 {

@@ -10,7 +10,7 @@ namespace Redoubt.Local.Clusters;
 /// <param name="MountPoint">Where its file system was mounted when the cluster first started with that folder.</param>
 public sealed record ArchiveDisk(string Folder, string MountPoint)
 {
-    /// <summary>What a start records. Null: the archive is no folder, or is on the file system of the cluster's own folder.</summary>
+    /// <summary>The disk to record at a start. Null: the archive is no folder, or is on the same file system as the cluster.</summary>
     internal static ArchiveDisk? Of(ClusterSpec spec, ClusterPaths paths)
     {
         if (FolderOf(spec) is not { } folder)

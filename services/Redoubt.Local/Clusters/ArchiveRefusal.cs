@@ -9,7 +9,7 @@ internal static class ArchiveRefusal
     /// <summary>Why the cluster gets no new volume, as a clause.</summary>
     public const string Obstacle = "its storage refuses its archive, which may have another history; start it with a new --archive first";
 
-    /// <summary>Whether the last status that could tell has shown a refusal.</summary>
+    /// <summary>Whether the last conclusive status showed a refusal.</summary>
     public static bool IsKnown(ClusterPaths paths, ClusterSpec spec)
     {
         try
@@ -22,7 +22,7 @@ internal static class ArchiveRefusal
         }
     }
 
-    /// <summary>Brings the file up to date. A store that is away changes nothing.</summary>
+    /// <summary>Updates the file from a status. An unreachable store changes nothing.</summary>
     public static void Note(ClusterPaths paths, ClusterSpec spec, ClusterStatus status)
     {
         var archives = status.Processes.SelectMany(process => process.Segments ?? []).Select(segment => segment.Archive).ToList();

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Redoubt.Local.Children;
 using Redoubt.Local.Toolchain;
@@ -45,8 +44,6 @@ internal sealed class BranchFolder(ClusterPaths paths)
         }
     }
 
-    /// <summary>The record of a branch that exists.</summary>
-    /// <exception cref="CliException">It is lost.</exception>
     public BranchRecord Require(Branch branch) => TryRead(branch.Volume) ?? throw new CliException(Lost(branch));
 
     /// <summary>Why a branch without a record cannot be used.</summary>

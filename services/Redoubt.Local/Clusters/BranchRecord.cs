@@ -3,7 +3,7 @@ using Redoubt.Local.Children;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>What the cluster's folder keeps of a branch. Whether the branch exists is for storage to say.</summary>
+/// <summary>A branch's passwords, scripts and port, as stored in the cluster's folder. Storage decides whether the branch exists.</summary>
 internal sealed record BranchRecord
 {
     public const long DefaultSleepAfterMs = 300_000;
@@ -32,13 +32,13 @@ internal sealed record BranchRecord
     /// <summary>The role in its URI, which its scripts have made an ordinary one; null: the superuser.</summary>
     public string? Role { get; init; }
 
-    /// <summary>0: never.</summary>
+    /// <summary>The idle time before its compute sleeps; 0: never.</summary>
     public required long SleepAfterMs { get; init; }
 
     /// <summary>As storage has it, for commands on a stopped cluster; 0: never.</summary>
     public long ExpiresUnixMs { get; init; }
 
-    /// <summary>Those of its ancestors, oldest first, then its own.</summary>
+    /// <summary>The scripts of its ancestors, oldest first, then its own.</summary>
     public required IReadOnlyList<BranchScript> Scripts { get; init; }
 
     /// <summary>What storage keeps as the branch's <c>owner</c>.</summary>

@@ -1,5 +1,5 @@
 namespace Redoubt.Local.Clusters;
 
-/// <summary>The branches in a cluster's status. They have no part in its phase.</summary>
+/// <summary>The branches in a cluster's status. They do not affect its phase.</summary>
 /// <param name="Processes">The computes of those that have one now.</param>
 public sealed record BranchesStatus(int Count, IReadOnlyList<ClusterStatus.Member> Processes);

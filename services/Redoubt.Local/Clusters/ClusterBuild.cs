@@ -5,7 +5,7 @@ using Redoubt.Local.Toolchain.Postgres;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// The PostgreSQL build of a cluster. Another build may lack its extensions, or sort text differently, so only the user changes it.
+/// Chooses a cluster's PostgreSQL build. Only the user changes it: another may lack extensions, or sort text differently.
 /// </summary>
 internal static class ClusterBuild
 {
@@ -47,7 +47,7 @@ internal static class ClusterBuild
 
     private static bool Same(string left, string right) => left.TrimEnd('/') == right.TrimEnd('/');
 
-    /// <summary>An archive does not name the build, but the cluster that has written it may be on this machine.</summary>
+    /// <summary>The build of a restore's source. An archive does not name it, but the source cluster may be on this machine.</summary>
     private static string? OfSource(ClusterSpec spec, ClusterPaths paths)
     {
         if (spec.RestoredFrom is not { IsOwn: false } from)

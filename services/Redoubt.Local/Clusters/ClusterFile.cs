@@ -9,7 +9,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>Reads <c>cluster.json</c> in each of its formats.</summary>
 internal static class ClusterFile
 {
-    /// <summary>The first format with a <see cref="StoredSpec"/>. A member that a release may neither ignore nor drop needs a new one.</summary>
+    /// <summary>The first format with a <see cref="StoredSpec"/>. Raise it for a member that no release may ignore or drop.</summary>
     public const int Format = 6;
 
     /// <summary>A member that the file lacks gets its default.</summary>
@@ -35,7 +35,8 @@ internal static class ClusterFile
             // JsonNode throws the last three for a member that is there twice, or has the wrong type.
             string folder = Path.GetDirectoryName(file)!.Replace("'", @"'\''", StringComparison.Ordinal);
             throw new CliException(
-                $"{file} is damaged ({e.Message})", $"fix it, or remove the cluster with ./redoubt down --destroy --force --dir '{folder}'");
+                $"{file} is damaged ({e.Message})",
+                $"fix it, or remove the cluster with ./redoubt down --destroy --force --dir '{folder}'");
         }
     }
 
@@ -46,7 +47,7 @@ internal static class ClusterFile
         _ => throw new JsonException("its format is not a positive number"),
     };
 
-    /// <summary>The generated deserializer sets an init-only property that the file lacks to null or 0, whatever its initializer says.</summary>
+    /// <summary>The generated deserializer sets a missing init-only property to null or 0, and ignores its initializer.</summary>
     private static void AddDefaults(JsonObject members)
     {
         if (members["name"] is null || members["volume"] is null)

@@ -5,15 +5,13 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// What in a cluster's folder is Redoubt's: a new cluster takes no folder with other files, and a destroyed one leaves them.
+/// Knows which files in a cluster's folder are Redoubt's. A new cluster refuses other files; a destroyed one leaves them.
 /// </summary>
 internal static partial class ClusterFolder
 {
     private const string LostAndFound = "lost+found";
 
-    /// <summary>
-    /// Refuses a folder for a new cluster unless it is missing or empty. Empty folders for its processes may be mount points.
-    /// </summary>
+    /// <summary>Refuses a new cluster's folder unless it is missing or empty. Empty process folders may be mount points.</summary>
     /// <exception cref="CliException">It holds something else, or is one that Redoubt keeps its own programs in.</exception>
     public static void RequireUnused(ClusterPaths paths)
     {
@@ -43,7 +41,7 @@ internal static partial class ClusterFolder
     /// <summary>Whether an entry of that name in a cluster's folder is the folder of a process.</summary>
     public static bool IsOfProcess(string name) => ProcessFolder().IsMatch(name);
 
-    /// <summary>Where the folders of processes are links to. A deletion follows no link, since a copy of the cluster shares it.</summary>
+    /// <summary>The targets of process folders that are links. A deletion follows no link, since a copy of the cluster shares it.</summary>
     public static List<string> LinkedFolders(ClusterPaths paths) =>
     [
         .. new DirectoryInfo(paths.Folder).EnumerateDirectories().Where(entry => IsOfProcess(entry.Name))
@@ -52,7 +50,6 @@ internal static partial class ClusterFolder
 
     /// <summary>Deletes what Redoubt has made in the folder, and the folder if nothing else is in it.</summary>
     /// <returns>What stays: mount points, emptied, and the names of entries that are not Redoubt's.</returns>
-    /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
     {
         TenantClaims.ReleaseAll(paths);
@@ -60,7 +57,8 @@ internal static partial class ClusterFolder
 
         // Before the disks, or a repetition would take them for unmounted.
         File.Delete(paths.VolumeMarker);
-        _ = InPlaceRecord.Prepared(paths).Folder is var prepared && Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
+        string prepared = InPlaceRecord.Prepared(paths).Folder;
+        _ = Directory.Exists(prepared) ? Folders.Delete(prepared) : null;
         List<string> mounts =
         [
             .. Delete(paths.Logs, LogFileName()),
@@ -88,7 +86,6 @@ internal static partial class ClusterFolder
     }
 
     /// <summary>Deletes a stopped cluster's volume, and what names it. Its settings, passwords, CA and logs stay.</summary>
-    /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static void DeleteVolume(ClusterPaths paths)
     {
         TenantClaims.ReleaseAll(paths);
@@ -103,6 +100,19 @@ internal static partial class ClusterFolder
         }
     }
 
+    /// <summary>Deletes a file, a link or a whole folder. It follows no link.</summary>
+    /// <returns>The mount points in it, which stay.</returns>
+    public static List<string> DeleteEntry(FileSystemInfo entry)
+    {
+        if (entry is DirectoryInfo && entry.LinkTarget is null)
+        {
+            return Folders.Delete(entry.FullName);
+        }
+
+        entry.Delete();
+        return [];
+    }
+
     private static bool IsEmptyFolder(string path) =>
         Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).All(entry => Path.GetFileName(entry) == LostAndFound);
 
@@ -112,28 +122,8 @@ internal static partial class ClusterFolder
         return Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any() ? Folders.Delete(folder) : mounts;
     }
 
-    private static List<string> DeleteEntries(string folder, Regex names)
-    {
-        var mounts = new List<string>();
-        foreach (var entry in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFileSystemInfos() : [])
-        {
-            if (!names.IsMatch(entry.Name))
-            {
-                continue;
-            }
-
-            if (entry is DirectoryInfo && entry.LinkTarget is null)
-            {
-                mounts.AddRange(Folders.Delete(entry.FullName));
-            }
-            else
-            {
-                entry.Delete();
-            }
-        }
-
-        return mounts;
-    }
+    private static List<string> DeleteEntries(string folder, Regex names) => !Directory.Exists(folder) ? []
+        : [.. new DirectoryInfo(folder).GetFileSystemInfos().Where(entry => names.IsMatch(entry.Name)).SelectMany(DeleteEntry)];
 
     [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|releases|test-logs|tools)\z")]
     private static partial Regex HomeFolder();

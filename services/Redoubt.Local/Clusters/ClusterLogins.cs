@@ -47,7 +47,6 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
 
     public static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
-    /// <summary>A line of a password file.</summary>
     public static string PassLine(string role, string password) => $"*:*:*:{Escape(role)}:{Escape(password)}\n";
 
     /// <summary>Null: no rule asks for one, or it is not known.</summary>
@@ -92,7 +91,7 @@ internal sealed partial class ClusterLogins(ClusterPaths paths)
 
     /// <summary>Gives a copy of the database its superuser's password, where the commands could not log in without it.</summary>
     /// <param name="copy">Keeps a password that its own manifest has given.</param>
-    /// <param name="password">Of a branch; null: the cluster's.</param>
+    /// <param name="password">The password of a branch; null: the cluster's.</param>
     public void PassTo(ClusterPaths copy, string? password = null)
     {
         var other = new ClusterLogins(copy);

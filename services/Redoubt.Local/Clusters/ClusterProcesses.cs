@@ -2,7 +2,7 @@ using Redoubt.Local.Children;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>A cluster's processes as of one moment, so that a failover or a move leaves none out.</summary>
+/// <summary>An immutable list of a cluster's processes, so that a reader misses none during a failover or a move.</summary>
 /// <param name="Storage">In index order.</param>
 /// <param name="Primary">The first compute. In a standby cluster it follows the archive.</param>
 /// <param name="Successor">The process that copies the data of a storage process, to replace it.</param>

@@ -7,8 +7,7 @@ internal sealed record CopyAddress(string Folder, TenantClaim? Claim, string Lis
 {
     public string DataDir => Claim?.DataDir() ?? Folder;
 
-    /// <summary>Of a spec's volume on one of the cluster's disks. It gets new ports unless it is in a pool that exists.</summary>
-    /// <exception cref="CliException">Its pool cannot be read.</exception>
+    /// <summary>The address of a volume's copy on one disk. It gets new ports unless it is in a pool that exists.</summary>
     public static CopyAddress Of(ClusterSpec spec, ClusterPaths paths, string disk)
     {
         string folder = paths.For(spec).DataOf(disk);

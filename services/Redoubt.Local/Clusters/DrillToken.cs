@@ -3,7 +3,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>What proves to local storage that a drill comes from its owner. Every user of the machine can reach its HTTP port.</summary>
+/// <summary>The secret that authorizes drills on local storage, whose HTTP port every user of the machine can reach.</summary>
 internal static class DrillToken
 {
     /// <summary>One for the home folder, because a pool's nodes take drills from the supervisors of its clusters.</summary>

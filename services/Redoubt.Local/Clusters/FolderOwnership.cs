@@ -16,16 +16,15 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
 
     private string Id => field ??= PoolOwners.IdOf(paths);
 
-    /// <summary>Whether the folder names a volume. A claim is not enough for one that the cluster has switched to since.</summary>
+    /// <summary>Whether the folder names a volume. A claim alone does not count once its present volume has been replaced.</summary>
     public bool Knows(Guid volume) => spec.Has(volume) || (_claims.Exists(claim => claim.Volume == volume)
         && !_claims.Exists(claim => claim.Volume == spec.Volume && claim.Registered().ReplacedBy is not null));
 
-    /// <summary>Tells the pools which volumes the present one has replaced. It comes before each start of a primary on it.</summary>
+    /// <summary>Records in the pools that the present volume has replaced these. Call it before a primary starts on it.</summary>
     public void MarkEarlier(IEnumerable<Guid> volumes) => _claims.FindAll(claim => volumes.Contains(claim.Volume))
         .ForEach(claim => new PoolOwners(claim.Pool()).MarkReplaced(claim.Volume, spec.Volume));
 
-    /// <summary>Before a start.</summary>
-    /// <exception cref="CliException">It is not the owner, or it is older than a volume of its cluster.</exception>
+    /// <summary>Refuses to start a folder that does not own its data, or that is older than a volume of its cluster.</summary>
     public void Require()
     {
         if (OtherOwners() is [var owner, ..])
@@ -43,8 +42,7 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         RequireNewest();
     }
 
-    /// <summary>Before a deletion too: the newest folder may still need the volumes that this one knows.</summary>
-    /// <exception cref="CliException">It is older than a volume that it owns.</exception>
+    /// <summary>Refuses a folder that is older than a volume it owns, also for deletion: the newest folder may need its volumes.</summary>
     public void RequireNewest()
     {
         foreach (var pool in _claims.Select(claim => claim.Pool()).Distinct())
@@ -69,7 +67,8 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
         }
 
         // The unknown ones come first, so that an interrupted run can be repeated.
-        var (owners, former) = (new PoolOwners(pool), OtherOwners().FindAll(owner => owner.Pool() == pool));
+        var owners = new PoolOwners(pool);
+        var former = OtherOwners().FindAll(owner => owner.Pool() == pool);
         var theirs = owners.All().Where(each => former.Exists(owner => owner.OwnerId == each.OwnerId)).OrderBy(each => Knows(each.Volume));
         foreach (var claim in theirs.Concat(former))
         {
@@ -81,8 +80,12 @@ internal sealed class FolderOwnership(ClusterPaths paths, ClusterSpec spec)
     {
         var others = _claims.Where(claim => File.Exists(claim.Pool().Spec)).Select(claim => claim.Registered())
             .Where(owner => owner.OwnerId != Id).ToList();
-        return others.Select(PoolOwners.Find).FirstOrDefault(found => found is not null) is not { } original ? others
-            : throw new CliException($"{paths.Folder} is a copy of {original.Folder}, whose data is in a storage pool and was not copied; "
+        if (others.Select(PoolOwners.Find).FirstOrDefault(found => found is not null) is { } original)
+        {
+            throw new CliException($"{paths.Folder} is a copy of {original.Folder}, whose data is in a storage pool and was not copied; "
                 + "to get a second cluster, use ./redoubt snapshot restore.");
+        }
+
+        return others;
     }
 }

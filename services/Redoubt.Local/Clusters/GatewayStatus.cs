@@ -33,7 +33,6 @@ internal static class GatewayStatus
         _ => null,
     };
 
-    /// <summary>Whether a replica follows the primary.</summary>
     public static bool HasReplica(ClusterStatus status) => status.Processes.Any(p => p is { Role: ProcessRoles.Replica, AsOf: null });
 
     /// <summary>Whether a gateway has its link to the primary, and has learned from it what the spec asks for.</summary>

@@ -27,7 +27,7 @@ internal sealed class ImportFolder(ClusterPaths paths)
 
     private string StatusFile => Path.Combine(paths.Folder, "import-status.json");
 
-    /// <summary>Replaces all three. The order is there only beside its URI and its status, whenever this is killed.</summary>
+    /// <summary>Replaces all three files. Even after a kill, the order exists only together with its URI and status.</summary>
     public void Save(ImportOrder? order, string? uri, ImportStatus? status)
     {
         if (order is null || order.Id != Order?.Id)

@@ -15,7 +15,6 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
     public const int CurrentFormat = 1;
     private const string FileName = "in-place.json", Suffix = ".restoring";
 
-    /// <summary>Where the restored cluster is prepared.</summary>
     public static ClusterPaths Prepared(ClusterPaths paths) => Beside(paths, $".{Path.GetFileName(paths.Folder)}{Suffix}");
 
     /// <summary>The inverse of <see cref="Prepared"/>; any other folder stands for itself.</summary>
@@ -23,11 +22,11 @@ internal sealed record InPlaceRecord(int Format, string Name, Guid Replaces, str
         Path.GetFileName(folder.Folder) is ['.', .. var name] && name.EndsWith(Suffix, StringComparison.Ordinal)
             ? Beside(folder, name[..^Suffix.Length]) : folder;
 
-    /// <summary>The restore whose cluster has not taken the folder's place yet; null: none, or what it would replace is gone.</summary>
+    /// <summary>The restore that has not switched folders yet; null: there is none, or the cluster it would replace is gone.</summary>
     public static InPlaceRecord? Unswitched(ClusterPaths paths) => Read(Prepared(paths)) is { } record
         && (File.Exists(paths.Spec) ? paths : record.KeptBeside(paths)).TryLoad()?.Volume == record.Replaces ? record : null;
 
-    /// <summary>The same, or the restore whose cluster has neither been seen ready nor copied its pages.</summary>
+    /// <summary>An <see cref="Unswitched"/> restore, or one whose cluster has neither been seen ready nor copied its pages.</summary>
     public static InPlaceRecord? Unfinished(ClusterPaths paths) =>
         Unswitched(paths) ?? (Read(paths) is { } record && paths.TryLoad()?.RestoredFrom is { IsOwn: false } ? record : null);
 

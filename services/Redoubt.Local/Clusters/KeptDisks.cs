@@ -4,7 +4,7 @@ using Redoubt.Control.Environments;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>What the files tell of a kept volume's copies while its storage does not run.</summary>
+/// <summary>Inspects a kept volume's copies by their files, while its storage does not run.</summary>
 internal static class KeptDisks
 {
     /// <summary>Changes when a file of any copy is removed, written or put back; null: the files cannot be listed.</summary>

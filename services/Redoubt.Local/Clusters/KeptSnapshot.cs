@@ -10,10 +10,8 @@ namespace Redoubt.Local.Clusters;
 /// <param name="Copies">Copies that could serve it then.</param>
 public sealed record KeptSnapshot(string Name, string? Id, ulong Lsn, long CreatedUnixMs, uint Copies)
 {
-    /// <summary>As storage has it.</summary>
     public static KeptSnapshot Of(Snapshot snapshot) =>
         new(snapshot.Name, snapshot.Id, snapshot.Lsn, snapshot.CreatedUnixMs, snapshot.Copies);
 
-    /// <summary>As storage would list it.</summary>
     public Snapshot ToSnapshot() => new() { Name = Name, Id = Id ?? "", Lsn = Lsn, CreatedUnixMs = CreatedUnixMs, Copies = Copies };
 }

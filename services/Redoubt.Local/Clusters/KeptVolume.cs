@@ -29,7 +29,6 @@ public sealed record KeptVolume(
     /// <summary>When every copy last read all its data; null: not since it was the present volume.</summary>
     public DateTimeOffset? ScrubbedAt { get; init; }
 
-    /// <summary>The present volume of a cluster.</summary>
     public static KeptVolume Of(ClusterSpec spec, IReadOnlyList<KeptSnapshot> snapshots, IReadOnlyList<string> branches) =>
         new(spec.Volume, spec.Postgres, spec.VolumeFolder, spec.Folders, spec.PageCopies, spec.PageShards, spec.Fork, snapshots)
         {

@@ -2,19 +2,18 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Whom a local cluster admits after the rules of its manifest: <c>up --auth</c>.</summary>
+/// <summary>Decides whom a local cluster admits after the rules of its manifest: <c>up --auth</c>.</summary>
 internal static class LocalAuth
 {
     public const string Password = "password", Trust = "trust", Variable = "REDOUBT_AUTH";
 
     private const string TrustRules = "host all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
 
-    /// <summary>The spec with the rules that its cluster was started with, by whichever release.</summary>
+    /// <summary>The spec with the rules that are in the cluster's pg_hba.conf, whichever release wrote them.</summary>
     public static ClusterSpec AsStarted(ClusterSpec spec, ClusterPaths paths) =>
         spec with { Trusts = SecretFolder.Read(paths.Hba)?.EndsWith(TrustRules, StringComparison.Ordinal) ?? spec.Trusts };
 
     /// <summary>The spec with which a cluster starts: with its own choice, or else with that of <see cref="Variable"/>.</summary>
-    /// <exception cref="CliException">The variable has another value.</exception>
     public static ClusterSpec AtStart(ClusterSpec spec) => (spec.Auth ?? Environment.GetEnvironmentVariable(Variable)) switch
     {
         null or "" or Password => spec with { Trusts = false },
@@ -23,7 +22,7 @@ internal static class LocalAuth
     };
 
     /// <summary>The lines of pg_hba.conf that follow the manifest's.</summary>
-    /// <param name="ownRoles">Those that a branch gives passwords of their own, which it always asks for.</param>
+    /// <param name="ownRoles">Roles that have their own passwords in a branch. They always need them.</param>
     public static string Rules(ClusterSpec spec, params string[] ownRoles)
     {
         string quoted = string.Join(',', ownRoles.Select(role => $"\"{role}\""));

@@ -136,7 +136,8 @@ internal sealed class LocalHealth(ClusterStatus status, Inventory inventory)
 
     private string? Following() => _primary.Follows is { } follows
         ? string.Create(
-            CultureInfo.InvariantCulture, $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until it is promoted")
+            CultureInfo.InvariantCulture,
+            $"follows {follows.Place}, {follows.LagMs / 1000.0:0.0} s behind it; read-only until it is promoted")
         : null;
 
     /// <summary>How far a cluster that is restored from a snapshot is; null: it has all its pages.</summary>

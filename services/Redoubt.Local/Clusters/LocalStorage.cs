@@ -5,7 +5,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Calls to the storage of a local cluster, with failures as sentences.</summary>
+/// <summary>Calls the storage of a local cluster, and turns its failures into a <see cref="CliException"/>.</summary>
 internal static class LocalStorage
 {
     /// <param name="processes">Name and gRPC address of each storage process that runs.</param>

@@ -18,7 +18,8 @@ internal sealed class PendingOrders(PoolPaths pool)
 
     public void Delete(TenantClaim claim)
     {
-        if (pool.PlacedOn(claim.Placement.Node).Of(claim.Id) is var placed && Directory.Exists(placed))
+        string placed = pool.PlacedOn(claim.Placement.Node).Of(claim.Id);
+        if (Directory.Exists(placed))
         {
             Directory.Delete(placed);
         }

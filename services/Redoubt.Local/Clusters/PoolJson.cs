@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>The files of local pools and their tenants.</summary>
+/// <summary>Reads and writes the JSON files of local pools and their tenants.</summary>
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, WriteIndented = true, RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(NodeBuild))]
@@ -14,8 +14,7 @@ namespace Redoubt.Local.Clusters;
 [JsonSerializable(typeof(TenantClaim))]
 internal sealed partial class PoolJson : JsonSerializerContext
 {
-    /// <summary>Null: there is no such file.</summary>
-    /// <exception cref="CliException">It is damaged.</exception>
+    /// <summary>Null: there is no such file. A damaged one is a <see cref="CliException"/>.</summary>
     public static T? Read<T>(string path, JsonTypeInfo<T> type)
         where T : class
     {
@@ -33,7 +32,7 @@ internal sealed partial class PoolJson : JsonSerializerContext
         }
     }
 
-    /// <summary>Durably, and whole or not at all.</summary>
+    /// <summary>Writes a file durably and atomically.</summary>
     public static void Write<T>(string path, T value, JsonTypeInfo<T> type)
     {
         string folder = Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName;

@@ -11,7 +11,7 @@ internal sealed class PoolOwners(PoolPaths pool)
 {
     private static readonly Lock Writing = new();
 
-    /// <summary>What a folder is known by. A rename keeps it, and a copy has another.</summary>
+    /// <summary>Identifies a folder. A rename keeps the ID, and a copy has another.</summary>
     public static string IdOf(ClusterPaths paths) => $"{NativeFile.Identity(paths.Folder + "/.")}";
 
     /// <summary>The owner's folder, where it was or renamed beside that; null: it is not found.</summary>
@@ -23,7 +23,6 @@ internal sealed class PoolOwners(PoolPaths pool)
     /// <summary>The claim of whoever has started the volume last; null: none is recorded.</summary>
     public TenantClaim? Of(Guid volume) => PoolJson.Read(FileOf(volume), PoolJson.Default.TenantClaim);
 
-    /// <inheritdoc cref="Find(TenantClaim)"/>
     public ClusterPaths? Find(string volume) => Of(Guid.Parse(volume)) is { } owner ? Find(owner) : null;
 
     /// <summary>One claim for each volume that the pool has had.</summary>
@@ -37,8 +36,7 @@ internal sealed class PoolOwners(PoolPaths pool)
     public bool IsStored(Guid volume) =>
         pool.Load().Nodes.SelectMany(node => new PendingOrders(pool).Remaining(node.Name)).Any(id => id.Volume == $"{volume:D}");
 
-    /// <summary>Before a copy starts.</summary>
-    /// <exception cref="CliException">Its volume is another folder's.</exception>
+    /// <summary>Records the owner before a copy starts. Throws if the volume belongs to another folder.</summary>
     public void Register(TenantClaim claim)
     {
         lock (Writing)
@@ -63,7 +61,7 @@ internal sealed class PoolOwners(PoolPaths pool)
         }
     }
 
-    /// <summary>Before a cluster's new volume takes a commit. No folder that names the old one as its present volume starts then.</summary>
+    /// <summary>Call it before the new volume takes a commit. From then on, no folder that has the old one as its volume starts.</summary>
     public void MarkReplaced(Guid volume, Guid next)
     {
         lock (Writing)

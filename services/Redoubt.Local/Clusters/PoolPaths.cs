@@ -8,7 +8,7 @@ namespace Redoubt.Local.Clusters;
 /// <summary>The files of a local storage pool.</summary>
 internal sealed partial record PoolPaths(string Folder)
 {
-    /// <summary>What <c>up --storage-pool</c> calls dedicated storage.</summary>
+    /// <summary>The value of <c>up --storage-pool</c> for dedicated storage.</summary>
     public const string None = "none";
 
     /// <summary>No cluster's name has a dot.</summary>
@@ -20,10 +20,10 @@ internal sealed partial record PoolPaths(string Folder)
 
     public string SupervisorPid => Path.Combine(Folder, "supervisor.pid");
 
-    /// <summary>Has the <see cref="PendingOrders"/>.</summary>
+    /// <summary>The folder of the <see cref="PendingOrders"/>.</summary>
     public string Orders => Path.Combine(Folder, "orders");
 
-    /// <summary>Has the <see cref="PoolOwners"/>.</summary>
+    /// <summary>The folder of the <see cref="PoolOwners"/>.</summary>
     public string Owners => Path.Combine(Folder, "owners");
 
     public string Restarts => Path.Combine(Folder, "restarts");
@@ -36,10 +36,9 @@ internal sealed partial record PoolPaths(string Folder)
         ? Path.GetFileNameWithoutExtension(Folder)
         : Folder;
 
-    /// <summary>What names it to <c>storage-pool</c>, for hints.</summary>
+    /// <summary>The options that name this pool to <c>storage-pool</c>, for hints.</summary>
     public string Options => Title == Folder ? $"--dir {UserText.ShellWord(Folder)}" : $"--name {Title}";
 
-    /// <exception cref="CliException">The name cannot be a pool's.</exception>
     public static PoolPaths Of(string name, string? folder) => NamePattern().IsMatch(name) && name != None
         ? In(folder ?? Path.Combine(RepositoryLayout.Home, name + Suffix))
         : throw CliException.Usage(
@@ -55,7 +54,7 @@ internal sealed partial record PoolPaths(string Folder)
 
     public TenantFolders TenantsOf(string node) => new(DataOf(node));
 
-    /// <summary>Has an empty folder for each copy that a node was given. Unlike the node's disk, it cannot be away.</summary>
+    /// <summary>An empty folder for each copy that a node was given. Unlike the node's disk, these are always available.</summary>
     public TenantFolders PlacedOn(string node) => new(Path.Combine(Owners, node));
 
     /// <exception cref="CliException">There is no pool, or it cannot be read.</exception>
@@ -80,7 +79,6 @@ internal sealed partial record PoolPaths(string Folder)
     }
 
     /// <summary>Takes a lock file that others hold only for moments.</summary>
-    /// <exception cref="CliException">Another process keeps it.</exception>
     public async Task<FileStream> LockAsync(string file, CancellationToken cancellation)
     {
         for (int attempt = 0; attempt < 250; attempt++)

@@ -4,13 +4,11 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Generated passwords and the values of a manifest's Secrets, as the cluster's processes read them.</summary>
+/// <summary>Stores generated passwords and the values of a manifest's Secrets as files, for the cluster's processes.</summary>
 internal sealed class SecretFolder(ClusterPaths paths)
 {
     /// <summary>Not <c>secrets</c>: a folder of that name may be the user's, and this one is deleted with the cluster.</summary>
     public const string Name = "manifest-secrets";
-
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     public string Root { get; } = Path.Combine(paths.Folder, Name);
 
@@ -47,8 +45,8 @@ internal sealed class SecretFolder(ClusterPaths paths)
         }
 
         _ = UserFolders.CreatePrivate(paths.Folder);
-        _ = Directory.CreateDirectory(Root, OwnerOnly);
-        string folder = Directory.CreateDirectory(Path.GetDirectoryName(file)!, OwnerOnly).FullName;
+        _ = Directory.CreateDirectory(Root, PrivateFiles.OwnerOnly);
+        string folder = Directory.CreateDirectory(Path.GetDirectoryName(file)!, PrivateFiles.OwnerOnly).FullName;
         WholeFile.Replace(file, text, isDurable: text.Length > 0);
         for (; text.Length > 0 && folder.Length >= paths.Folder.Length; folder = Path.GetDirectoryName(folder)!)
         {

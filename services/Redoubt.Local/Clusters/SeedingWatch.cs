@@ -1,6 +1,6 @@
 namespace Redoubt.Local.Clusters;
 
-/// <summary>Tells whoever waits for a start that a restore is advancing, so that no timeout ends the wait.</summary>
+/// <summary>Detects that a restore is making progress, so that the wait for its start does not time out.</summary>
 internal sealed class SeedingWatch
 {
     private readonly Dictionary<string, (int Percent, long Bytes, long Pages)> _furthest = [];

@@ -4,21 +4,16 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>A cluster's folder as another release has left it.</summary>
+/// <summary>Handles a cluster's folder that another release has written.</summary>
 internal static class StoredFormats
 {
     /// <summary>Exit status of <c>Redoubt.Storage check-formats</c> for a format that it does not know.</summary>
     private const int UnknownFormat = 4;
 
-    /// <summary>Asks the storage program whether it knows the formats of all copies. Nothing is changed.</summary>
-    /// <exception cref="CliException">It does not.</exception>
+    /// <summary>Throws unless the storage program knows the formats of all copies. Nothing is changed.</summary>
     public static async Task RequireKnownAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
-        string[] folders =
-        [
-            .. Enumerable.Range(0, spec.Copies).Select(i => $"storage-{i}")
-                .Select(name => paths.For(spec).DataOf(spec.Folders?.GetValueOrDefault(name) ?? name)).Where(Directory.Exists),
-        ];
+        string[] folders = [.. spec.Disks.Select(paths.For(spec).DataOf).Where(Directory.Exists)];
         if (folders.Length == 0)
         {
             return;

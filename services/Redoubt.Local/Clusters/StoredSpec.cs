@@ -5,7 +5,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Local.Clusters;
 
-/// <summary>The spec of a <see cref="DatabaseCluster"/> as a local cluster stores it. A manifest replaces it, and options patch it.</summary>
+/// <summary>A local cluster's stored <see cref="DatabaseCluster"/> spec. A manifest replaces it, and options patch it.</summary>
 /// <param name="spec">Only the fields that were written, because some have another default than on Kubernetes.</param>
 /// <param name="setByOptions">The top-level fields that an option has set last. They outlive a manifest that lacks them.</param>
 public sealed class StoredSpec(JsonElement spec, IReadOnlyList<string> setByOptions)
@@ -16,7 +16,7 @@ public sealed class StoredSpec(JsonElement spec, IReadOnlyList<string> setByOpti
 
     public IReadOnlyList<string> SetByOptions { get; } = setByOptions ?? [];
 
-    /// <summary>The typed spec, with defaults. Its first use in a process costs a tenth of a second, so short commands avoid it.</summary>
+    /// <summary>The typed spec, with defaults. Its first use in a process costs 0.1 s, so short commands avoid it.</summary>
     /// <exception cref="CliException">A field has a value of the wrong type.</exception>
     internal DatabaseClusterSpec Value => field ??= Read();
 

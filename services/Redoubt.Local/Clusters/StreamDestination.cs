@@ -9,10 +9,10 @@ namespace Redoubt.Local.Clusters;
 /// <summary>Where a stream's events go: the URL of <c>--to</c>, and what can be checked before the stream exists.</summary>
 internal static class StreamDestination
 {
-    /// <summary>In a folder that a stream has opened.</summary>
+    /// <summary>Marks a folder that a stream has opened.</summary>
     public const string LockFile = ".redoubt-lock";
 
-    /// <summary>In a folder that has events.</summary>
+    /// <summary>Marks a folder that has events.</summary>
     private const string LengthsFile = "committed.json";
 
     private const string StateFile = ".redoubt-state";
@@ -21,25 +21,31 @@ internal static class StreamDestination
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The stream with the destination of a URL. Without a prefix in it, topics begin with the stream's name.</summary>
-    /// <exception cref="CliException">It is no such URL. The message never has a password that it may hold.</exception>
+    /// <exception cref="CliException">It is no such URL. The message never shows a password.</exception>
     public static StreamDefinition Apply(string url, StreamDefinition stream)
     {
         if (url.StartsWith(FileScheme + "/", StringComparison.OrdinalIgnoreCase))
         {
             string folder = Uri.UnescapeDataString(url[FileScheme.Length..]);
-            return folder.Any(char.IsControl) || Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) is not (not "/" and var full)
-                ? throw Wrong($"--to {UserText.Quote(url)} names no folder for events; write file:///FOLDER.")
-                : stream with { Folder = full };
+            string full = folder.Any(char.IsControl) ? "/" : Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
+            if (full == "/")
+            {
+                throw CliException.Usage($"--to {UserText.Quote(url)} names no folder for events", "write file:///FOLDER.");
+            }
+
+            return stream with { Folder = full };
         }
 
         if (url.AsSpan().ContainsAny('@', '?'))
         {
-            throw Wrong("--to takes no user, password or parameter; write kafka://HOST:PORT/PREFIX, and use --tls, --sasl and --user.");
+            throw CliException.Usage(
+                "--to takes no user, password or parameter", "write kafka://HOST:PORT/PREFIX, and use --tls, --sasl and --user.");
         }
 
         if (!url.StartsWith(KafkaScheme, StringComparison.OrdinalIgnoreCase))
         {
-            throw Wrong($"--to {UserText.Quote(url)} is not a destination; write kafka://HOST:PORT/PREFIX or file:///FOLDER.");
+            throw CliException.Usage(
+                $"--to {UserText.Quote(url)} is not a destination", "write kafka://HOST:PORT/PREFIX or file:///FOLDER.");
         }
 
         string[] parts = url[KafkaScheme.Length..].TrimEnd('/').Split('/', 2);
@@ -68,13 +74,12 @@ internal static class StreamDestination
         Path.GetRelativePath(Resolve(paths.Folder), Resolve(folder)).Split('/')[0] is not ".." and var entry ? entry : null;
 
     /// <summary>Refuses a folder that cannot be written or has been used, and leaves nothing in it.</summary>
-    /// <exception cref="CliException">It cannot be used.</exception>
     public static void RequireWritable(string folder, ClusterPaths paths)
     {
         if (EntryIn(paths, folder) is { } entry
             && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
         {
-            throw Wrong($"The cluster keeps its own files in {folder}; choose another folder with --to.");
+            throw CliException.Usage($"The cluster keeps its own files in {folder}; choose another folder with --to.");
         }
 
         if (File.Exists(Path.Combine(folder, LengthsFile)))
@@ -99,8 +104,12 @@ internal static class StreamDestination
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            string why = !Directory.Exists(existing) ? e.Message
-                : e is IOException ? $"no file can be made in {existing}" : "permission denied";
+            string why = e switch
+            {
+                _ when !Directory.Exists(existing) => e.Message,
+                IOException => $"no file can be made in {existing}",
+                _ => "permission denied",
+            };
             throw new CliException($"The folder {folder} cannot be written ({why})", "choose another one with --to.");
         }
     }
@@ -116,12 +125,10 @@ internal static class StreamDestination
         }
     }
 
-    /// <summary>Refuses brokers of which none takes a connection.</summary>
-    /// <exception cref="CliException">None does.</exception>
+    /// <summary>Throws unless at least one broker accepts a connection.</summary>
     public static async Task RequireReachableAsync(IReadOnlyList<string> brokers, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ConnectTimeout);
+        using var limit = cancellation.WithTimeout(ConnectTimeout);
         string?[] problems = await Task.WhenAll(brokers.Select(async broker =>
         {
             int colon = broker.LastIndexOf(':');
@@ -161,6 +168,4 @@ internal static class StreamDestination
             ? Resolve(Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, parent)), links + 1)
             : path;
     }
-
-    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
 }

@@ -13,7 +13,6 @@ namespace Redoubt.Local.Clusters;
 internal sealed class StreamFolder(ClusterPaths paths)
 {
     private const string RecordName = "stream.json", SecretsName = "secrets", Unfinished = ".new", Removed = ".old";
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>The streams, in order, also those that are being deleted or cannot be read.</summary>
     public List<string> Names() =>
@@ -41,10 +40,12 @@ internal sealed class StreamFolder(ClusterPaths paths)
             }
 
             var record = JsonSerializer.Deserialize(File.ReadAllBytes(file), FileJson.Indented.StreamRecord);
-            string? problem = record is not { Format: >= StreamFormats.First, Definition: { } stream }
-                ? "it lacks the format or the stream"
-                : stream.Name != name ? "it names another stream"
-                : StreamRules.ProblemOf(stream);
+            string? problem = record switch
+            {
+                { Format: >= StreamFormats.First, Definition: { } stream } =>
+                    stream.Name == name ? StreamRules.ProblemOf(stream) : "it names another stream",
+                _ => "it lacks the format or the stream",
+            };
             return problem is null ? record! : throw new JsonException(problem);
         }
         catch (JsonException e)
@@ -85,7 +86,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         : Directory.GetFiles(SecretsOf(name)).Where(file => !file.EndsWith(Unfinished, StringComparison.Ordinal))
             .ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
 
-    /// <summary>A stream whose process does not run.</summary>
+    /// <summary>Describes a stream whose process does not run.</summary>
     public StreamListing Describe(string name, string why)
     {
         try
@@ -156,7 +157,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
 
     private static void WriteInto(string folder, StreamRecord record, IReadOnlyDictionary<string, string>? secrets)
     {
-        string hidden = Directory.CreateDirectory(Path.Combine(folder, SecretsName), OwnerOnly).FullName;
+        string hidden = Directory.CreateDirectory(Path.Combine(folder, SecretsName), PrivateFiles.OwnerOnly).FullName;
         foreach (var (file, text) in secrets ?? new Dictionary<string, string>())
         {
             WholeFile.Replace(Path.Combine(hidden, file), text, isDurable: true);

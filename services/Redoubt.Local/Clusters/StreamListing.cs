@@ -12,13 +12,12 @@ public sealed record StreamListing
     /// <summary>The <see cref="State"/> until its slot, publication and pin are dropped.</summary>
     public const string Deleting = "Deleting";
 
-    /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
     /// <summary>Whose changes it publishes; null, like the destination and the slot, when its file cannot be read.</summary>
     public string? Database { get; init; }
 
-    /// <summary>As <c>--to</c> takes it.</summary>
+    /// <summary>The URL of its destination, as <c>--to</c> takes it.</summary>
     public string? Destination { get; init; }
 
     /// <summary>One of <see cref="StreamStates"/>, <see cref="Down"/> or <see cref="Deleting"/>.</summary>
@@ -60,13 +59,11 @@ public sealed record StreamListing
     /// <summary>One of <see cref="DecimalHandlings"/>.</summary>
     public string? DecimalHandling { get; init; }
 
-    /// <summary>It publishes no truncate events.</summary>
     public bool SkipTruncates { get; init; }
 
     /// <summary>Its tables. Until its process reports them, those that it names, in the state <c>Unknown</c>.</summary>
     public IReadOnlyList<StreamTableReport> Tables { get; init; } = [];
 
-    /// <summary>Process id of the stream.</summary>
     public int? Pid { get; init; }
 
     /// <summary>Process id of its reader's agent.</summary>
@@ -79,7 +76,6 @@ public sealed record StreamListing
     internal bool HasStartingPoint =>
         Position is not null && Tables.All(table => table.State is not (StreamTableStates.Pending or "Unknown"));
 
-    /// <summary>The state, with its reason and message.</summary>
     internal string Summary => $"{State}{(Reason is null ? "" : $" ({Reason})")}{(Message is null ? "" : $": {Message}")}";
 
     /// <summary>What is known of a stream without its process.</summary>

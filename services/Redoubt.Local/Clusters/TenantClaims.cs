@@ -4,8 +4,8 @@ using static Redoubt.Local.Clusters.PoolOwners;
 namespace Redoubt.Local.Clusters;
 
 /// <summary>
-/// A claim stands in a cluster's folder where a dedicated copy would have its data. It is written before the node hears of the tenant,
-/// and whatever would delete that data releases the claim, so the two kinds of copies have one life.
+/// Reads and writes the claim files that stand in a cluster's folder where a dedicated copy would have its data. A claim is written before
+/// the node hears of the tenant, and is released wherever such data would be deleted.
 /// </summary>
 internal static class TenantClaims
 {
@@ -15,7 +15,7 @@ internal static class TenantClaims
 
     public static string DataDir(this TenantClaim claim) => claim.Pool().TenantsOf(claim.Placement.Node).DataOf(claim.Id);
 
-    /// <summary>Of a spec's volume on one disk; null: that disk is in no pool.</summary>
+    /// <summary>The claim for a volume on one disk; null: that disk is in no pool.</summary>
     public static TenantClaim? Of(ClusterSpec spec, ClusterPaths paths, string disk) =>
         spec.Placements?.GetValueOrDefault(disk) is { } placement ? new(placement, spec.Volume, paths.Folder, IdOf(paths), 0) : null;
 
@@ -29,7 +29,7 @@ internal static class TenantClaims
             .SelectMany(folder => Read(folder) is { } claim ? [(folder, claim)] : Array.Empty<(string, TenantClaim)>()),
     ];
 
-    /// <summary>Has the tenant deleted that a folder claims, if any. A copy of a cluster's folder deletes nothing.</summary>
+    /// <summary>Orders the deletion of the tenant that a folder claims, if any. A copy of a cluster's folder deletes nothing.</summary>
     public static void Release(ClusterPaths paths, string folder)
     {
         if (Read(folder) is { } claim && claim.IsOf(paths))
@@ -40,7 +40,7 @@ internal static class TenantClaims
 
     public static void ReleaseAll(ClusterPaths paths) => All(paths).ForEach(each => Release(paths, each.Folder));
 
-    /// <summary>Has the tenants stopped that a killed supervisor has left running. The caller knows that none runs now.</summary>
+    /// <summary>Stops the tenants that a killed supervisor has left running. The caller knows that no supervisor runs now.</summary>
     public static void StopAll(ClusterPaths paths)
     {
         foreach (var (folder, claim) in All(paths).Where(each => each.Claim.Run != 0 && each.Claim.IsOf(paths)))

@@ -21,7 +21,7 @@ public sealed record UpgradeStatus
     /// <summary>The upgrade's agent, and the storage processes of earlier volumes while they run.</summary>
     public IReadOnlyList<ClusterStatus.Member> Processes { get; init; } = [];
 
-    /// <summary>What <c>cluster.json</c> tells; null: the cluster has no earlier volume.</summary>
+    /// <summary>The status according to <c>cluster.json</c>; null: the cluster has no earlier volume.</summary>
     public static UpgradeStatus? Of(ClusterSpec spec) => spec.Kept is null ? null
         : new() { Rollback = spec.Rollback, KeptSnapshots = [.. spec.KeptSnapshots.Select(snapshot => snapshot.Name)] };
 }

@@ -33,7 +33,6 @@ internal static class VolumeFolders
     /// that is missing or outdated destroys nothing.
     /// </summary>
     /// <param name="spared">The folder of a volume that is being made.</param>
-    /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static void Sweep(ClusterPaths paths, ClusterSpec spec, string? spared = null)
     {
         if (!Directory.Exists(paths.Volumes))
@@ -96,20 +95,13 @@ internal static class VolumeFolders
             ? !entry.Name.StartsWith(Prefix, StringComparison.Ordinal) && entry.Name != "lost+found"
             : entry.Name == volume);
 
-    /// <summary>Deletes that, and nothing of the other volumes.</summary>
+    /// <summary>Deletes one volume's data from the folder of a process.</summary>
     public static void DeleteData(string process, string? volume)
     {
         TenantClaims.Release(new ClusterPaths(Path.GetDirectoryName(process)!), Path.Combine(process, volume ?? ""));
         foreach (var entry in DataIn(process, volume))
         {
-            if (entry is DirectoryInfo && entry.LinkTarget is null)
-            {
-                _ = Folders.Delete(entry.FullName);
-            }
-            else
-            {
-                entry.Delete();
-            }
+            _ = ClusterFolder.DeleteEntry(entry);
         }
     }
 

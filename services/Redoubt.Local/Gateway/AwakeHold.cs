@@ -5,7 +5,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Gateway;
 
-/// <summary>For a command that opens one direct session after another: the database must not fall asleep between two of them.</summary>
+/// <summary>Keeps the database from falling asleep between a command's direct sessions.</summary>
 internal static class AwakeHold
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

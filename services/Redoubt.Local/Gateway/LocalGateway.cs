@@ -8,12 +8,12 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Gateway;
 
-/// <summary>The gateway process of a running cluster, which may come and go, and the file that tells every compute of it.</summary>
+/// <summary>Starts and stops a running cluster's gateway, and writes the settings file by which computes find it.</summary>
 /// <param name="cluster">The cluster as it was started: its volume, and whether it uses TLS.</param>
 /// <param name="postgresPort">The primary's, which may not listen yet.</param>
 internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int postgresPort, Spawner spawner) : IAsyncDisposable
 {
-    /// <summary>Of the process, its log, its folder and its certificate.</summary>
+    /// <summary>The name of the process, its log, its folder and its certificate.</summary>
     private const string Name = ClusterPaths.GatewayRole;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
@@ -70,7 +70,6 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         WriteSettings();
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await StopAsync();

@@ -8,7 +8,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Gateway;
 
-/// <summary>One <see cref="SleepRequest"/>, sent by signal, and the wait for its outcome (docs/internals/sleep.md).</summary>
+/// <summary>Puts the primary to sleep or wakes it by a signal, and waits for the outcome (docs/internals/sleep.md).</summary>
 /// <param name="primary">The process that is the primary now.</param>
 internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary, StatusReader status)
     : IPlatform<SleepRequest.View, SleepRequest.Step>
@@ -27,7 +27,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
     private SleepRequest.Goal _goal;
     private (int? Pid, ComputeReport? Report) _seen;
 
-    /// <summary>An agent that is waking still says sleeping, but for 0 ms.</summary>
+    /// <summary>An agent that is waking still reports sleeping, but for 0 ms.</summary>
     private bool IsAsleep => _seen.Report is { State: ProcessStates.Sleeping } report
         && (report.SleepingMs > 0 || _goal == SleepRequest.Goal.Wake);
 
@@ -35,15 +35,18 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
     /// <exception cref="CliException">Something keeps it awake, or it does not run.</exception>
     public async Task<string> SleepAsync(CancellationToken cancellation)
     {
-        for (string already = " already"; ; already = "")
+        bool wasAsleep = true;
+        while (true)
         {
             await RequestAsync(SleepRequest.Goal.Sleep, cancellation);
-            var (asked, sinceRequest) = (_seen, Stopwatch.StartNew());
+            var asked = _seen;
+            var sinceRequest = Stopwatch.StartNew();
             string? reason = null;
             while (!IsAsleep && _seen.Pid == asked.Pid && sinceRequest.Elapsed < RequestLifetime)
             {
                 await DoAsync(SleepRequest.Step.Await, cancellation);
-                (already, bool isAwake) = ("", (await AskAsync()).IsAwake && _seen.Pid == asked.Pid);
+                wasAsleep = false;
+                bool isAwake = (await AskAsync()).IsAwake && _seen.Pid == asked.Pid;
                 if (isAwake && _seen.Report!.Epoch > asked.Report!.Epoch)
                 {
                     return $"{cluster} has slept, and a client has woken it.";
@@ -54,18 +57,19 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
 
             if (IsAsleep)
             {
-                return $"{cluster} is sleeping{already}; a connection to its gateway wakes it.";
+                return $"{cluster} is sleeping{(wasAsleep ? " already" : "")}; a connection to its gateway wakes it.";
             }
 
             if (reason is not null)
             {
-                throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}", "try again later.");
+                throw new CliException($"{cluster} stays awake, because {reason}", "try again later.");
             }
+
+            wasAsleep = false;
         }
     }
 
     /// <summary>Wakes a primary that sleeps, and waits until it is ready. One that is starting or has failed is left alone.</summary>
-    /// <exception cref="CliException">It is not ready in time.</exception>
     public async Task WakeAsync(CancellationToken cancellation)
     {
         if (await status.SaysAsync(primary()) is (ProcessRoles.Primary, ProcessStates.Sleeping or ProcessStates.Ready))
@@ -74,7 +78,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         }
     }
 
-    /// <summary>A request that is handled leaves what was seen before its signal.</summary>
+    /// <summary>Asks no more once the request is handled, so that the report from before the signal stays.</summary>
     public async Task<SleepRequest.View> ObserveAsync(CancellationToken cancellation) =>
         _goal == SleepRequest.Goal.None ? new(_goal, false, false) : await AskAsync();
 

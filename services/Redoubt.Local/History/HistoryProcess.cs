@@ -15,12 +15,12 @@ namespace Redoubt.Local.History;
 /// <summary>Runs a history command of a local cluster in the compute's program, which writes the result itself.</summary>
 internal static class HistoryProcess
 {
-    /// <summary>Of a scratch folder in the cluster's, before the ID of the command's process. No process's folder has a dot.</summary>
+    /// <summary>Begins the name of a scratch folder, which ends with the command's process ID. No process's folder has a dot.</summary>
     private const string ScratchPrefix = "history.";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>The supervisor's answer.</summary>
+    /// <summary>How to start the command's process. The supervisor calls this.</summary>
     /// <param name="primary">The cluster's, or a standby cluster's follower.</param>
     /// <param name="gateway">Null: it has none.</param>
     public static HistoryLaunch LaunchOf(ManagedProcess.Definition primary, ManagedProcess.Definition? gateway)
@@ -42,17 +42,11 @@ internal static class HistoryProcess
         return new HistoryLaunch(primary.Program, ClusterDefinition.Merge(own, live.ToVariables()));
     }
 
-    /// <summary>The command writes to our standard output and error.</summary>
-    /// <returns>The exit status.</returns>
-    /// <exception cref="CliException">The cluster does not run.</exception>
-    public static Task<int> RunAsync(ClusterPaths paths, HistoryRequest request, CancellationToken cancellation) =>
-        RunAsync(paths, request, null, cancellation);
-
-    /// <summary>The same with its standard output and error copied into streams. A process runs one command at a time.</summary>
+    /// <summary>Returns the exit status. A process may run only one at a time. Without streams, it writes to our console.</summary>
     public static async Task<int> RunAsync(
         ClusterPaths paths, HistoryRequest request, (Stream Output, Stream Notes)? into, CancellationToken cancellation)
     {
-        var launch = await AskAsync(paths, cancellation);
+        var launch = (await ControlClient.AskAsync(paths, new ControlRequest.History(), cancellation)).History!;
         RemoveAbandoned(paths);
         string scratch = Path.Combine(paths.Folder, $"{ScratchPrefix}{Environment.ProcessId}");
 
@@ -80,7 +74,7 @@ internal static class HistoryProcess
             process.StandardError.BaseStream.CopyToAsync(notes, CancellationToken.None));
         try
         {
-            await TellAsync(process, request);
+            await SendAsync(process, request);
             await process.WaitForExitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await EndAsync(process);
         }
@@ -90,15 +84,17 @@ internal static class HistoryProcess
         }
 
         await copied;
-        return process.ExitCode is >= 0 and <= CliException.WrongUsage ? process.ExitCode : throw new CliException(
-            $"The command's process was killed or has crashed (status {process.ExitCode}); "
-            + (request.Writes ? $"{request.Advice("history")} shows whether the change was made." : "run the command again."));
+        if (process.ExitCode is < 0 or > CliException.WrongUsage)
+        {
+            throw new CliException(
+                $"The command's process was killed or has crashed (status {process.ExitCode})",
+                request.Writes ? $"{request.Advice("history")} shows whether the change was made." : "run the command again.");
+        }
+
+        return process.ExitCode;
     }
 
-    private static async Task<HistoryLaunch> AskAsync(ClusterPaths paths, CancellationToken cancellation) =>
-        (await ControlClient.AskAsync(paths, new ControlRequest.History(), cancellation)).History!;
-
-    private static async Task TellAsync(Process process, HistoryRequest request)
+    private static async Task SendAsync(Process process, HistoryRequest request)
     {
         try
         {
@@ -128,7 +124,7 @@ internal static class HistoryProcess
         }
     }
 
-    /// <summary>What is left when a command and its child were both killed, or the machine has stopped.</summary>
+    /// <summary>Removes the scratch folders that are left when a command and its child were both killed, or the machine stopped.</summary>
     private static void RemoveAbandoned(ClusterPaths paths)
     {
         foreach (string folder in Directory.GetDirectories(paths.Folder, ScratchPrefix + "*"))

@@ -6,7 +6,7 @@ using Redoubt.Local.Requests;
 namespace Redoubt.Local.Imports;
 
 /// <summary>Asks a cluster's supervisor for the steps of an import or export, and waits for the agent's answer to each.</summary>
-/// <param name="show">Gets each status that is waited through.</param>
+/// <param name="show">Gets each status during a wait.</param>
 internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
@@ -29,9 +29,13 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
     public static async Task<ImportStatus?> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         var folder = new ImportFolder(paths);
-        return folder.Order is null ? folder.Status is { IsSettled: true } ended ? ended : null
-            : (await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(new(ImportVerb.Show)), cancellation))?.Import!.Status
-            ?? folder.Status;
+        if (folder.Order is null)
+        {
+            return folder.Status is { IsSettled: true } ended ? ended : null;
+        }
+
+        var answer = await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(new(ImportVerb.Show)), cancellation);
+        return answer?.Import!.Status ?? folder.Status;
     }
 
     /// <summary>Runs a check, and leaves the cluster as it was.</summary>
@@ -79,7 +83,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
     }
 
     /// <summary>Cuts over, or back. If the wait ends early, the request is withdrawn: it must not take effect unattended.</summary>
-    /// <exception cref="CliException">It is refused, or does not get on.</exception>
+    /// <exception cref="CliException">It is refused, or stalls.</exception>
     public async Task<ImportStatus> CutOverAsync(ImportOrder wanted, CancellationToken cancellation)
     {
         var asked = await AskAsync(new(ImportVerb.Steer, wanted), CancellationToken.None);
@@ -91,8 +95,8 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
             var withdrawal = new ImportRequest(ImportVerb.Steer, NewOrder(ImportGoal.Follow), IfRequest: wanted.Request);
-            bool isRunning = await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(withdrawal), CancellationToken.None) is not null;
-            Console.Error.WriteLine(isRunning
+            var answer = await ControlClient.TryAskAsync(paths, new ControlRequest.OnImport(withdrawal), CancellationToken.None);
+            Console.Error.WriteLine(answer is not null
                 ? $"The request is withdrawn, unless the servers have changed roles already; {SeeStatus}"
                 : "The request stays in force, and is carried out when the cluster is started.");
             throw;
@@ -123,7 +127,9 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
 
     private async Task<ImportAnswer> UntilAsync(Func<ImportAnswer, bool> isDone, CancellationToken cancellation)
     {
-        for (var (silent, failing) = (Stopwatch.StartNew(), Stopwatch.StartNew()); ; await Task.Delay(Interval, cancellation))
+        var silent = Stopwatch.StartNew();
+        var failing = Stopwatch.StartNew();
+        for (; ; await Task.Delay(Interval, cancellation))
         {
             var answer = await AskAsync(new(ImportVerb.Show), cancellation);
             if (isDone(answer))
@@ -143,7 +149,7 @@ internal sealed class ImportClient(ClusterPaths paths, Action<ImportStatus> show
 
             if (failing.Elapsed > ErrorLimit)
             {
-                throw new CliException($"The {status.Noun()} is stalled: {status.Problem!.TrimEnd('.')}", SeeStatus);
+                throw new CliException($"The {status.Noun()} is stalled: {status.Problem}", SeeStatus);
             }
         }
     }

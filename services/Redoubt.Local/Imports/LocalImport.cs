@@ -89,7 +89,7 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
         var (more, _) => [.. (order.Skip ?? []).Union(more)],
     };
 
-    /// <summary>A milestone is recorded also if no command waits for it.</summary>
+    /// <summary>Polls the agent in the background, so that a milestone is recorded even if no command waits for it.</summary>
     private void Watch()
     {
         lock (_files)
@@ -119,10 +119,13 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
 
             var known = saved?.Id == order.Id ? saved with { Request = order.Request } : ImportStatus.Of(order);
             var status = known.With(report);
-            var next = order.Goal == ImportGoal.Cancel && status is { IsAnswered: true, IsSettled: true } ? null
-                : order.VerifyRequest is { } asked && status.Verification?.Request == asked ? order with { VerifyRequest = null }
-                : status.RefusedRequest is { } refused && refused != order.RefusedRequest ? order with { RefusedRequest = refused }
-                : order;
+            var next = status switch
+            {
+                { IsAnswered: true, IsSettled: true } when order.Goal == ImportGoal.Cancel => null,
+                _ when order.VerifyRequest is { } asked && status.Verification?.Request == asked => order with { VerifyRequest = null },
+                { RefusedRequest: { } refused } when refused != order.RefusedRequest => order with { RefusedRequest = refused },
+                _ => order,
+            };
             next = next is null || next.Reached == status.Milestone ? next : next with { Reached = status.Milestone };
             if (!ReferenceEquals(next, order) || Essence(status) != Essence(known))
             {
@@ -192,9 +195,18 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
     }
 
     private void Steer(ImportOrder wanted, string? ifRequest) => Change(order =>
-        ifRequest is not null && ifRequest != order.Request ? order
-        : _folder.Status?.Against(wanted.Goal, wanted.Reverse) is { } why ? throw new CliException(why)
-        : order with
+    {
+        if (ifRequest is not null && ifRequest != order.Request)
+        {
+            return order;
+        }
+
+        if (_folder.Status?.Against(wanted.Goal, wanted.Reverse) is { } why)
+        {
+            throw new CliException(why);
+        }
+
+        return order with
         {
             Goal = wanted.Goal,
             Request = wanted.Request,
@@ -202,7 +214,8 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
             Reverse = wanted.Goal == ImportGoal.Cutover && _folder.Status?.IsCutOver != true ? wanted.Reverse : order.Reverse,
             ClusterAddress = !wanted.Reverse ? order.ClusterAddress
                 : Address(wanted with { ClusterAddress = wanted.ClusterAddress ?? order.ClusterAddress }, Conninfo.Parse(_folder.Uri!)),
-        });
+        };
+    });
 
     private void Change(Func<ImportOrder, ImportOrder> change)
     {
@@ -230,9 +243,8 @@ internal sealed class LocalImport(ClusterHost host, CancellationToken stop)
     private string Address(ImportOrder wanted, Conninfo server)
     {
         string own = $"127.0.0.1:{host.Primary.Is.Environment[Variables.Port]}";
-        return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw new CliException(
+        return wanted.ClusterAddress ?? (IsLocal(server) ? own : throw CliException.Usage(
             $"{server.Host} must connect to {host.Spec.Name}, which listens only on {own}; "
-            + "forward a port to it, and name that with --address HOST:PORT.",
-            CliException.WrongUsage));
+            + "forward a port to it, and name that with --address HOST:PORT."));
     }
 }

@@ -4,10 +4,9 @@ using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Local.Imports;
 
-/// <summary>The source of an import or the target of an export, before any cluster hears of it.</summary>
+/// <summary>Logs in to the source of an import or the target of an export, before any cluster is changed.</summary>
 internal static class OtherServer
 {
-    /// <summary>Its major version.</summary>
     /// <exception cref="CliException">It cannot be reached, or refuses the login.</exception>
     public static async Task<int> MajorAsync(string uri, ImportDirection direction, CancellationToken cancellation)
     {

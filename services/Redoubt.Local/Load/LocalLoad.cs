@@ -11,7 +11,6 @@ internal static class LocalLoad
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The <see cref="LoadQuery.Volume"/> of a branch, or of the cluster when that is null.</summary>
-    /// <exception cref="CliException">There is no such cluster or branch.</exception>
     public static async Task<string> VolumeAsync(ClusterPaths paths, string? branch, CancellationToken cancellation) => branch is null
         ? paths.RequireSpec().Volume.ToString("D")
         : (await BranchCalls.AskAsync(paths, new BranchRequest(BranchVerb.Show, branch), cancellation)).Branches[0].Volume;
@@ -19,8 +18,7 @@ internal static class LocalLoad
     /// <exception cref="CliException">The cluster does not run, or its storage does not answer.</exception>
     public static async Task<LoadReport> ReadAsync(ClusterPaths paths, LoadQuery query, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ReadTimeout);
+        using var limit = cancellation.WithTimeout(ReadTimeout);
         try
         {
             var copies = (await ControlClient.AskAsync(paths, new ControlRequest.Load(), limit.Token)).Storage!;

@@ -1,8 +1,6 @@
 namespace Redoubt.Local.Manifests;
 
-/// <summary>
-/// What a manifest says that a local cluster cannot do. Whatever is not listed as applied is named, so nothing is dropped.
-/// </summary>
+/// <summary>Finds the fields of a manifest that only Kubernetes supports. Every field that is not applied is reported.</summary>
 internal static class KubernetesOnly
 {
     /// <summary>Fields that <c>up -f</c> applies, with all below them but <see cref="Alternatives"/>.</summary>
@@ -46,15 +44,13 @@ internal static class KubernetesOnly
 
     /// <summary>Refuses a manifest that asks for data which <c>up</c> or a restore would not provide.</summary>
     /// <param name="isNew">The cluster does not exist yet, and no option names its origin.</param>
-    /// <exception cref="CliException">It does.</exception>
     public static void Require(Manifest manifest, bool isNew)
     {
         if (manifest.Others.FirstOrDefault(other => Kinds.ContainsKey(other.Split(' ')[0])) is { } other)
         {
-            throw new CliException(
+            throw CliException.Usage(
                 $"{manifest.File}: a local cluster does not apply {other}; remove it from the file, "
-                + $"and {Kinds[other.Split(' ')[0]]} when the cluster runs.",
-                CliException.WrongUsage);
+                + $"and {Kinds[other.Split(' ')[0]]} when the cluster runs.");
         }
 
         if (Actions.Concat(isNew ? ["spec.bootstrap.import"] : []).FirstOrDefault(manifest.Has) is { } field)
@@ -63,7 +59,7 @@ internal static class KubernetesOnly
         }
     }
 
-    /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>
+    /// <summary>The notice that lists such fields and objects; null: the manifest has none.</summary>
     public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
         ? $"Not applied, because only Kubernetes supports them: {string.Join(", ", names)}." : null;
 

@@ -13,7 +13,6 @@ internal sealed record Manifest(
 {
     public DatabaseClusterSpec Spec => Cluster.Spec;
 
-    /// <summary>The Secrets in the same file.</summary>
     public IReadOnlyList<ManifestSecret> Secrets { get; init; } = [];
 
     /// <summary>Whether a field such as <c>spec.storage.copies</c> is written, not just defaulted.</summary>

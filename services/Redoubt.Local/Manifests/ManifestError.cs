@@ -13,9 +13,7 @@ internal sealed record ManifestError(int Line, string Message)
         + (errors.Count > MostShown ? $"\n{file} has {errors.Count - MostShown} more errors." : ""),
         CliException.WrongUsage);
 
-    /// <inheritdoc cref="Refusal(string, IReadOnlyList{ManifestError})"/>
     public static CliException Refusal(string file, int line, string message) => Refusal(file, [new ManifestError(line, message)]);
 
-    /// <summary>As a sentence that names the file.</summary>
     public string In(string file) => $"{file}, line {Line}: {Message.TrimEnd('.')}.";
 }

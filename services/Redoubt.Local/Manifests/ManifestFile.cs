@@ -32,8 +32,12 @@ internal static class ManifestFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            string why = Directory.Exists(argument) ? "it is a folder" : e is FileNotFoundException or DirectoryNotFoundException
-                or ArgumentException ? "there is no such file" : e.Message.TrimEnd('.');
+            string why = e switch
+            {
+                _ when Directory.Exists(argument) => "it is a folder",
+                FileNotFoundException or DirectoryNotFoundException or ArgumentException => "there is no such file",
+                _ => e.Message.TrimEnd('.'),
+            };
             throw CliException.Usage($"'{file}' cannot be read: {why}", "name a manifest's file with -f.");
         }
 

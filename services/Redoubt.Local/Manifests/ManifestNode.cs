@@ -21,7 +21,13 @@ internal sealed class ManifestNode(int line, object? value, string text = "")
     public List<ManifestNode>? Items => Value as List<ManifestNode>;
 
     /// <summary>For a message: short, and on one line.</summary>
-    public string Shown => Fields is not null ? "a mapping" : Items is not null ? "a list" : Text.Length == 0 ? "empty" : Show(Text);
+    public string Shown => this switch
+    {
+        { Fields: not null } => "a mapping",
+        { Items: not null } => "a list",
+        { Text: "" } => "empty",
+        _ => Show(Text),
+    };
 
     /// <summary>A field; null when it is missing or null, which mean the same to Kubernetes.</summary>
     public ManifestNode? this[string name] => Fields?.GetValueOrDefault(name) is { Value: not null } field ? field : null;

@@ -21,12 +21,12 @@ internal static class ManifestReader
     public static async Task<Manifest> ReadAsync(string argument, string? name, CancellationToken cancellation) =>
         Parse(ManifestFile.NameOf(argument), await ManifestFile.ReadAsync(argument, cancellation), name);
 
-    /// <inheritdoc cref="ReadAsync"/>
     public static Manifest Parse(string file, string text, string? name = null)
     {
         List<ManifestNode> objects = [.. YamlComposer.Compose(file, text).SelectMany(document => Objects(file, document))];
         var written = Choose(file, objects, name);
-        if (written["apiVersion"] is var version && version?.Text != ApiVersion)
+        var version = written["apiVersion"];
+        if (version?.Text != ApiVersion)
         {
             throw ManifestError.Refusal(
                 file, (version ?? written).Line, $"apiVersion is {version?.Shown ?? "missing"}; write {ApiVersion}");
@@ -81,9 +81,9 @@ internal static class ManifestReader
     {
         var clusters = objects.FindAll(IsCluster);
         if (objects.Find(o => !IsCluster(o)
-            && DatabaseCluster.KindName.Equals(o["kind"]!.Text, StringComparison.OrdinalIgnoreCase)) is { } slip)
+            && DatabaseCluster.KindName.Equals(o["kind"]!.Text, StringComparison.OrdinalIgnoreCase)) is { } typo)
         {
-            throw ManifestError.Refusal(file, slip["kind"]!.Line, $"kind is {slip["kind"]!.Shown}; write {DatabaseCluster.KindName}");
+            throw ManifestError.Refusal(file, typo["kind"]!.Line, $"kind is {typo["kind"]!.Shown}; write {DatabaseCluster.KindName}");
         }
 
         return (clusters.Count == 1 ? clusters : clusters.FindAll(cluster => name is not null && NameOf(cluster) == name)) switch

@@ -5,9 +5,7 @@ using System.Text.Unicode;
 
 namespace Redoubt.Local.Manifests;
 
-/// <summary>
-/// A Secret in a manifest's file, read as the API server reads it, and only as far as it is used. No message shows a value.
-/// </summary>
+/// <summary>A Secret in a manifest's file, read as the API server does, but only as far as it is used. No message shows a value.</summary>
 internal sealed partial class ManifestSecret(string file, ManifestNode written)
 {
     private static readonly string[] Fields = ["apiVersion", "kind", "metadata", "type", "immutable", "data", "stringData"];
@@ -36,7 +34,6 @@ internal sealed partial class ManifestSecret(string file, ManifestNode written)
     };
 
     /// <summary>The value of a key, of which <c>stringData</c> counts before <c>data</c>; null: it has no such key.</summary>
-    /// <exception cref="CliException">The value is no text.</exception>
     public string? Optional(string key)
     {
         if (Entry(key) is not { } entry)
@@ -72,14 +69,20 @@ internal sealed partial class ManifestSecret(string file, ManifestNode written)
     private ManifestNode? Entry(string key) =>
         written["stringData"]?.Fields?.GetValueOrDefault(key) ?? written["data"]?.Fields?.GetValueOrDefault(key);
 
-    private ManifestSecret Admitted() =>
-        written["apiVersion"]?.Text != "v1" ? throw Refusal(null, "needs apiVersion: v1; write that")
-        : !IsName(Name) ? throw Refusal(null, "has a name that Kubernetes refuses; use lower-case letters, digits, '-' and '.'")
-        : written.Fields!.Keys.Except(Fields).FirstOrDefault() is { } unknown
-            ? throw Refusal(null, $"has the unknown field {ManifestNode.Show(unknown)}; write values under data or stringData, decrypted")
-        : written["data"] is { Fields: null } || written["stringData"] is { Fields: null }
-            ? throw Refusal(null, "has data or stringData that is not a mapping; write KEY: VALUE below it")
-        : this;
+    private ManifestSecret Admitted()
+    {
+        string? problem = written switch
+        {
+            _ when written["apiVersion"]?.Text != "v1" => "needs apiVersion: v1; write that",
+            _ when !IsName(Name) => "has a name that Kubernetes refuses; use lower-case letters, digits, '-' and '.'",
+            _ when written.Fields!.Keys.Except(Fields).FirstOrDefault() is { } unknown =>
+                $"has the unknown field {ManifestNode.Show(unknown)}; write values under data or stringData, decrypted",
+            _ when written["data"] is { Fields: null } || written["stringData"] is { Fields: null } =>
+                "has data or stringData that is not a mapping; write KEY: VALUE below it",
+            _ => null,
+        };
+        return problem is null ? this : throw Refusal(null, problem);
+    }
 
     [GeneratedRegex(@"^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?\z")]
     private static partial Regex NamePattern();

@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Local.Manifests;
 
-/// <summary>What to write instead, for the slips that a schema can only describe by a type or a pattern.</summary>
+/// <summary>Advice for mistakes in a manifest that its schema can describe only by a type or a pattern.</summary>
 internal static partial class Remedies
 {
-    /// <summary>What the value is, then the remedy.</summary>
+    /// <summary>The end of a message about a wrong type: the value, then the advice.</summary>
     public static string ForType(ManifestNode node, ManifestNode schema, string type) => (node.Value, type) switch
     {
         (string text, "integer" or "number") when YamlScalar.Resolve(text) is long => $"the text \"{node.Shown}\"; remove the quotes",

@@ -90,7 +90,8 @@ internal sealed class SchemaValidator
 
     private JsonNode? Convert(ManifestNode node, ManifestNode schema, string path)
     {
-        if (TypeOf(schema) is var type && !Fits(node, type))
+        string? type = TypeOf(schema);
+        if (!Fits(node, type))
         {
             Refuse(node, $"{path} must be of type {type}, not {Remedies.ForType(node, schema, type!)}");
             return null;
@@ -176,9 +177,13 @@ internal sealed class SchemaValidator
             int errors = _errors.Count;
             var value = Convert(item, schema["items"] ?? Anything, $"{path}[{result.Count}]");
             result.Add(value);
-            if (unique && _errors.Count == errors
-                && (keys is null ? $"{value}" : string.Join(", ", keys.Select(key => $"{key.Text} {value![key.Text]}"))) is var identity
-                && !lines.TryAdd(identity, item.Line))
+            if (!unique || _errors.Count != errors)
+            {
+                continue;
+            }
+
+            string identity = keys is null ? $"{value}" : string.Join(", ", keys.Select(key => $"{key.Text} {value![key.Text]}"));
+            if (!lines.TryAdd(identity, item.Line))
             {
                 Refuse(item, $"{path} has {ManifestNode.Show(identity)} in line {lines[identity]} already; remove one of the two");
             }

@@ -52,9 +52,10 @@ internal sealed partial class ValidationRules
         foreach (var validation in schema["x-kubernetes-validations"]?.Items ?? [])
         {
             // A rule with oldSelf is about changes, and one with the status spares clusters that exist. Forms are checked before.
-            if (validation["rule"]!.Text is var rule && !rule.Contains("oldSelf", StringComparison.Ordinal)
-                && !rule.Contains("self.status", StringComparison.Ordinal) && !FormPattern().IsMatch(rule)
-                && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
+            string rule = validation["rule"]!.Text;
+            bool isSkipped = rule.Contains("oldSelf", StringComparison.Ordinal) || rule.Contains("self.status", StringComparison.Ordinal)
+                || FormPattern().IsMatch(rule);
+            if (!isSkipped && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
             {
                 var named = FieldPattern().Matches(rule.Replace(EscapedImport, "import")).Select(field => written.At(field.Groups[1].Value))
                     .LastOrDefault(f => f is not null);

@@ -8,7 +8,7 @@ namespace Redoubt.Local.Manifests;
 /// Makes nodes of YamlDotNet's events. Its own object model cannot serve: it has no bounds on depth and aliases, no merge keys, and
 /// other types than kubectl.
 /// </summary>
-internal sealed class YamlComposer
+internal sealed class YamlComposer(string file, string yaml)
 {
     public const int MostLevels = 64;
     private const string StandardTag = "tag:yaml.org,2002:";
@@ -16,14 +16,10 @@ internal sealed class YamlComposer
 
     private readonly Dictionary<AnchorName, Composed> _anchors = [];
     private readonly Stack<int> _openBrackets = [];
-    private readonly string _file;
-    private readonly string _text;
-    private readonly Parser _parser;
+    private readonly Parser _parser = new(new StringReader(yaml));
     private long _aliased;
     private int _line = 1;
     private bool _isInSecret;
-
-    private YamlComposer(string file, string text) => (_file, _text, _parser) = (file, text, new Parser(new StringReader(text)));
 
     /// <summary>The documents of a file, without the empty ones.</summary>
     /// <exception cref="CliException">It is not YAML, is beyond a bound, or has what JSON cannot hold.</exception>
@@ -115,8 +111,12 @@ internal sealed class YamlComposer
         }
 
         _aliased += target.Size;
-        return _aliased > ManifestFile.MostBytes ? throw Refusal(_line, "aliases expand to more than 1 MB; nest fewer of them")
-            : level + target.Levels > MostLevels ? throw TooDeep() : target;
+        if (_aliased > ManifestFile.MostBytes)
+        {
+            throw Refusal(_line, "aliases expand to more than 1 MB; nest fewer of them");
+        }
+
+        return level + target.Levels <= MostLevels ? target : throw TooDeep();
     }
 
     private Composed Sequence(int line, int level)
@@ -172,9 +172,12 @@ internal sealed class YamlComposer
                 ?? throw Refusal(line, $"<< merges mappings, not {source.Shown}; write <<: *anchor"))
             {
                 // YAML lets the field win, kubectl whichever comes last.
-                _ = written.TryGetValue(name, out int earlier)
-                    ? throw Refusal(line, $"<< would replace {ManifestNode.Show(name)} of line {earlier}; write << before the other fields")
-                    : fields.TryAdd(name, value);
+                if (written.TryGetValue(name, out int earlier))
+                {
+                    throw Refusal(line, $"<< would replace {ManifestNode.Show(name)} of line {earlier}; write << before the other fields");
+                }
+
+                fields.TryAdd(name, value);
             }
         }
     }
@@ -229,14 +232,14 @@ internal sealed class YamlComposer
     /// <summary>A value for a message, unless it may be a Secret's.</summary>
     private string Show(string text) => _isInSecret ? "…" : ManifestNode.Show(text);
 
-    private string[] Lines() => _text.ReplaceLineEndings("\n").Split('\n');
+    private string[] Lines() => yaml.ReplaceLineEndings("\n").Split('\n');
 
     private bool LooksLikeTemplate(int line) => Lines().ElementAtOrDefault(line - 1)?.Contains("{{", StringComparison.Ordinal) == true;
 
     private CliException TooDeep() =>
         Refusal(_line, $"values are nested more than {MostLevels} levels deep; close the brackets or nest less");
 
-    private CliException Refusal(int line, string message) => ManifestError.Refusal(_file, line, message);
+    private CliException Refusal(int line, string message) => ManifestError.Refusal(file, line, message);
 
     /// <param name="Size">About the characters that it would take without aliases.</param>
     /// <param name="Levels">Mappings and sequences on its longest path.</param>

@@ -54,9 +54,13 @@ internal static partial class YamlScalar
 
         if (IntegerPattern().Match(text) is { Success: true } integer)
         {
-            var (digits, radix) = integer.Groups["hex"].Success ? (integer.Groups["hex"].Value, 16)
-                : integer.Groups["binary"].Success ? (integer.Groups["binary"].Value, 2)
-                : integer.Groups["octal"].Success ? (integer.Groups["octal"].Value, 8) : (integer.Groups["decimal"].Value, 10);
+            var (digits, radix) = integer.Groups switch
+            {
+                var groups when groups["hex"].Success => (groups["hex"].Value, 16),
+                var groups when groups["binary"].Success => (groups["binary"].Value, 2),
+                var groups when groups["octal"].Success => (groups["octal"].Value, 8),
+                var groups => (groups["decimal"].Value, 10),
+            };
             var value = digits.Aggregate(BigInteger.Zero, (sum, digit) => (sum * radix) + Convert.ToInt32(digit.ToString(), 16))
                 * (text[0] == '-' ? -1 : 1);
             if (value >= long.MinValue && value <= long.MaxValue)
@@ -65,7 +69,8 @@ internal static partial class YamlScalar
             }
         }
 
-        if (!FloatPattern().IsMatch(text) || double.Parse(text, CultureInfo.InvariantCulture) is var number && !double.IsFinite(number))
+        double number = FloatPattern().IsMatch(text) ? double.Parse(text, CultureInfo.InvariantCulture) : double.NaN;
+        if (!double.IsFinite(number))
         {
             return null;
         }

@@ -52,7 +52,6 @@ internal static class ClusterPlacement
     ];
 
     /// <summary>A new place for each of some copies, on a node if one is named; none if the spec wants no pool.</summary>
-    /// <exception cref="CliException">The pool has none for one of them.</exception>
     public static async Task<List<DiskPlacement>> ChooseAsync(
         ClusterSpec spec, IEnumerable<int> copies, CancellationToken cancellation, string? node = null) =>
         spec.StoragePool is null ? [] : Choose(spec, await ReadAsync(spec, cancellation, node), copies);
@@ -62,11 +61,14 @@ internal static class ClusterPlacement
     {
         using var client = new PoolClient(new(spec.StoragePool!));
         var members = await client.MembersAsync(cancellation);
-        var (placement, own) = (new Placement(members, client.Spec.Overcommit), NodesOf(spec));
+        var placement = new Placement(members, client.Spec.Overcommit);
+        var own = NodesOf(spec);
         if (members.Find(node => own.Contains(node.Name) && !placement.Fits(node, $"{spec.Volume}", spec.StorageSizeBytes ?? 0)) is { } one)
         {
-            throw new CliException($"{one.Name} has no room for a size of {spec.StorageSizeBytes >> 20} MiB; choose a smaller one, "
-                + $"or allow more with ./redoubt storage-pool up {new PoolPaths(spec.StoragePool!).Options} --overcommit N");
+            throw new CliException(
+                $"{one.Name} has no room for a size of {spec.StorageSizeBytes >> 20} MiB",
+                "choose a smaller one, or allow more with "
+                + $"./redoubt storage-pool up {new PoolPaths(spec.StoragePool!).Options} --overcommit N");
         }
     }
 
@@ -109,7 +111,9 @@ internal static class ClusterPlacement
 
     private static List<DiskPlacement> Choose(ClusterSpec spec, Placement placement, IEnumerable<int> copies, bool isNew = false)
     {
-        var (taken, chosen, pool) = (NodesOf(spec), new List<DiskPlacement>(), new PoolPaths(spec.StoragePool!));
+        var taken = NodesOf(spec);
+        var chosen = new List<DiskPlacement>();
+        var pool = new PoolPaths(spec.StoragePool!);
         foreach (string zone in copies.Select(copy => ClusterDefinition.ZoneOf(spec.FirstZone + copy)))
         {
             taken.Add(placement.Choose($"{spec.Volume}", zone, spec.StorageSizeBytes ?? 0, taken) ?? throw new CliException(

@@ -8,10 +8,10 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Pools;
 
-/// <summary>Gives a tenant what a dedicated process would find: its variables, the files that they name, and this process's keys.</summary>
+/// <summary>Builds a tenant's order from what a dedicated process would get: variables, the files they name, and access keys.</summary>
 internal sealed class OrderBuilder
 {
-    /// <summary>The folder that an order has for the keys of the environment. It is on no disk.</summary>
+    /// <summary>The virtual folder in an order that holds the access keys from the environment.</summary>
     private const string EnvironmentKeys = "/environment";
 
     private static readonly string[] S3Keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];

@@ -91,10 +91,18 @@ internal sealed class PoolChanges(PoolPaths paths, CancellationToken cancellatio
         var node = spec.Node(name);
         var draining = spec.With(node with { IsDraining = true });
         int needed = clusters.Select(cluster => cluster.Copies / ClusterDefinition.Zones.Length).Append(1).Max();
-        return clusters.FirstOrDefault(cluster => cluster.Copies == 1) is { } single
-            ? throw new CliException($"{name} has the only copy of {single.Name}, which cannot move", "destroy that cluster first.")
-            : Serving(draining, node.Zone) >= needed ? draining
-            : throw new CliException($"Zone {node.Zone} needs {Plural.Of(needed, "node")} beside {name}; "
-                + $"add one with ./redoubt storage-pool add-node {paths.Options} --zone {node.Zone}");
+        if (clusters.FirstOrDefault(cluster => cluster.Copies == 1) is { } single)
+        {
+            throw new CliException($"{name} has the only copy of {single.Name}, which cannot move", "destroy that cluster first.");
+        }
+
+        if (Serving(draining, node.Zone) < needed)
+        {
+            throw new CliException(
+                $"Zone {node.Zone} needs {Plural.Of(needed, "node")} beside {name}",
+                $"add one with ./redoubt storage-pool add-node {paths.Options} --zone {node.Zone}");
+        }
+
+        return draining;
     }
 }

@@ -18,7 +18,8 @@ internal sealed class PoolClient : IDisposable
     /// <exception cref="CliException">There is no such pool, or its files cannot be used.</exception>
     public PoolClient(PoolPaths paths)
     {
-        (_paths, Spec) = (paths, paths.Load());
+        _paths = paths;
+        Spec = paths.Load();
         _channels = LocalStorage.Open(static () => [], paths.Common.Identity(new ClusterSpec { Name = Spec.Name, Volume = Spec.Id }));
     }
 
@@ -69,7 +70,15 @@ internal sealed class PoolClient : IDisposable
     public void Dispose() => _channels.Dispose();
 
     private Task DeliverAsync(CancellationToken cancellation) => new PendingOrders(_paths).DeliverAsync((claim, deletes) =>
-        Spec.Node(claim.Placement.Node) is var node && node.IsRemoved && !Directory.Exists(_paths.DataOf(node.Name)) ? Task.CompletedTask
-        : deletes ? Of(node).DeleteTenantAsync(claim.Id, Call(cancellation)).ResponseAsync
-        : Of(node).StopTenantAsync(new() { Id = claim.Id, Run = claim.Run }, Call(cancellation)).ResponseAsync);
+    {
+        var node = Spec.Node(claim.Placement.Node);
+        if (node.IsRemoved && !Directory.Exists(_paths.DataOf(node.Name)))
+        {
+            return Task.CompletedTask;
+        }
+
+        return deletes
+            ? Of(node).DeleteTenantAsync(claim.Id, Call(cancellation)).ResponseAsync
+            : Of(node).StopTenantAsync(new() { Id = claim.Id, Run = claim.Run }, Call(cancellation)).ResponseAsync;
+    });
 }

@@ -5,7 +5,7 @@ using Redoubt.Orchestration.Pools;
 
 namespace Redoubt.Local.Pools;
 
-/// <summary>A running cluster, as the decisions of a pool see it.</summary>
+/// <summary>A running cluster with its copies, as input for moves and restarts in a pool.</summary>
 /// <param name="Copies">By index.</param>
 internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOnlyList<NodeRoll.Copy> Copies)
 {
@@ -16,7 +16,7 @@ internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOn
             .Where(paths => paths.TryLoad() is not { } spec || spec.Placements?.Values.Any(disk => disk.Pool == pool.Folder) == true),
     ];
 
-    /// <summary>Asks those of some clusters that run.</summary>
+    /// <summary>Asks the clusters for their status, and leaves out those that do not run.</summary>
     public static async Task<List<PoolCluster>> AskAsync(PoolPaths pool, IEnumerable<ClusterPaths> clusters, CancellationToken cancellation)
     {
         var answers = await Task.WhenAll(clusters.Select(async paths =>
@@ -27,7 +27,6 @@ internal sealed record PoolCluster(ClusterPaths Paths, ClusterSpec Spec, IReadOn
 
     public NodeRoll.Volume ToVolume() => new(Spec.Name, Copies, IsMoving: Spec.Replacing is not null);
 
-    /// <param name="copy">One of <see cref="Copies"/>.</param>
     /// <param name="usedBytes">What a copy of the volume takes.</param>
     public WantedMove MoveOf(NodeRoll.Copy copy, long usedBytes) => new(
         $"{Spec.Volume}", copy.Index, copy.Node, ClusterDefinition.ZoneOf(Spec.FirstZone + copy.Index),

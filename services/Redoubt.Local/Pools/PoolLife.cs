@@ -51,7 +51,6 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
     }
 
     /// <summary>Waits until each node answers or has failed.</summary>
-    /// <exception cref="CliException">That takes too long.</exception>
     public async Task<PoolStatus> AwaitNodesAsync()
     {
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < Deadline; await Task.Delay(2 * Poll, cancellation))
@@ -63,10 +62,9 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
             }
         }
 
-        throw new CliException($"The storage pool was not ready within {Deadline.TotalSeconds:0} s; see {paths.Common.Logs}.");
+        throw new CliException($"The storage pool was not ready within {Deadline.TotalSeconds:0} s", $"see {paths.Common.Logs}.");
     }
 
-    /// <returns>What was done.</returns>
     /// <exception cref="CliException">It shall be destroyed and has tenants, or it does not stop.</exception>
     public async Task<string> StopAsync(bool destroy, bool force)
     {
@@ -99,7 +97,7 @@ internal sealed class PoolLife(PoolPaths paths, CancellationToken cancellation)
             + (waiting.Length > 0 ? $" Until it is started again, these clusters cannot commit: {waiting}." : "");
     }
 
-    private static void Require(bool holds, string problem) => _ = holds ? 0 : throw new CliException(problem, CliException.WrongUsage);
+    private static void Require(bool holds, string problem) => _ = holds ? 0 : throw CliException.Usage(problem);
 
     /// <summary>The disks are asked, because a node may be down.</summary>
     private void RequireNoTenant(PoolStatus status)

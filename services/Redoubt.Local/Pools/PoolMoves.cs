@@ -5,7 +5,7 @@ using Redoubt.Orchestration.Pools;
 
 namespace Redoubt.Local.Pools;
 
-/// <summary>Has several clusters move a copy at once, in the <see cref="MoveOrder"/>. It tries each copy once.</summary>
+/// <summary>Moves copies between a pool's nodes, several clusters at once, in the <see cref="MoveOrder"/>. Each is tried once.</summary>
 internal sealed class PoolMoves(PoolPaths paths, CancellationToken cancellation)
 {
     private readonly Dictionary<Task, GrantedMove> _underWay = [];

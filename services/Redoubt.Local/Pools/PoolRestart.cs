@@ -22,7 +22,8 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
     {
         PoolSupervisor.RequireRunning(paths);
         await using var held = await paths.LockAsync(Path.Combine(paths.Restarts, "lock"), cancellation);
-        var (waited, reported) = (Stopwatch.StartNew(), "");
+        var waited = Stopwatch.StartNew();
+        string? reported = "";
         for (; await NextAsync() is not (null, null) and var step; await Task.Delay(Poll, cancellation))
         {
             if (step.Restart is { } node)
@@ -38,7 +39,8 @@ internal sealed class PoolRestart(PoolPaths paths, CancellationToken cancellatio
             }
             else if (waited.Elapsed > UsualWait && step.WaitsFor != reported)
             {
-                Console.WriteLine($"Waiting for {reported = step.WaitsFor}.");
+                reported = step.WaitsFor;
+                Console.WriteLine($"Waiting for {reported}.");
             }
         }
 

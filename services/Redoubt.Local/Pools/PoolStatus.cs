@@ -35,8 +35,12 @@ internal sealed record PoolStatus(
             Role = ProcessRoles.Storage,
             Zone = node.Zone,
             Pid = (int?)status?.Pid,
-            State = !runs ? ProcessStates.Stopped : failure is not null ? ProcessStates.Failed : status is null ? ProcessStates.Starting
-                : node.IsDraining ? Draining : ProcessStates.Ready,
+            State = status switch
+            {
+                _ when !runs => ProcessStates.Stopped,
+                null => failure is null ? ProcessStates.Starting : ProcessStates.Failed,
+                _ => node.IsDraining ? Draining : ProcessStates.Ready,
+            },
             Message = status is { DiskMessage: [_, ..] message } ? message : failure,
             DataDir = paths.DataOf(node.Name),
             Metrics = $"http://{node.Http}/metrics",

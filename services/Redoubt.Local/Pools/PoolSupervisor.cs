@@ -11,7 +11,7 @@ namespace Redoubt.Local.Pools;
 /// <summary>Keeps the nodes in a local pool's <c>pool.json</c> alive. When it ends, in whatever way, they end too.</summary>
 internal sealed class PoolSupervisor(PoolPaths paths)
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500), StopPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500), StopTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>A tenant's archive must be where its own cluster says, whatever the pool's environment has.</summary>
     private static readonly string[] NotInherited =
@@ -20,7 +20,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
     private readonly Spawner _spawner = new();
     private readonly Dictionary<string, (ManagedProcess Process, LogFile Log, ProgramCopy? Programs)> _nodes = [];
 
-    /// <summary>Its own until a restart names another.</summary>
+    /// <summary>The build that nodes start from: the supervisor's own, until a restart names another.</summary>
     private NodeBuild _build = NodeBuild.Present();
     private DateTimeOffset _renewedAt = DateTimeOffset.UtcNow;
     private Task _delivery = Task.CompletedTask;
@@ -32,14 +32,12 @@ internal sealed class PoolSupervisor(PoolPaths paths)
     public static CliException NotRunning(PoolPaths paths) =>
         new($"The storage pool {paths.Load().Name} is not running; start it with ./redoubt storage-pool up {paths.Options} --detach");
 
-    /// <exception cref="CliException">None runs.</exception>
     public static void RequireRunning(PoolPaths paths) => _ = PidOf(paths) ?? throw NotRunning(paths);
 
     /// <summary>Why a node keeps exiting, as the supervisor last saw it; null: it does not.</summary>
     public static string? FailureOf(PoolPaths paths, string node) =>
         File.Exists(FailureFile(paths, node)) && File.ReadAllText(FailureFile(paths, node)) is [_, ..] why ? why : null;
 
-    /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="CliException">Another supervisor has the pool.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -49,7 +47,8 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         WholeFile.Replace(paths.SupervisorPid, $"{Environment.ProcessId}");
         try
         {
-            for (string? said = null; !cancellation.IsCancellationRequested;)
+            string? lastError = null;
+            while (!cancellation.IsCancellationRequested)
             {
                 try
                 {
@@ -57,9 +56,10 @@ internal sealed class PoolSupervisor(PoolPaths paths)
                 }
                 catch (Exception e) when (CliException.Foreseen(e) is not null)
                 {
-                    if (e.Message != said)
+                    if (e.Message != lastError)
                     {
-                        Console.Error.WriteLine(said = e.Message);
+                        lastError = e.Message;
+                        Console.Error.WriteLine(lastError);
                     }
                 }
 
@@ -115,7 +115,8 @@ internal sealed class PoolSupervisor(PoolPaths paths)
         _delivery = _delivery.IsCompleted ? PoolClient.DeliverAsync(paths, cancellation) : _delivery;
         if (DateTimeOffset.UtcNow - _renewedAt > ClusterCertificates.LookEvery)
         {
-            ClusterCertificates.Ensure(paths.Common, spec.Id, _renewedAt = DateTimeOffset.UtcNow, isDown: false);
+            _renewedAt = DateTimeOffset.UtcNow;
+            ClusterCertificates.Ensure(paths.Common, spec.Id, _renewedAt, isDown: false);
         }
     }
 
@@ -123,7 +124,7 @@ internal sealed class PoolSupervisor(PoolPaths paths)
     {
         if (_nodes.Remove(name, out var node))
         {
-            await node.Process.StopAsync(StopPatience);
+            await node.Process.StopAsync(StopTimeout);
             node.Log.Dispose();
             node.Programs?.Dispose();
         }

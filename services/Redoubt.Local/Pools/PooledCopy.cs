@@ -26,13 +26,19 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
     private readonly SemaphoreSlim _gate = new(1);
     private readonly ChangeSignal _changed = new();
     private (TenantClaim Claim, Lazy<PoolClient> Client, CancellationTokenSource Stop, Task Ended)? _run;
-    private volatile Sight _seen = new();
+    private volatile Observation _seen = new();
 
-    /// <summary>That of its node, while that runs the tenant.</summary>
+    /// <summary>The process ID of its node, while that runs the tenant.</summary>
     public override int? Pid => _seen.Pid;
 
-    public override string? Failure =>
-        _seen is var seen && (seen.IsFailure || Stopwatch.GetElapsedTime(seen.Since) > LostAfter) ? seen.Problem : null;
+    public override string? Failure
+    {
+        get
+        {
+            var seen = _seen;
+            return seen.IsFailure || Stopwatch.GetElapsedTime(seen.Since) > LostAfter ? seen.Problem : null;
+        }
+    }
 
     public override string? Problem => _seen.Problem;
 
@@ -73,16 +79,9 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
     /// <returns>Whether it is wanted to run afterwards.</returns>
     private async Task<bool> LockedAsync(Func<Task> work)
     {
-        await _gate.WaitAsync();
-        try
-        {
-            await work();
-            return _run is not null;
-        }
-        finally
-        {
-            _gate.Release();
-        }
+        using var turn = await _gate.EnterAsync(CancellationToken.None);
+        await work();
+        return _run is not null;
     }
 
     private Task BeginAsync()
@@ -123,7 +122,9 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
         }
         finally
         {
-            (_run, _seen, State) = (null, new(), ProcessStates.Stopped);
+            _run = null;
+            _seen = new();
+            State = ProcessStates.Stopped;
             (client.IsValueCreated ? client.Value : null)?.Dispose();
             stop.Dispose();
         }
@@ -148,7 +149,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
             catch (Exception e) when (e is RpcException or CliException or IOException or UnauthorizedAccessException)
             {
                 string node = $"{claim.Placement.Node} of the storage pool {claim.Pool().Title}";
-                See(e switch
+                Record(e switch
                 {
                     _ when stop.IsCancellationRequested => _seen,
                     RpcException call when call.Refusal() is Refusal.Unknown or Refusal.Stopping or Refusal.Contradiction =>
@@ -163,7 +164,8 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
     /// <summary>Sends the order, and watches the tenant until the order has to be sent again.</summary>
     private async Task FollowAsync(TenantClaim claim, PoolService.PoolServiceClient node, CancellationToken stop)
     {
-        var (changed, order) = (_changed.Next, new OrderBuilder().Build(Is, claim));
+        var changed = _changed.Next;
+        var order = new OrderBuilder().Build(Is, claim);
         var before = await node.GetNodeAsync(new() { Volume = claim.Id.Volume }, PoolClient.Call(stop));
         ulong revision = (before.Tenants.FirstOrDefault()?.Revision ?? 0) + 1;
 
@@ -171,7 +173,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
         var status = await node.PutTenantAsync(new TenantOrder(order) { Revision = revision }, PoolClient.Call(default));
         while (status.Revision == revision)
         {
-            See(status.Phase == TenantPhase.Broken ? new(Problem: status.Message, IsFailure: true) : new((int)before.Pid));
+            Record(status.Phase == TenantPhase.Broken ? new(Problem: status.Message, IsFailure: true) : new((int)before.Pid));
             _announce();
             using var watch = node.AwaitTenantAsync(status, cancellationToken: stop);
             var poll = status.Phase == TenantPhase.Starting ? StartingPoll : OpenPoll;
@@ -190,7 +192,7 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
         await Task.Delay(RetryAfter, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void See(Sight now)
+    private void Record(Observation now)
     {
         var before = _seen;
         _seen = now with { Since = before.Problem is null ? Stopwatch.GetTimestamp() : before.Since };
@@ -202,5 +204,5 @@ internal sealed class PooledCopy(ManagedProcess.Definition definition, Spawner s
         }
     }
 
-    private sealed record Sight(int? Pid = null, string? Problem = null, bool IsFailure = false, long Since = 0);
+    private sealed record Observation(int? Pid = null, string? Problem = null, bool IsFailure = false, long Since = 0);
 }

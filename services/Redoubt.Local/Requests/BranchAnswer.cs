@@ -9,6 +9,6 @@ internal sealed record BranchAnswer(IReadOnlyList<ListedBranch> Branches)
     /// <summary>What else the user should know, as a sentence.</summary>
     public string? Notice { get; init; }
 
-    /// <summary>Of <see cref="BranchVerb.Start"/>: the compute, with the URI that bypasses the gateway.</summary>
+    /// <summary>For <see cref="BranchVerb.Start"/>: the compute, with the URI that bypasses the gateway.</summary>
     public ClusterStatus.Member? Compute { get; init; }
 }

@@ -3,12 +3,11 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Requests;
 
-/// <summary>How commands get at a cluster's branches.</summary>
+/// <summary>Sends a command's requests about branches to the supervisor.</summary>
 internal static class BranchCalls
 {
     private const int MostNames = 10;
 
-    /// <summary>The supervisor's answer.</summary>
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses.</exception>
     public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation) =>
         (await ControlClient.AskAsync(paths, new ControlRequest.OnBranch(request), cancellation)).Branches!;
@@ -16,7 +15,6 @@ internal static class BranchCalls
     /// <summary>Refuses something that a cluster's branches would not survive.</summary>
     /// <param name="paths">The cluster, which need not run.</param>
     /// <param name="what">Completes "NAME cannot …".</param>
-    /// <exception cref="CliException">It has branches.</exception>
     public static async Task RequireNoneAsync(ClusterPaths paths, string name, string what, CancellationToken cancellation)
     {
         var folder = new BranchFolder(paths);
@@ -38,8 +36,9 @@ internal static class BranchCalls
         if (names.Count > 0)
         {
             string shown = string.Join(", ", names.Take(MostNames)) + (names.Count > MostNames ? ", …" : "");
-            throw new CliException($"{name} cannot {what} while it has {Plural.Of(names.Count, "branch", "branches")} ({shown}); "
-                + $"first run ./redoubt branch delete or ./redoubt branch detach for each, with {paths.Options(name)}");
+            throw new CliException(
+                $"{name} cannot {what} while it has {Plural.Of(names.Count, "branch", "branches")} ({shown})",
+                $"first run ./redoubt branch delete or ./redoubt branch detach for each, with {paths.Options(name)}");
         }
     }
 }

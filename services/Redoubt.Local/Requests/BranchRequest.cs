@@ -33,7 +33,6 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
     /// <summary>The role in the URI of the answer; null: the branch's own choice.</summary>
     public string? User { get; init; }
 
-    /// <summary>The cluster that a detach makes.</summary>
     public DetachTarget? Target { get; init; }
 
     /// <summary>Name of the cluster that ends or aborts a detach.</summary>

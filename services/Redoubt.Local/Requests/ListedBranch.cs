@@ -36,7 +36,7 @@ internal sealed record ListedBranch
     /// <summary>The limit of <see cref="Bytes"/>.</summary>
     public required long MaxBytes { get; init; }
 
-    /// <summary>Copies that can serve it.</summary>
+    /// <summary>The number of storage copies that can serve it.</summary>
     public required int Copies { get; init; }
 
     public required string Volume { get; init; }

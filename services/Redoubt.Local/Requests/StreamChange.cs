@@ -15,7 +15,7 @@ internal sealed record StreamChange
 
     public bool? PublishViaPartitionRoot { get; init; }
 
-    /// <summary>They are added to the stream's, which may not be served yet.</summary>
+    /// <summary>Added to the stream's earlier requests, which may not be served yet.</summary>
     public IReadOnlyDictionary<string, string>? SnapshotRequests { get; init; }
 
     public IReadOnlyList<string>? Brokers { get; init; }
@@ -35,7 +35,6 @@ internal sealed record StreamChange
     public IReadOnlyDictionary<string, string>? Secrets { get; init; }
 
     /// <summary>The definition and its credentials after the change. Credentials that it no longer uses are left out.</summary>
-    /// <exception cref="CliException">The result is no valid stream.</exception>
     public (StreamDefinition Definition, Dictionary<string, string> Secrets) ApplyTo(
         StreamDefinition stream, IReadOnlyDictionary<string, string> stored)
     {
@@ -55,11 +54,16 @@ internal sealed record StreamChange
         else if (this with { Tables = null, SkipTruncates = null, PublishViaPartitionRoot = null, SnapshotRequests = null }
             != new StreamChange())
         {
-            throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, topics, size, TLS and SASL.");
+            throw CliException.Usage(
+                $"Stream {stream.Name} writes to a folder", "leave out the options for brokers, topics, size, TLS and SASL.");
         }
 
-        return (StreamRules.ProblemOf(stream) ?? StreamRules.LoginProblem(stream)) is { } problem ? throw Wrong($"{problem}.")
-            : (stream, secrets);
+        if ((StreamRules.ProblemOf(stream) ?? StreamRules.LoginProblem(stream)) is { } problem)
+        {
+            throw CliException.Usage($"{problem}.");
+        }
+
+        return (stream, secrets);
     }
 
     private KafkaTarget ApplyTo(KafkaTarget kafka, Dictionary<string, string> secrets)
@@ -82,15 +86,18 @@ internal sealed record StreamChange
 
         foreach (var (file, text) in Secrets ?? new Dictionary<string, string>())
         {
-            secrets[file] = (kafka.Tls && forTls.Contains(file)) || (kafka.SaslMechanism is not null && forSasl.Contains(file)) ? text
-                : throw Wrong(forTls.Contains(file)
+            bool isUsed = (kafka.Tls && forTls.Contains(file)) || (kafka.SaslMechanism is not null && forSasl.Contains(file));
+            if (!isUsed)
+            {
+                throw CliException.Usage(forTls.Contains(file)
                     ? "Certificates are used only with TLS; leave out --tls off."
                     : $"A user and a password are used only with SASL; add --sasl {string.Join('|', KafkaTarget.SaslMechanisms)}.");
+            }
+
+            secrets[file] = text;
         }
 
         return kafka.SaslMechanism is null || forSasl.All(secrets.ContainsKey) ? kafka
-            : throw Wrong("SASL needs a user and a password; give --user, and --password-file or REDOUBT_KAFKA_PASSWORD.");
+            : throw CliException.Usage("SASL needs a user and a password", "give --user, and --password-file or REDOUBT_KAFKA_PASSWORD.");
     }
-
-    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
 }

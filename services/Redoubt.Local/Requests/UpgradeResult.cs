@@ -19,7 +19,7 @@ internal sealed record UpgradeResult(int From, int To)
 
     public IReadOnlyList<UpgradeFinding> Findings { get; init; } = [];
 
-    /// <summary>What the rehearsal lets expect.</summary>
+    /// <summary>The pause that the rehearsal predicts.</summary>
     public double? ExpectedPauseSeconds { get; init; }
 
     /// <summary>From the order to stop until the new primary was ready.</summary>

@@ -8,8 +8,7 @@ namespace Redoubt.Local.Snapshots;
 /// <summary>Writes the files of a cluster that begins with a snapshot of another one.</summary>
 internal static class SnapshotRestore
 {
-    /// <summary>What a restore that was broken off before there was a cluster leaves is no hindrance: it is written again.</summary>
-    /// <exception cref="CliException">There is a cluster already, or something else.</exception>
+    /// <summary>Throws if the folder holds a cluster or anything else. Leftovers of an interrupted restore do not count.</summary>
     public static void RequireNew(string name, ClusterPaths paths)
     {
         if (ClusterSpec.Load(paths.Spec) is { } there)

@@ -19,30 +19,21 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
     private readonly List<Task> _deletions = [];
     private volatile IReadOnlyList<StreamProcesses> _streams = [];
 
-    /// <summary>The processes of all streams.</summary>
     public IEnumerable<ManagedProcess> Processes => _streams.SelectMany(stream => new[] { stream.Stream, stream.Reader });
 
     /// <summary>Starts the stored streams. One whose file cannot be read is listed as stopped.</summary>
-    public Task StartAsync() => AloneAsync(async () =>
+    public Task StartAsync() => LockedAsync(async () =>
     {
         host.StreamFolder.DeleteLeftovers();
         foreach (var record in host.StreamFolder.Names().Select(host.StreamFolder.TryRead).OfType<StreamRecord>())
         {
             await RunAsync(record);
         }
-
-        return null;
     });
 
     /// <summary>Stops all processes until <see cref="StartAsync"/>, which gives them the cluster's volume as it is then.</summary>
-    public Task SuspendAsync() => AloneAsync(async () =>
-    {
-        await Task.WhenAll(_streams.Select(stream => stream.DisposeAsync().AsTask()));
-        _streams = [];
-        return null;
-    });
+    public Task SuspendAsync() => LockedAsync(StopAllAsync);
 
-    /// <exception cref="CliException">It is refused, or has failed.</exception>
     public async Task<StreamAnswer> HandleAsync(StreamRequest request)
     {
         if (request.Verb == StreamVerb.List)
@@ -54,17 +45,19 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
         try
         {
             var change = request.Change ?? new StreamChange();
-            return new StreamAnswer([], await AloneAsync(() => request.Verb switch
+            using var turn = await _gate.EnterAsync(_stop.Token);
+            string? notice = request.Verb switch
             {
-                StreamVerb.Check => CheckAsync(change.ApplyTo(request.Definition!, new Dictionary<string, string>()).Definition),
-                StreamVerb.Create => CreateAsync(request.Definition!, change),
-                StreamVerb.Update => UpdateAsync(request.Name!, change),
-                _ => DeleteAsync(request.Name!, request.Definition?.Id),
-            }));
+                StreamVerb.Check => await CheckAsync(change.ApplyTo(request.Definition!, new Dictionary<string, string>()).Definition),
+                StreamVerb.Create => await CreateAsync(request.Definition!, change),
+                StreamVerb.Update => await UpdateAsync(request.Name!, change),
+                _ => await DeleteAsync(request.Name!, request.Definition?.Id),
+            };
+            return new StreamAnswer([], notice);
         }
         catch (NpgsqlException e)
         {
-            throw new CliException($"The primary has failed to answer ({e.Message}); run the command again.");
+            throw new CliException($"The primary has failed to answer ({e.Message})", "run the command again.");
         }
         catch (Exception e) when (e is UnauthorizedAccessException or Win32Exception)
         {
@@ -72,7 +65,7 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new CliException($"{host.Spec.Name} is stopping; start it again, and see ./redoubt stream list {host.Options}");
+            throw new CliException($"{host.Spec.Name} is stopping", $"start it again, and see ./redoubt stream list {host.Options}");
         }
     }
 
@@ -86,33 +79,26 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
     }
 
     /// <summary>Gives the streams the addresses that the gateway and storage have now.</summary>
-    public Task FollowClusterAsync() => AloneAsync(async () =>
-    {
-        await Task.WhenAll(_streams.Select(stream => stream.UpdateAsync()));
-        return null;
-    });
+    public Task FollowClusterAsync() => LockedAsync(() => Task.WhenAll(_streams.Select(stream => stream.UpdateAsync())));
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _gate.WaitAsync();
         await Task.WhenAll(_deletions);
-        await Task.WhenAll(_streams.Select(stream => stream.DisposeAsync().AsTask()));
-        _streams = [];
+        await StopAllAsync();
     }
 
-    private async Task<string?> AloneAsync(Func<Task<string?>> work)
+    private async Task LockedAsync(Func<Task> work)
     {
-        await _gate.WaitAsync(_stop.Token);
-        try
-        {
-            return await work();
-        }
-        finally
-        {
-            _gate.Release();
-        }
+        using var turn = await _gate.EnterAsync(_stop.Token);
+        await work();
+    }
+
+    private async Task StopAllAsync()
+    {
+        await Task.WhenAll(_streams.Select(stream => stream.DisposeAsync().AsTask()));
+        _streams = [];
     }
 
     private List<StreamListing> WithUnreadable(IEnumerable<StreamListing> running)
@@ -139,14 +125,15 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
         var spec = host.Stored;
         if (host.Spec.Follows is { } followed)
         {
-            throw new CliException($"{spec.Name} follows {followed.Place}, and only a primary has streams; "
-                + $"./redoubt promote {host.Options} gives it one.");
+            throw new CliException(
+                $"{spec.Name} follows {followed.Place}, and only a primary has streams", $"./redoubt promote {host.Options} gives it one.");
         }
 
         if (StreamLife.IsLevelTooLow(spec.Parameters))
         {
-            throw new CliException($"A stream needs wal_level = logical, and the manifest of {spec.Name} sets it to replica; "
-                + "remove that parameter, and run ./redoubt up -f again.");
+            throw new CliException(
+                $"A stream needs wal_level = logical, and the manifest of {spec.Name} sets it to replica",
+                "remove that parameter, and run ./redoubt up -f again.");
         }
 
         const string suffix = StreamProcesses.ReaderSuffix;
@@ -157,7 +144,8 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
                 ? CliException.AlreadyExists(
                     $"{spec.Name} has a stream {taken} already",
                     $"choose another name, or see ./redoubt stream status {taken} {host.Options}")
-                : new CliException($"A process of stream {stream.Name} would have the name of one of stream {taken}; choose another name.");
+                : new CliException(
+                    $"A process of stream {stream.Name} would have the name of one of stream {taken}", "choose another name.");
         }
 
         _ = RepositoryLayout.Service("Redoubt.Stream");
@@ -168,23 +156,33 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
             "SELECT count(*) < current_setting('max_replication_slots')::int FROM pg_replication_slots", primary);
         if (await free.ExecuteScalarAsync(_stop.Token) is not true)
         {
-            throw new CliException($"{spec.Name} has no free replication slot; drop one, or raise max_replication_slots in its manifest.");
+            throw new CliException(
+                $"{spec.Name} has no free replication slot", "drop one, or raise max_replication_slots in its manifest.");
         }
 
         var below = await WalLevel.BelowAsync(host, stream.Database, _stop.Token);
-        return below.Count == 0 ? null
-            : await host.Status.AskComputeAsync(host.Primary) is { ParametersRejected: [var rejected, ..] }
-                ? throw new CliException($"A stream needs a restart of PostgreSQL, which refuses the parameter {rejected.Name}; "
-                    + "fix the manifest, and run ./redoubt up -f again.")
-            : $"A stream needs wal_level = logical, so PostgreSQL restarts once ({string.Join(", ", below.Select(p => p.Is.Name))}).";
+        if (below.Count == 0)
+        {
+            return null;
+        }
+
+        if (await host.Status.AskComputeAsync(host.Primary) is { ParametersRejected: [var rejected, ..] })
+        {
+            throw new CliException(
+                $"A stream needs a restart of PostgreSQL, which refuses the parameter {rejected.Name}",
+                "fix the manifest, and run ./redoubt up -f again.");
+        }
+
+        return $"A stream needs wal_level = logical, so PostgreSQL restarts once ({string.Join(", ", below.Select(p => p.Is.Name))}).";
     }
 
     private async Task RequireDestinationAsync(StreamDefinition stream)
     {
         if (_streams.FirstOrDefault(s => s.Name != stream.Name && StreamDestination.IsShared(s.Record.Definition, stream)) is { } other)
         {
-            throw new CliException($"Stream {other.Name} writes to {StreamDestination.Show(other.Record.Definition)} already; "
-                + $"choose another {(stream.Kafka is null ? "folder" : "prefix")} with --to.");
+            throw new CliException(
+                $"Stream {other.Name} writes to {StreamDestination.Show(other.Record.Definition)} already",
+                $"choose another {(stream.Kafka is null ? "folder" : "prefix")} with --to.");
         }
 
         if (stream.Kafka is { } kafka)
@@ -312,20 +310,16 @@ internal sealed class LocalStreams(ClusterHost host) : IAsyncDisposable
                 await Task.Delay(DropInterval, _stop.Token);
             }
 
-            _ = await AloneAsync(async () =>
+            using var turn = await _gate.EnterAsync(_stop.Token);
+            await stream.DisposeAsync();
+            try
             {
-                await stream.DisposeAsync();
-                try
-                {
-                    Forget(stream.Name);
-                }
-                finally
-                {
-                    _streams = [.. _streams.Where(other => other != stream)];
-                }
-
-                return null;
-            });
+                Forget(stream.Name);
+            }
+            finally
+            {
+                _streams = [.. _streams.Where(other => other != stream)];
+            }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException or CliException)
         {

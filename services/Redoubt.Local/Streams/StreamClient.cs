@@ -5,7 +5,7 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Streams;
 
-/// <summary>How commands get at a cluster's streams: asks the supervisor, and waits for the outcome.</summary>
+/// <summary>Sends a command's requests about streams to the supervisor, and waits for the outcome.</summary>
 internal static class StreamClient
 {
     private const string Gone = "another command has deleted it.";
@@ -15,25 +15,21 @@ internal static class StreamClient
     private static readonly TimeSpan DestinationTimeout = TimeSpan.FromSeconds(15), DatabaseTimeout = TimeSpan.FromSeconds(90);
 
     /// <summary>The streams, also of a cluster that does not run.</summary>
-    /// <exception cref="CliException">There is no cluster.</exception>
     public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
         (await ControlClient.TryAskAsync(paths, new ControlRequest.OnStream(new(StreamVerb.List)), cancellation))?.Streams!.Streams
         ?? new StreamFolder(paths).DescribeAll(paths.RequireSpec().Name);
 
     /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
-    /// <param name="stream">What it publishes, and where.</param>
     /// <param name="cancellation">Gives up, and deletes it.</param>
     /// <param name="change">Further settings, and the credentials.</param>
-    /// <param name="say">Gets lines of progress.</param>
-    /// <exception cref="CliException">It is refused, or has stopped.</exception>
     public static async Task<StreamListing> CreateAsync(
         ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
-        StreamChange? change = null, Action<string>? say = null)
+        StreamChange? change = null, Action<string>? progress = null)
     {
         var request = new StreamRequest(StreamVerb.Check, stream.Name, stream, change);
         if ((await AskAsync(paths, request, cancellation)).Notice is { } restart)
         {
-            say?.Invoke(restart);
+            progress?.Invoke(restart);
         }
 
         string? newFolder = stream.Folder is { } folder && !Path.Exists(folder) ? folder : null;
@@ -42,7 +38,7 @@ internal static class StreamClient
         _ = await AskAsync(paths, request with { Verb = StreamVerb.Create }, CancellationToken.None);
         try
         {
-            var made = await WaitAsync(paths, stream.Name, s => s.HasStartingPoint, say, cancellation);
+            var made = await WaitAsync(paths, stream.Name, s => s.HasStartingPoint, progress, cancellation);
             return made is { HasStartingPoint: true } ? made
                 : throw new CliException($"Stream {stream.Name} was not created: {made?.Message ?? Gone}");
         }
@@ -50,7 +46,7 @@ internal static class StreamClient
         {
             try
             {
-                await DeleteAsync(paths, request with { Verb = StreamVerb.Delete, Change = null }, say, CancellationToken.None);
+                await DeleteAsync(paths, request with { Verb = StreamVerb.Delete, Change = null }, progress, CancellationToken.None);
                 StreamDestination.RemoveIfUnused(newFolder);
             }
             catch (CliException left)
@@ -65,24 +61,25 @@ internal static class StreamClient
     /// <summary>Changes a stream, and returns when it runs again and its new tables have their starting point.</summary>
     /// <exception cref="CliException">It is refused; or it is changed, and does not run.</exception>
     public static async Task<StreamListing> UpdateAsync(
-        ClusterPaths paths, string name, StreamChange change, Action<string>? say, CancellationToken cancellation)
+        ClusterPaths paths, string name, StreamChange change, Action<string>? progress, CancellationToken cancellation)
     {
         static bool Runs(StreamListing? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
         _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
-        var changed = await WaitAsync(paths, name, Runs, say, cancellation);
+        var changed = await WaitAsync(paths, name, Runs, progress, cancellation);
         return Runs(changed) ? changed!
             : throw new CliException($"Stream {name} is updated, but does not run: {changed?.Message ?? Gone}");
     }
 
     /// <summary>Deletes a stream, and returns when its slot, publication and pin are gone. Its events stay.</summary>
     /// <exception cref="CliException">There is none, or the deletion has begun and cannot be completed now.</exception>
-    public static Task DeleteAsync(ClusterPaths paths, string name, CancellationToken cancellation, Action<string>? say = null) =>
-        DeleteAsync(paths, new StreamRequest(StreamVerb.Delete, name), say, cancellation);
+    public static Task DeleteAsync(ClusterPaths paths, string name, CancellationToken cancellation, Action<string>? progress = null) =>
+        DeleteAsync(paths, new StreamRequest(StreamVerb.Delete, name), progress, cancellation);
 
     public static CliException NoSuchStream(ClusterPaths paths, string cluster, string name) =>
         CliException.NotFound($"{cluster} has no stream {name}", $"./redoubt stream list {paths.Options(cluster)} lists its streams.");
 
-    private static async Task DeleteAsync(ClusterPaths paths, StreamRequest request, Action<string>? say, CancellationToken cancellation)
+    private static async Task DeleteAsync(
+        ClusterPaths paths, StreamRequest request, Action<string>? progress, CancellationToken cancellation)
     {
         if ((await AskAsync(paths, request, cancellation)).Notice is { } notice)
         {
@@ -90,7 +87,7 @@ internal static class StreamClient
         }
 
         // In any other state, it is a new stream of the same name.
-        var left = await WaitAsync(paths, request.Name!, s => s.State != StreamListing.Deleting, say, cancellation);
+        var left = await WaitAsync(paths, request.Name!, s => s.State != StreamListing.Deleting, progress, cancellation);
         if (left is { State: StreamListing.Deleting })
         {
             throw new CliException($"Stream {left.Name} publishes no more, and is deleted as soon as its slot can be dropped: "
@@ -100,10 +97,11 @@ internal static class StreamClient
 
     /// <returns>The stream when it is as wanted, or when waiting longer is of no use; null: it is gone.</returns>
     private static async Task<StreamListing?> WaitAsync(
-        ClusterPaths paths, string name, Func<StreamListing, bool> isDone, Action<string>? say, CancellationToken cancellation)
+        ClusterPaths paths, string name, Func<StreamListing, bool> isDone, Action<string>? progress, CancellationToken cancellation)
     {
-        var (waiting, quiet) = (new Stopwatch(), Stopwatch.StartNew());
-        for (string? said = null; ; await Task.Delay(PollInterval, cancellation))
+        var waiting = new Stopwatch();
+        var quiet = Stopwatch.StartNew();
+        for (string? lastSummary = null; ; await Task.Delay(PollInterval, cancellation))
         {
             var answer = await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation);
             var stream = answer.Streams.FirstOrDefault(s => s.Name == name);
@@ -122,9 +120,10 @@ internal static class StreamClient
                 }
             }
 
-            if (stream.Summary != said && quiet.Elapsed > ProgressInterval)
+            if (stream.Summary != lastSummary && quiet.Elapsed > ProgressInterval)
             {
-                say?.Invoke($"  {said = stream.Summary}");
+                lastSummary = stream.Summary;
+                progress?.Invoke($"  {lastSummary}");
                 quiet.Restart();
             }
         }

@@ -8,7 +8,6 @@ namespace Redoubt.Local.Streams;
 internal static class StreamCompatibility
 {
     /// <summary>Refuses a manifest that would stop the cluster's streams.</summary>
-    /// <exception cref="CliException">It does.</exception>
     public static void Require(Manifest manifest, ClusterSpec spec, ClusterPaths paths)
     {
         if (StreamLife.IsLevelTooLow(spec.Parameters) && new StreamFolder(paths).Names() is [var first, ..])
@@ -20,7 +19,7 @@ internal static class StreamCompatibility
         }
     }
 
-    /// <summary>Gives the cluster that an in-place restore has prepared the streams of the one that it is about to replace.</summary>
+    /// <summary>Copies a cluster's streams to the cluster that an in-place restore has prepared to replace it.</summary>
     public static void Copy(ClusterPaths current, ClusterPaths prepared)
     {
         var (from, to) = (new StreamFolder(current), new StreamFolder(prepared));
@@ -32,10 +31,9 @@ internal static class StreamCompatibility
     }
 
     /// <summary>
-    /// In that replacement, events inside the folder follow their streams, which learn from the position there that the volume has
-    /// changed. The previous cluster drops the streams' slots when it is started: two clusters must not share a destination.
+    /// Moves the event folders inside a cluster's folder to the restored cluster, whose streams learn from the position there that the
+    /// volume has changed. The previous cluster drops their slots when it starts: two must not share a destination.
     /// </summary>
-    /// <param name="previous">The cluster that was put aside.</param>
     /// <param name="restored">The one that is about to take its place.</param>
     /// <param name="place">That place, which the streams' destinations name.</param>
     public static void HandOver(ClusterPaths previous, ClusterPaths restored, ClusterPaths place)

@@ -16,7 +16,6 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
 {
     public const string StreamRole = "stream", ReaderRole = "reader";
 
-    /// <summary>What the name of a reader ends with.</summary>
     public const string ReaderSuffix = "-reader";
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
@@ -32,23 +31,24 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     /// <summary>A record that the stream's process does not have yet. It may differ in its credentials alone.</summary>
     private StreamRecord? _wanted;
 
-    /// <summary>Stopped for a restart. One that a drill has stopped stays so; one that has given up gets another chance.</summary>
+    /// <summary>The processes stopped for a restart. One that a drill has stopped stays down; one that has given up starts again.</summary>
     private List<(ManagedProcess Process, ManagedProcess.Definition Wanted, bool Starts)> _stopped = [];
 
-    /// <summary>A process that is stopped is so for a moment, or for good, and by no drill.</summary>
+    /// <summary>True while this class starts, restarts or ends the processes, so that a stopped one is not blamed on a drill.</summary>
     private volatile bool _isChanging = true;
 
-    /// <exception cref="CliException">The stream's program is not built.</exception>
     public StreamProcesses(ClusterHost host, StreamRecord record)
     {
-        (_host, _record) = (host, record);
-        var (stream, reader) = (DefineStream(record), DefineReader());
-        (_streamLog, _readerLog) = (new LogFile(host.Paths.LogOf(stream.Name)), new LogFile(host.Paths.LogOf(reader.Name)));
+        _host = host;
+        _record = record;
+        var stream = DefineStream(record);
+        var reader = DefineReader();
+        _streamLog = new LogFile(host.Paths.LogOf(stream.Name));
+        _readerLog = new LogFile(host.Paths.LogOf(reader.Name));
         Stream = new ManagedProcess(stream, host.Spawner, _streamLog);
         Reader = new ManagedProcess(reader, host.Spawner, _readerLog);
     }
 
-    /// <summary>What the stream's process runs with.</summary>
     public StreamRecord Record => _record;
 
     public string Name => _record.Definition.Name;
@@ -79,7 +79,9 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         }
         finally
         {
-            (_wanted, _stopped, _isChanging) = (null, [], false);
+            _wanted = null;
+            _stopped = [];
+            _isChanging = false;
         }
     }
 
@@ -101,11 +103,15 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
             return;
         }
 
-        (_record, _wanted) = (_wanted ?? _record, null);
+        _record = _wanted ?? _record;
+        _wanted = null;
         foreach (var (process, wanted, starts) in Enumerable.Reverse(_stopped))
         {
             process.Become(wanted);
-            await (starts ? process.StartAsync() : Task.CompletedTask);
+            if (starts)
+            {
+                await process.StartAsync();
+            }
         }
 
         _stopped = [];
@@ -123,7 +129,6 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         return report;
     }
 
-    /// <summary>The stream as it is now.</summary>
     public async Task<StreamListing> DescribeAsync()
     {
         // The record first: a report is never of an earlier one.
@@ -208,12 +213,13 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
     ];
 
     /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
-    private async Task<string?> AbsenceAsync(ManagedProcess process) =>
-        process.Failure is { } failure
-            ? $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}."
-        : process.State == ProcessStates.Stopped && !_isChanging && !await process.IsKeptAliveAsync()
-            ? $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {_host.Options}"
-        : null;
+    private async Task<string?> AbsenceAsync(ManagedProcess process) => process switch
+    {
+        { Failure: { } failure } => $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}.",
+        { State: ProcessStates.Stopped } when !_isChanging && !await process.IsKeptAliveAsync() =>
+            $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {_host.Options}",
+        _ => null,
+    };
 
     private ManagedProcess.Definition DefineStream(StreamRecord record)
     {

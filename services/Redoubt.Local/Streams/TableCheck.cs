@@ -12,7 +12,7 @@ internal static class TableCheck
 {
     private const int MostNames = 10;
 
-    /// <summary>Of the table <c>c</c>.</summary>
+    /// <summary>An SQL condition: the table <c>c</c> has no replica identity.</summary>
     private const string LacksIdentity = """
         c.relreplident <> 'f' AND NOT EXISTS (
             SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
@@ -74,17 +74,21 @@ internal static class TableCheck
             while (await rows.ReadAsync(cancellation) && !await rows.IsDBNullAsync(0, cancellation))
             {
                 var leaf = new SqlTableName(rows.GetString(0), rows.GetString(1));
-                lacking.AddRange(!rows.GetBoolean(2)
-                    ? throw new CliException($"{Shown(leaf)} cannot be streamed, because it is not a logged user table", "leave it out.")
-                    : rows.GetBoolean(3) ? [leaf] : []);
+                if (!rows.GetBoolean(2))
+                {
+                    throw new CliException($"{Shown(leaf)} cannot be streamed, because it is not a logged user table", "leave it out.");
+                }
+
+                lacking.AddRange(rows.GetBoolean(3) ? [leaf] : []);
             }
         }
 
         if (lacking.Distinct().ToList() is [var first, ..] tables)
         {
             string names = string.Join(", ", tables.Take(MostNames).Select(Shown)) + (tables.Count > MostNames ? ", …" : "");
-            throw new CliException($"{(tables.Count == 1 ? $"The table {names} has" : $"The tables {names} have")} no replica identity; "
-                + $"add a primary key, run ALTER TABLE {Shown(first)} REPLICA IDENTITY FULL, or name the other tables with --tables.");
+            throw new CliException(
+                $"{(tables.Count == 1 ? $"The table {names} has" : $"The tables {names} have")} no replica identity",
+                $"add a primary key, run ALTER TABLE {Shown(first)} REPLICA IDENTITY FULL, or name the other tables with --tables.");
         }
     }
 
@@ -105,6 +109,5 @@ internal static class TableCheck
         }
     }
 
-    private static string Shown(SqlTableName table) =>
-        table.ToString() is var name && name.Any(char.IsControl) ? UserText.Quote(name) : name;
+    private static string Shown(SqlTableName table) => $"{table}".Any(char.IsControl) ? UserText.Quote($"{table}") : $"{table}";
 }

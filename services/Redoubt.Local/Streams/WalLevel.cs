@@ -7,7 +7,7 @@ using Redoubt.Local.Supervision;
 
 namespace Redoubt.Local.Streams;
 
-/// <summary><c>wal_level = logical</c>, which a cluster has as long as it has a stream, an import or an export.</summary>
+/// <summary>Restarts computes for <c>wal_level = logical</c>, which a cluster needs while it has a stream, import or export.</summary>
 internal static class WalLevel
 {
     private const string Parameter = "wal_level", Logical = "logical";
@@ -15,12 +15,11 @@ internal static class WalLevel
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The computes that must restart to get the level: replicas first, because any of them may become the primary.</summary>
-    /// <exception cref="CliException">The primary takes no session.</exception>
     public static async Task<List<ManagedProcess>> BelowAsync(
         ClusterHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
         var below = new List<ManagedProcess>();
-        foreach (var replica in host.Replicas.Where(replica => replica.Is.AsOf is null))
+        foreach (var replica in host.Processes.Followers)
         {
             await using var session = SuperuserSessions.ConnectionTo(replica, database);
             try
@@ -44,27 +43,20 @@ internal static class WalLevel
     public static async Task RaiseAsync(
         ClusterHost host, string database, CancellationToken cancellation, IEnumerable<string>? limits = null)
     {
-        await host.Changing.WaitAsync(cancellation);
-        try
+        using var turn = await host.Changing.EnterAsync(cancellation);
+        foreach (var compute in await BelowAsync(host, database, cancellation, limits))
         {
-            foreach (var compute in await BelowAsync(host, database, cancellation, limits))
-            {
-                compute.Note("restarting for wal_level = logical, which logical decoding needs");
-                await compute.StopAsync(StopTimeout);
-                cancellation.ThrowIfCancellationRequested();
-                await compute.StartAsync();
-                await WaitUntilReadyAsync(host, compute, compute == host.Primary ? StartTimeout : StopTimeout, cancellation);
-            }
-
-            await using var primary = await host.OpenPrimaryAsync(database, cancellation);
-            if (!await IsLogicalAsync(primary, null, cancellation))
-            {
-                throw new CliException("The primary has restarted without wal_level = logical", $"see ./redoubt status {host.Options}");
-            }
+            compute.Note("restarting for wal_level = logical, which logical decoding needs");
+            await compute.StopAsync(StopTimeout);
+            cancellation.ThrowIfCancellationRequested();
+            await compute.StartAsync();
+            await AwaitReadyAsync(host, compute, compute == host.Primary ? StartTimeout : StopTimeout, cancellation);
         }
-        finally
+
+        await using var primary = await host.OpenPrimaryAsync(database, cancellation);
+        if (!await IsLogicalAsync(primary, null, cancellation))
         {
-            host.Changing.Release();
+            throw new CliException("The primary has restarted without wal_level = logical", $"see ./redoubt status {host.Options}");
         }
     }
 
@@ -76,7 +68,7 @@ internal static class WalLevel
     }
 
     /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>
-    private static async Task WaitUntilReadyAsync(ClusterHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
+    private static async Task AwaitReadyAsync(ClusterHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
         while (await host.Status.SaysAsync(compute) is not (_, ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed)

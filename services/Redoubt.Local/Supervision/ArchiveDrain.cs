@@ -4,14 +4,13 @@ using Redoubt.Archive.Stores;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>Lets the archive get all WAL of a volume before that is deleted.</summary>
+/// <summary>Waits until the archive has all WAL of a volume, before that volume is deleted.</summary>
 internal static class ArchiveDrain
 {
     /// <summary>The supervisor's answer when it stops with all WAL archived.</summary>
@@ -25,12 +24,14 @@ internal static class ArchiveDrain
     /// <returns>What it still lacks; null: nothing.</returns>
     public static async Task<ArchiveBacklog?> AwaitAsync(Func<Task<ArchiveBacklog?>> observe, CancellationToken cancellation)
     {
-        var (stalled, progress) = (Stopwatch.StartNew(), 0L);
+        var stalled = Stopwatch.StartNew();
+        long progress = 0;
         while (await observe() is { } backlog)
         {
             if (backlog.Progress > progress)
             {
-                (stalled, progress) = (Stopwatch.StartNew(), backlog.Progress);
+                stalled.Restart();
+                progress = backlog.Progress;
             }
 
             if (stalled.Elapsed > (backlog.IsStalled ? FailureTimeout : StallTimeout))
@@ -53,9 +54,11 @@ internal static class ArchiveDrain
         // Storage answers only for the archive that it was started with.
         if (ClusterSpec.Load(host.Paths.Spec)?.Archive is { } archive && archive != host.Spec.Archive)
         {
-            string options = host.Paths.Options(host.Spec.Name);
-            throw new CliException($"{host.Spec.Name} is not deleted, because its archive has changed since it was started; add --force "
-                + $"to give that archive up, or repeat the command after: ./redoubt down {options} && ./redoubt up {options} --detach");
+            string options = host.Options;
+            throw new CliException(
+                $"{host.Spec.Name} is not deleted, because its archive has changed since it was started",
+                "add --force to give that archive up, or repeat the command after: "
+                + $"./redoubt down {options} && ./redoubt up {options} --detach");
         }
 
         foreach (var volume in host.Spec.Kept ?? [])
@@ -65,22 +68,18 @@ internal static class ArchiveDrain
 
         // No session is ended for a refusal that is certain.
         Require(host.Spec, await AwaitAsync(FailingAsync, stop));
-        await host.Changing.WaitAsync(stop);
+        using var turn = await host.Changing.EnterAsync(stop);
         var writers = host.Branches.Computes.All.Select(branch => branch.Process).Append(host.Primary).OfType<ManagedProcess>()
             .Where(process => process.Pid is not null).ToList();
         try
         {
-            await Task.WhenAll(writers.Select(process => process.StopAsync(TimeSpan.FromSeconds(60))));
+            await Task.WhenAll(writers.Select(process => process.StopAsync(ClusterHost.ComputeStopTimeout)));
             await DrainAsync(host.Spec, host.Paths, host.Spec.Volume, host.Status, host.Storage, host.Client, stop);
         }
         catch (CliException)
         {
             await Task.WhenAll(writers.Select(process => process.StartAsync()));
             throw;
-        }
-        finally
-        {
-            host.Changing.Release();
         }
 
         async Task<ArchiveBacklog?> FailingAsync() =>
@@ -89,8 +88,7 @@ internal static class ArchiveDrain
                 : null;
     }
 
-    /// <summary>The same for a stopped cluster, whose storage runs meanwhile.</summary>
-    /// <exception cref="CliException">The archive does not get all WAL.</exception>
+    /// <summary>Starts a stopped cluster's storage until the archive has all WAL, and throws if it does not get there.</summary>
     public static async Task StoppedAsync(ClusterSpec spec, ClusterPaths paths, FileStream held, CancellationToken cancellation)
     {
         await using var offline = new OfflineStorage(spec, paths, held);
@@ -163,8 +161,9 @@ internal static class ArchiveDrain
     {
         if (backlog is not null)
         {
-            throw new CliException($"{spec.Name} is not deleted, because the archive may lack some of its WAL ({backlog.Reason}); "
-                + "repeat the command when the archive has caught up, or with --force to give that WAL up.");
+            throw new CliException(
+                $"{spec.Name} is not deleted, because the archive may lack some of its WAL ({backlog.Reason})",
+                "repeat the command when the archive has caught up, or with --force to give that WAL up.");
         }
     }
 }

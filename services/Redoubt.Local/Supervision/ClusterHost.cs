@@ -114,7 +114,7 @@ internal sealed class ClusterHost : IDisposable
     /// <summary>A process that is not started yet.</summary>
     public ManagedProcess NewProcess(ManagedProcess.Definition definition, LogFile log) => PooledCopy.OrProcess(definition, Spawner, log);
 
-    /// <summary>The same with a <see cref="SharedLog"/>.</summary>
+    /// <summary>A process that is not started yet, with a <see cref="SharedLog"/>.</summary>
     public ManagedProcess NewProcess(ManagedProcess.Definition definition, string log) => NewProcess(definition, SharedLog(log));
 
     /// <summary>A log for one process, which may rename it.</summary>
@@ -127,7 +127,7 @@ internal sealed class ClusterHost : IDisposable
         }
     }
 
-    /// <summary>The same log for all who name it.</summary>
+    /// <summary>A log that all callers with that name share.</summary>
     public LogFile SharedLog(string name)
     {
         lock (_gate)
@@ -174,26 +174,17 @@ internal sealed class ClusterHost : IDisposable
     /// <summary>Runs a change of the computes while no other one runs.</summary>
     public async Task<T> WhileChangingAsync<T>(Func<Task<T>> change)
     {
-        await Changing.WaitAsync(Stopping);
-        try
-        {
-            return await change();
-        }
-        finally
-        {
-            Changing.Release();
-        }
+        using var turn = await Changing.EnterAsync(Stopping);
+        return await change();
     }
 
     /// <summary>Returns when the primary sleeps.</summary>
-    /// <exception cref="CliException">It cannot sleep.</exception>
     public Task<string> SleepAsync() => Spec.Follows is not { } followed
         ? NewSleepRequest().SleepAsync(Stopping)
         : throw new CliException(
             $"{Spec.Name} follows {followed.Place}, and only a primary sleeps", $"./redoubt promote {Options} gives it one.");
 
     /// <summary>Wakes a primary that sleeps, and waits until it is ready.</summary>
-    /// <exception cref="CliException">It does not wake.</exception>
     public Task WakeAsync() => Gateway.Process is null ? Task.CompletedTask : NewSleepRequest().WakeAsync(Stopping);
 
     /// <summary>Starts, changes or stops the gateway as a spec asks, and waits until it is linked to a primary that is ready.</summary>
@@ -226,7 +217,6 @@ internal sealed class ClusterHost : IDisposable
     }
 
     /// <summary>Waits until the gateway, if there is one, knows what the spec asks of it, or the primary cannot tell it.</summary>
-    /// <exception cref="CliException">It cannot start.</exception>
     public async Task AwaitGatewayAsync()
     {
         var clock = Stopwatch.StartNew();

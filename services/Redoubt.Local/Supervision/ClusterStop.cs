@@ -22,7 +22,7 @@ internal static class ClusterStop
             throw new CliException(restore.Describe(paths));
         }
 
-        var spec = !destroy ? null : force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
+        var spec = destroy ? ReadSpec() : null;
         string? name = paths.TryLoad()?.Name ?? (File.Exists(paths.Spec) ? $"The cluster in {paths.Folder}" : null);
         if (spec is not null && !force && RestoreFiles.Needing(paths, spec) is { Count: > 0 } needing)
         {
@@ -53,8 +53,9 @@ internal static class ClusterStop
             && (spec.Kept is not null || HasDatabase(paths.For(spec), spec));
         if (mustDrain && ArchiveDisk.Unmounted(spec! with { Archive = archive }) is { } mountPoint)
         {
-            throw new CliException($"{spec.Name} is not deleted, because its archive is on the disk at {mountPoint}, which is not "
-                + "mounted; mount it and repeat the command, or add --force to give up the WAL that it lacks.");
+            throw new CliException(
+                $"{spec.Name} is not deleted, because its archive is on the disk at {mountPoint}, which is not mounted",
+                "mount it and repeat the command, or add --force to give up the WAL that it lacks.");
         }
 
         if (status?.SupervisorPid is { } pid)
@@ -105,36 +106,22 @@ internal static class ClusterStop
                 throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted", "remove it by hand if it is yours.");
             }
 
-            var linked = ClusterFolder.LinkedFolders(paths);
-            var (mounts, foreign) = ClusterFolder.Destroy(paths);
-            foreach (string folder in linked)
-            {
-                Console.Error.WriteLine($"{folder} stays with its data, because the cluster had only a link to it; delete it yourself.");
-            }
-
-            foreach (string mount in mounts)
-            {
-                Console.Error.WriteLine($"{mount} is a mount point: it stays, empty.");
-            }
-
-            if (foreign.Count > 0)
-            {
-                Console.Error.WriteLine(
-                    $"{paths.Folder} stays, with files that Redoubt did not create: "
-                    + $"{string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
-            }
+            DeleteFolder(paths);
         }
 
         await Task.WhenAll(pools.Select(pool => PoolClient.DeliverAsync(pool, cancellation)));
-        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
-            : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
-            : status is null ? $"{known} is stopped already."
-            : $"{known} is stopped; its data is kept.");
+        Console.WriteLine((name ?? status?.Name) switch
+        {
+            null => $"There is no cluster in {paths.Folder}; ./redoubt list lists them.",
+            var known when destroy => $"{known} is {(status is null ? "" : "stopped and ")}deleted.",
+            var known => status is null ? $"{known} is stopped already." : $"{known} is stopped; its data is kept.",
+        });
         return isClean || force ? 0 : CliException.Failed;
+
+        ClusterSpec? ReadSpec() => force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
     }
 
     /// <summary>Takes the supervisor's lock, after a supervisor that is stopping has ended.</summary>
-    /// <exception cref="CliException">Another process keeps it.</exception>
     public static async Task<FileStream> LockAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         for (var clock = Stopwatch.StartNew(); LockFile.IsHeld(paths.Lock); await Task.Delay(20, cancellation))
@@ -146,6 +133,28 @@ internal static class ClusterStop
         }
 
         return new FileStream(paths.Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+    }
+
+    /// <summary>Deletes a cluster's files, and names what stays.</summary>
+    private static void DeleteFolder(ClusterPaths paths)
+    {
+        var linked = ClusterFolder.LinkedFolders(paths);
+        var (mounts, foreign) = ClusterFolder.Destroy(paths);
+        foreach (string folder in linked)
+        {
+            Console.Error.WriteLine($"{folder} stays with its data, because the cluster had only a link to it; delete it yourself.");
+        }
+
+        foreach (string mount in mounts)
+        {
+            Console.Error.WriteLine($"{mount} is a mount point: it stays, empty.");
+        }
+
+        if (foreign.Count > 0)
+        {
+            Console.Error.WriteLine($"{paths.Folder} stays, with files that Redoubt did not create: "
+                + $"{string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
+        }
     }
 
     /// <summary>Releases without the marker had no membership record either.</summary>

@@ -76,7 +76,7 @@ internal sealed class CopyMoves(ClusterHost host)
         return ClusterPlacement.Misplaced(host.Spec) is [var copy, ..] ? await ReplaceAsync(StorageEnvironment.NameOf(copy)) : null;
     }
 
-    /// <summary>Starts a new process for a copy, and lets it take over once it has copied everything. The old one serves meanwhile.</summary>
+    /// <summary>Starts a new process for a copy, which takes over once it has copied everything. The old one serves meanwhile.</summary>
     /// <param name="node">Of its pool; null: the one with the most free space.</param>
     /// <exception cref="CliException">There is no such process, another is being replaced, or the new one fails.</exception>
     public async Task<string> ReplaceAsync(string target, string? node = null)
@@ -210,7 +210,8 @@ internal sealed class CopyMoves(ClusterHost host)
     {
         var next = successor.Is;
         host.Change(now => now with { Folders = With(now.Folders, next.Name, host.Paths.NameOf(next.Folder)) });
-        host.ChangeProcesses(now => now with { Storage = [.. now.Storage.Select(each => each == old ? successor : each)], Successor = null });
+        host.ChangeProcesses(now =>
+            now with { Storage = [.. now.Storage.Select(each => each == old ? successor : each)], Successor = null });
         StorageSuccessor.Announce(successor, host.Processes.All);
 
         // A sleeping agent learns the new address from the copies that it knows. Moves in quick succession could leave it none.

@@ -8,7 +8,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>One <see cref="CopyReplacement"/> with a successor beside the old process, or the end of one that was interrupted.</summary>
+/// <summary>Replaces one storage process by a successor (<see cref="CopyReplacement"/>), or ends an interrupted replacement.</summary>
 internal sealed class CopyReplacer(
     ManagedProcess old, CopyReplacement.Stage stage, Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> storage,
     LocalIssuer issuer, StatusReader status, ClusterPaths paths) : IPlatform<CopyReplacement.View, CopyReplacement.Step>
@@ -28,7 +28,7 @@ internal sealed class CopyReplacer(
 
     public required Func<Task> StartSuccessor { get; init; }
 
-    /// <summary>Makes the cluster of the successor.</summary>
+    /// <summary>Makes the successor the cluster's process for the copy.</summary>
     public required Func<ManagedProcess, Task> Switch { get; init; }
 
     /// <summary>The process that the cluster has for the copy.</summary>
@@ -49,7 +49,8 @@ internal sealed class CopyReplacer(
 
     public async Task<CopyReplacement.View> ObserveAsync(CancellationToken cancellation)
     {
-        var (holder, others) = (Holder, storage().Copies.Where(p => p.Is.Name != old.Is.Name));
+        var holder = Holder;
+        var others = storage().Copies.Where(p => p.Is.Name != old.Is.Name);
         bool isSwitched = _stage == CopyReplacement.Stage.Switched;
         bool isMember = (isSwitched || _stage == CopyReplacement.Stage.Started)
             && await issuer.IsMemberAsync(storage().Successor ?? holder, cancellation);
@@ -94,7 +95,11 @@ internal sealed class CopyReplacer(
                 _stage = CopyReplacement.Stage.Switched;
                 break;
             case CopyReplacement.Step.Retire:
-                await (Holder == old ? Task.CompletedTask : old.StopAsync(TimeSpan.FromSeconds(20)));
+                if (Holder != old)
+                {
+                    await old.StopAsync(ClusterHost.StorageStopTimeout);
+                }
+
                 foreach (string disk in VolumeFolders.OtherDisks(paths, paths.NameOf(Holder.Is.Folder)))
                 {
                     VolumeFolders.DeleteData(disk, paths.VolumeFolder);
@@ -105,7 +110,7 @@ internal sealed class CopyReplacer(
                 break;
             case CopyReplacement.Step.AwaitMember when joining.Failure is { } failure:
                 string log = paths.LogOf(paths.NameOf(joining.Is.Folder));
-                throw new CliException($"The new {old.Is.Name} cannot start: {failure.TrimEnd('.')}", $"see {log}");
+                throw new CliException($"The new {old.Is.Name} cannot start: {failure}", $"see {log}");
             case CopyReplacement.Step.AwaitBranches when _stalled.Elapsed > StallTimeout:
                 string state = _lacking.What is { } what ? $"still lacks {what}" : "does not answer";
                 throw new CliException($"{_lacking.Name} {state}, so no disk is given up", $"see ./redoubt logs {_lacking.Name}");

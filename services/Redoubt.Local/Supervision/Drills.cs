@@ -17,7 +17,6 @@ internal sealed class Drills(ClusterHost host)
         ? copy
         : throw CliException.Usage($"drill {kind} takes one storage process, such as storage-0.");
 
-    /// <param name="kind">The drill's name on the command line.</param>
     /// <param name="target">See <see cref="Find"/>. For the drill <c>archive</c> it is the fault.</param>
     /// <param name="amount">Bytes to corrupt, or milliseconds of a delay or of a flap.</param>
     /// <exception cref="CliException">There is no such target, or the process refuses.</exception>
@@ -75,12 +74,12 @@ internal sealed class Drills(ClusterHost host)
     }
 
     /// <summary>The processes that a name stands for: <c>primary</c>, a process's own name, or a zone such as <c>zone-a</c>.</summary>
-    /// <exception cref="CliException">There is none.</exception>
     public List<ManagedProcess> Find(string target)
     {
         var processes = host.Processes;
         var branches = host.Branches.Computes.All.Select(branch => branch.Process);
-        var all = processes.All.Append(host.Gateway.Process).Concat(branches).Concat(host.Streams.Processes).OfType<ManagedProcess>().ToList();
+        var all = processes.All.Append(host.Gateway.Process).Concat(branches).Concat(host.Streams.Processes)
+            .OfType<ManagedProcess>().ToList();
         List<ManagedProcess> found = target switch
         {
             ProcessRoles.Primary => [processes.Primary],
@@ -128,7 +127,8 @@ internal sealed class Drills(ClusterHost host)
         }
 
         await Task.WhenAll(host.Storage.Where(copy => copy.Pid is not null).Select(copy => PostAsync(copy, "archive", $"?fault={fault}")));
-        return fault == "none" ? "the archive's store works again" : $"the archive's store is {fault}; ./redoubt drill archive none ends it";
+        return fault == "none" ? "the archive's store works again"
+            : $"the archive's store is {fault}; ./redoubt drill archive none ends it";
     }
 
     private async Task PostAsync(ManagedProcess copy, string kind, string query = "")

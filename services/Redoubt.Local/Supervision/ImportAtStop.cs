@@ -8,7 +8,7 @@ namespace Redoubt.Local.Supervision;
 /// <summary>What <c>down</c> does about an unfinished import or export, whose slot holds WAL on a server that goes on running.</summary>
 internal static class ImportAtStop
 {
-    /// <summary>Says that the slot stays.</summary>
+    /// <summary>Warns that the slot stays, and keeps WAL on the other server.</summary>
     public static async Task WarnAsync(ClusterStatus? status)
     {
         if (status?.Import is { IsSettled: false } import && import.IsExport == import.IsCutOver)
@@ -19,9 +19,9 @@ internal static class ImportAtStop
         }
     }
 
-    /// <summary>Cancels it before the cluster is destroyed. A stopped cluster is started for that.</summary>
+    /// <summary>Cancels the import before the cluster is destroyed. A stopped cluster is started for that.</summary>
     /// <param name="spec">Null: it cannot be read.</param>
-    /// <returns>False when something may be left on the other server, which has been said.</returns>
+    /// <returns>False, after a warning, when something may be left on the other server.</returns>
     public static async Task<bool> CancelAsync(ClusterPaths paths, ClusterSpec? spec, CancellationToken cancellation)
     {
         var folder = new ImportFolder(paths);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
@@ -9,8 +8,6 @@ namespace Redoubt.Local.Supervision;
 internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50), Deadline = TimeSpan.FromSeconds(30);
-
-    private string Options => host.Paths.Options(host.Spec.Name);
 
     /// <param name="force">WAL that is not archived is given up, and storage need not answer.</param>
     /// <returns>What has become of the volume, as a sentence.</returns>
@@ -22,8 +19,9 @@ internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, Cancel
         {
             if (clock.Elapsed > Deadline)
             {
-                throw new CliException($"{host.Spec.Name} still copies pages from the volume of {name}; "
-                    + $"wait until ./redoubt status {Options} no longer reports that.");
+                throw new CliException(
+                    $"{host.Spec.Name} still copies pages from the volume of {name}",
+                    $"wait until ./redoubt status {host.Options} no longer reports that.");
             }
         }
 
@@ -56,9 +54,13 @@ internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, Cancel
             _ = await volumes.Reports.StatusAsync(kept.Volume);
             return true;
         }
+        catch (CliException) when (force)
+        {
+            return false;
+        }
         catch (CliException e)
         {
-            return force ? false : throw new CliException($"{e.Message.TrimEnd('.')}, or repeat the command with --force.");
+            throw new CliException($"{e.Message.TrimEnd('.')}, or repeat the command with --force.");
         }
     }
 
@@ -87,7 +89,7 @@ internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, Cancel
         if (asksStorage)
         {
             var drop = (await volumes.StartAsync(kept)).Client.CallAsync(id, new StorageCall.DropSnapshot(id, name), stop);
-            _ = await LocalStorage.AskAsync(drop, host.Spec.Name, Options);
+            _ = await LocalStorage.AskAsync(drop, host.Spec.Name, host.Options);
         }
 
         // Without the snapshot of its end, no LSN is known to be the last.

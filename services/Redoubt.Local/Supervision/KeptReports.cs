@@ -3,22 +3,19 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Kept;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>What the status and the commands are told of a cluster's kept volumes. Each answer is of this moment.</summary>
+/// <summary>Reports the present health of a cluster's kept volumes, for the status and for commands.</summary>
 internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), Deadline = TimeSpan.FromSeconds(30);
 
-    /// <summary>So long the status waits for storage that has just been started, rather than call its copies missing.</summary>
+    /// <summary>How long the status waits for storage that has just started, before it calls its copies missing.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
 
     private IReadOnlyList<KeptVolume> All => host.Spec.Kept ?? [];
-
-    private string Options => host.Paths.Options(host.Spec.Name);
 
     /// <summary>A cluster that serves is degraded while a kept volume lacks anything.</summary>
     public async Task<ClusterStatus> AddToAsync(ClusterStatus status)
@@ -76,8 +73,9 @@ internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, Cancell
             var untaken = kept.Snapshots.FirstOrDefault(snapshot => snapshot.Id is null);
             if (untaken is not null && kept.IsSettled)
             {
-                throw new CliException($"PostgreSQL {kept.Postgres} has never started, so {untaken.Name} holds no commit of its own; "
-                    + "restore the snapshot from before the upgrade.");
+                throw new CliException(
+                    $"PostgreSQL {kept.Postgres} has never started, so {untaken.Name} holds no commit of its own",
+                    "restore the snapshot from before the upgrade.");
             }
 
             if (atOnce || (ready >= host.Spec.WriteQuorum && untaken is null))
@@ -89,7 +87,8 @@ internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, Cancell
             {
                 string why = (await volumes.HealthAsync(kept, storage)).Shortage ?? "its last snapshot is not taken yet";
                 string log = KeptStorage.NameOf(members[0].Name, volume);
-                throw new CliException($"The storage of an earlier volume does not start ({why})", $"see ./redoubt logs {log} {Options}");
+                throw new CliException(
+                    $"The storage of an earlier volume does not start ({why})", $"see ./redoubt logs {log} {host.Options}");
             }
         }
     }
@@ -111,8 +110,9 @@ internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, Cancell
             else if (stalled.Elapsed > Deadline)
             {
                 string why = health?.Shortage ?? storage?.MoveFailure?.TrimEnd('.') ?? "its storage does not start";
-                throw new CliException($"{copy} has its new disk, but {Title(kept)} has not followed ({why}); "
-                    + $"keep the old disk until ./redoubt status {Options} is Ready, or delete that volume's snapshots.");
+                throw new CliException(
+                    $"{copy} has its new disk, but {Title(kept)} has not followed ({why})",
+                    $"keep the old disk until ./redoubt status {host.Options} is Ready, or delete that volume's snapshots.");
             }
 
             await Task.Delay(3 * PollInterval, stop);
@@ -164,7 +164,7 @@ internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, Cancell
         if (health?.Lost is [var lost, ..])
         {
             string wait = host.Spec.Archive is null ? "" : "wait for the repair from the archive, ";
-            return ($"{health.Shortage}; {wait}bring back the disks, or run ./redoubt snapshot delete {lost} {Options}", health);
+            return ($"{health.Shortage}; {wait}bring back the disks, or run ./redoubt snapshot delete {lost} {host.Options}", health);
         }
 
         var misplaced = KeptDisks.Misplaced(host.Paths, host.Spec, kept).Select(copy => $"{copy}: still on its old disk");

@@ -8,7 +8,6 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>The storage processes of a volume without a primary, from one start to the stop. One caller at a time changes them.</summary>
-/// <param name="spec">The cluster with that volume.</param>
 /// <param name="processes">In index order.</param>
 /// <param name="membership">Gets each configuration.</param>
 internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess> processes, LogFile membership)
@@ -41,7 +40,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
     /// <summary>Why the last move that has ended has failed; null: it has not.</summary>
     public string? MoveFailure { get; private set; }
 
-    /// <summary>What a process and its log are called beside that of the present volume.</summary>
+    /// <summary>The name of a kept volume's process and log, which differs from the present volume's.</summary>
     public static string NameOf(string process, Guid volume) => $"{process}.{volume.ToString("N")[..8]}";
 
     /// <summary>How the processes are started, in index order.</summary>
@@ -81,7 +80,14 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
             {
                 bool isOrphaned =
                     !HasFolder(process) && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !HasFolder(process);
-                await (isOrphaned ? process.KillAsync(stay: false, wipe: false) : process.StartAsync());
+                if (isOrphaned)
+                {
+                    await process.KillAsync(stay: false, wipe: false);
+                }
+                else
+                {
+                    await process.StartAsync();
+                }
             }
             catch (Exception e) when (LocalUpgrades.IsFailure(e))
             {
@@ -144,7 +150,8 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
         }
         catch (Exception e) when (LocalUpgrades.IsFailure(e))
         {
-            old.Note(MoveFailure = e.Message);
+            MoveFailure = e.Message;
+            old.Note(e.Message);
             await Task.Delay(RetryInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
@@ -152,7 +159,10 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
             // In this order: the issuer takes the disk of a process that it is not told of for lost.
             await (_successor?.StopAsync(StopTimeout) ?? Task.CompletedTask);
             _successor = null;
-            await (replacer.Holder == old ? Task.CompletedTask : old.StopAsync(StopTimeout));
+            if (replacer.Holder != old)
+            {
+                await old.StopAsync(StopTimeout);
+            }
         }
     }
 

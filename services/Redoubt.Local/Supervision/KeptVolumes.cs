@@ -27,7 +27,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
     /// <summary>The copies whose disks a drill has taken away. An upgrade starts every copy.</summary>
     private readonly HashSet<string> _held = [];
     private Task _running = Task.CompletedTask;
-    private string? _said;
+    private string? _lastError;
 
     /// <summary>The processes that run now.</summary>
     public IEnumerable<ClusterStatus.Member> Members => _storage.SelectMany(volume => volume.Value.Processes
@@ -39,8 +39,6 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
     public KeptDeletion Deletion => new(host, this, _stop.Token);
 
     private IReadOnlyList<KeptVolume> All => host.Spec.Kept ?? [];
-
-    private string Options => host.Paths.Options(host.Spec.Name);
 
     /// <summary>Starts the source of the present volume, before that volume's own storage, and the background work.</summary>
     public async Task StartAsync()
@@ -62,10 +60,10 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         }
     }
 
-    /// <summary>Has the background work look again.</summary>
+    /// <summary>Wakes the background work.</summary>
     public void Notify() => _changed.Raise();
 
-    /// <summary>Some process has been started, perhaps on a new disk.</summary>
+    /// <summary>Call it when a process has been started, perhaps on a new disk.</summary>
     public void Resume()
     {
         _storage.Values.ToList().ForEach(storage => storage.Resume());
@@ -82,9 +80,8 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         }
     }
 
-    /// <exception cref="CliException">There is no such volume.</exception>
     public KeptVolume Find(Guid volume) => All.FirstOrDefault(kept => kept.Volume == volume)
-        ?? throw new CliException("That snapshot is gone", $"./redoubt snapshot list {Options} lists the others.");
+        ?? throw new CliException("That snapshot is gone", $"./redoubt snapshot list {host.Options} lists the others.");
 
     /// <summary>Null: it does not run.</summary>
     public KeptStorage? StorageOf(Guid volume) => _storage.GetValueOrDefault(volume);
@@ -123,7 +120,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         return storage;
     });
 
-    /// <summary>Does to the rest of a copy's disk what the drill kill, stop, start or wipe does to the present volume.</summary>
+    /// <summary>Applies the drill kill, stop, start or wipe to the kept volumes on a copy's disk.</summary>
     public Task DrillAsync(string kind, string copy) => All.Count == 0 ? Task.CompletedTask : LockedAsync(async () =>
     {
         if (kind is "stop" or "start")
@@ -155,15 +152,8 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
     /// <summary>Nothing else starts, stops or removes a volume meanwhile.</summary>
     public async Task<T> LockedAsync<T>(Func<Task<T>> work)
     {
-        await _gate.WaitAsync(_stop.Token);
-        try
-        {
-            return await work();
-        }
-        finally
-        {
-            _gate.Release();
-        }
+        using var turn = await _gate.EnterAsync(_stop.Token);
+        return await work();
     }
 
     /// <summary>Only inside <see cref="LockedAsync"/>.</summary>
@@ -206,7 +196,6 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         host.Upgrades.SweepFolders();
     }
 
-    /// <summary>Changes a volume's record.</summary>
     public void Change(Guid volume, Func<KeptVolume, KeptVolume> change) =>
         host.ChangeVolumes(spec => spec with { Kept = [.. spec.Kept!.Select(kept => kept.Volume == volume ? change(kept) : kept)] });
 
@@ -293,9 +282,10 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         }
         catch (Exception e) when (LocalUpgrades.IsFailure(e))
         {
-            if (e.Message != _said)
+            if (e.Message != _lastError)
             {
-                host.Note(_said = e.Message);
+                _lastError = e.Message;
+                host.Note(e.Message);
             }
         }
     }
@@ -422,5 +412,5 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
     private Task<ClusterStatus.Member[]> DescribeAsync(IEnumerable<ManagedProcess> processes) =>
         Task.WhenAll(processes.Select(host.Status.DescribeAsync));
 
-    private Task<T> AskAsync<T>(Task<T> call) => LocalStorage.AskAsync(call, host.Spec.Name, Options);
+    private Task<T> AskAsync<T>(Task<T> call) => LocalStorage.AskAsync(call, host.Spec.Name, host.Options);
 }

@@ -8,7 +8,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>One <see cref="Handover"/> between processes. Orders are signals, because signed requests need TLS.</summary>
+/// <summary>Carries out one <see cref="Handover"/> between local processes. It uses signals, because signed requests need TLS.</summary>
 /// <param name="next">The replica that takes over; null: the old process starts again.</param>
 /// <param name="record">Swaps their roles and ports, in <c>cluster.json</c> too; null: the old process is recorded as the primary.</param>
 internal sealed class LocalHandover(
@@ -50,7 +50,8 @@ internal sealed class LocalHandover(
                 _ = ProcessTree.Signal(_successor.Pid ?? 0, PrepareSignal);
                 break;
             case Handover.Step.StopPrimary when _state == Handover.Primary.Serving:
-                (Ended, _state) = (old.StopAsync(Deadline), Handover.Primary.Stopping);
+                Ended = old.StopAsync(Deadline);
+                _state = Handover.Primary.Stopping;
                 break;
             case Handover.Step.StopPrimary:
                 await old.KillAsync(stay: false, wipe: false);
@@ -73,11 +74,11 @@ internal sealed class LocalHandover(
             case Handover.Step.AwaitPrepared when _clock.Elapsed > Deadline:
                 string fault = _report?.State == ProcessStates.Ready ? "does not reach a write quorum and a holder of every shard"
                     : "does not answer";
-                throw new CliException($"{name} {fault}, so the primary stays", $"{see}");
+                throw new CliException($"{name} {fault}, so the primary stays", see);
             case Handover.Step.AwaitPromotion when _report is null && _successor.Failure is { } failure:
-                throw new CliException($"{name} cannot start as the primary: {failure.TrimEnd('.')}", $"see {paths.LogOf(name)}.");
+                throw new CliException($"{name} cannot start as the primary: {failure}", $"see {paths.LogOf(name)}.");
             case Handover.Step.AwaitPromotion when _clock.Elapsed > Deadline:
-                throw new CliException($"{name} is not ready as the primary yet", $"{see}");
+                throw new CliException($"{name} is not ready as the primary yet", see);
             default:
                 await Task.Delay(step == Handover.Step.AwaitPromotion ? PromotionPoll : PollInterval, cancellation);
                 break;

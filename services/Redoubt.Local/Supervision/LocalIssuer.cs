@@ -9,8 +9,8 @@ using Redoubt.Protocol.Configurations;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>
-/// The issuer of a local cluster's configurations (docs/decisions/0115). Storage is asked from the start of a process until every
-/// running one is a member, and seldom after that.
+/// Issues a local cluster's storage configurations (docs/decisions/0115). It polls storage from the start of a process until every running
+/// one is a member, and seldom after that.
 /// </summary>
 /// <param name="storage">The storage process of each copy, and one that is to replace one of them.</param>
 /// <param name="log">Gets each configuration, and failures.</param>
@@ -52,10 +52,9 @@ internal sealed class LocalIssuer(
         return (await round.Task.WaitAsync(cancellation)).Contains(process);
     }
 
-    /// <summary>Issues until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        string volume = spec.Volume.ToString("D"), said = "";
+        string volume = spec.Volume.ToString("D"), lastError = "";
         var issuer = new ConfigurationIssuer(
             volume, VolumeShape.ForCopies(spec.Copies, spec.Groups), new ConfigurationFile(paths.For(spec).Membership, volume))
         {
@@ -75,7 +74,8 @@ internal sealed class LocalIssuer(
             int?[] pids = [.. copies.Select(p => p.Pid), successor?.Pid];
             if (!pids.SequenceEqual(seen))
             {
-                (seen, isSettled) = (pids, false);
+                seen = pids;
+                isSettled = false;
                 _sinceChange.Restart();
             }
 
@@ -97,9 +97,10 @@ internal sealed class LocalIssuer(
             catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or CliException)
             {
                 sinceRound.Restart();
-                if (e.Message != said)
+                if (e.Message != lastError)
                 {
-                    log.Note($"{paths.For(spec).Membership}: {said = e.Message}");
+                    lastError = e.Message;
+                    log.Note($"{paths.For(spec).Membership}: {e.Message}");
                 }
             }
 
@@ -107,8 +108,7 @@ internal sealed class LocalIssuer(
             await Task.Delay(Tick, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isSettled && _sinceChange.Elapsed > FastFor)
             {
-                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                timeout.CancelAfter(poll);
+                using var timeout = cancellation.WithTimeout(poll);
                 await ((Task)_changes.Reader.ReadAsync(timeout.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 isSettled = false;
                 if (!timeout.IsCancellationRequested)
@@ -126,7 +126,8 @@ internal sealed class LocalIssuer(
     private async Task<(List<ManagedProcess> Members, bool IsSettled)> RoundAsync(
         ConfigurationIssuer issuer, IReadOnlyList<ManagedProcess> copies, ManagedProcess? successor, CancellationToken cancellation)
     {
-        var (endpoints, wanted) = (new List<CopyEndpoints>(), new List<ManagedProcess>());
+        var endpoints = new List<CopyEndpoints>();
+        var wanted = new List<ManagedProcess>();
         bool isStarting = false;
         foreach (var holder in copies)
         {

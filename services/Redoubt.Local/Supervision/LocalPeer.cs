@@ -22,12 +22,12 @@ internal sealed class LocalPeer(ClusterHost host)
 
     public bool IsPaired => _peer is not null || host.Spec.Term is not null;
 
-    /// <summary>Completes after the supervisor's host.Stopping.</summary>
+    /// <summary>Completes after the cluster has been asked to stop.</summary>
     public Task Ended => _watching ?? Task.CompletedTask;
 
     private string Name => host.Spec.Name;
 
-    /// <summary>Before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
+    /// <summary>Call it before any compute starts, and whenever <c>up</c> has stored another peer.</summary>
     public void Apply()
     {
         lock (_gate)
@@ -62,8 +62,8 @@ internal sealed class LocalPeer(ClusterHost host)
     /// <exception cref="CliException">The cluster stays the primary, or the handover waits for the store.</exception>
     public async Task<string> DemoteAsync(bool isForced, Func<bool>? hasCallerLeft = null)
     {
-        _ = _peer ?? throw new CliException(
-            $"{Name} has no peer; name its standby's archive with ./redoubt up {host.Options} --peer URL", CliException.WrongUsage);
+        _ = _peer ?? throw CliException.Usage(
+            $"{Name} has no peer", $"name its standby's archive with ./redoubt up {host.Options} --peer URL");
         await host.Changing.WaitAsync(host.Stopping);
         try
         {
@@ -100,7 +100,7 @@ internal sealed class LocalPeer(ClusterHost host)
                 || (!isForced && report.Follow?.Problem is not null && clock.Elapsed > ProblemTimeout));
             return after.Follow?.Problem is not { } problem
                 ? $"{Name} is promoted in term {after.Peer?.Term}; its peer stops when it reads that, unless it has left the pair"
-                : throw new CliException($"{Name} is not promoted: {problem.TrimEnd('.')}; --force promotes it with what it has.");
+                : throw new CliException($"{Name} is not promoted: {problem}", "--force promotes it with what it has.");
         }
         finally
         {

@@ -6,12 +6,13 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>What a cluster needs of this machine before its supervisor starts.</summary>
+/// <summary>Checks and prepares what a cluster needs on this machine before its supervisor starts.</summary>
 internal static class Prerequisites
 {
     /// <summary>Makes the folder, and fetches and checks the programs that a cluster needs.</summary>
     /// <returns>The folder of PostgreSQL's programs.</returns>
-    public static async Task<string> PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
+    public static async Task<string> PrepareAsync(
+        ClusterSpec spec, ClusterPaths paths, Action<string> progress, CancellationToken cancellation)
     {
         _ = Tool.Require("setsid", "apt-get install util-linux");
         string setpriv = Tool.Require("setpriv", "apt-get install util-linux");
@@ -40,7 +41,7 @@ internal static class Prerequisites
         }
 
         string[] found = await Task.WhenAll(
-            ClusterBuild.ResolveAsync(spec, paths, say, cancellation), PgShim.EnsureAsync(cancellation));
+            ClusterBuild.ResolveAsync(spec, paths, progress, cancellation), PgShim.EnsureAsync(cancellation));
         var (bin, shim) = (found[0], found[1]);
         if (OsAccount.ForPostgres() is { MustChange: true } account)
         {

@@ -28,7 +28,8 @@ internal sealed class ReplicaSet(ClusterHost host)
     /// <summary>The ports of the replicas that may get reads, because they follow the primary with little lag.</summary>
     public async Task<int[]> FreshPortsAsync()
     {
-        var lags = await Task.WhenAll(host.Processes.Followers.Select(async each => (Replica: each, Ms: await host.Status.LagMsAsync(each))));
+        var lags = await Task.WhenAll(
+            host.Processes.Followers.Select(async each => (Replica: each, Ms: await host.Status.LagMsAsync(each))));
         return [.. lags.Where(lag => lag.Ms < ReplicaChoice.MaxReadLagMs && !IsDraining(lag.Replica)).Select(lag => PortOf(lag.Replica))];
     }
 
@@ -68,7 +69,6 @@ internal sealed class ReplicaSet(ClusterHost host)
     }
 
     /// <summary>Drains a replica, stops it and deletes its folder.</summary>
-    /// <exception cref="CliException">There is none of that name.</exception>
     public async Task<string> RemoveAsync(string name)
     {
         var replica = Find(name);
@@ -101,7 +101,8 @@ internal sealed class ReplicaSet(ClusterHost host)
             throw new CliException($"{name} was added by another command meanwhile", "run this one again.");
         }
 
-        var added = (name is null ? ReplicaSpec.Next(host.Spec.Replicas, host.Spec.Primary) : new(name)).WithFreePort() with { AsOf = asOf };
+        var named = name is null ? ReplicaSpec.Next(host.Spec.Replicas, host.Spec.Primary) : new(name);
+        var added = named.WithFreePort() with { AsOf = asOf };
         var process = NewProcess(added);
         await process.StartAsync();
         host.ChangeProcesses(now => now with { Replicas = [.. now.Replicas, process] });

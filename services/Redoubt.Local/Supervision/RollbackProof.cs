@@ -5,20 +5,20 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>Starts the kept volume and reads the rollback's snapshot, before anything is stopped.</summary>
+/// <summary>Proves that a rollback's snapshot can be read, by starting its kept volume, before anything is stopped.</summary>
 internal static class RollbackProof
 {
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
-    /// <exception cref="CliException">Some of it cannot be read.</exception>
     public static async Task RequireAsync(ClusterSpec spec, ClusterPaths paths, bool isRunning, CancellationToken cancellation)
     {
         string name = spec.Rollback!.Snapshot;
         var old = spec.HolderOf(name);
         if (await (isRunning ? ReadRunningAsync() : ReadStoppedAsync()) is { } failure)
         {
-            throw new CliException($"The snapshot {name} cannot be read ({failure}), so {spec.Name} stays on PostgreSQL {spec.Postgres}; "
-                + "bring back the disks of its volume, or restore a backup from before the upgrade.");
+            throw new CliException(
+                $"The snapshot {name} cannot be read ({failure}), so {spec.Name} stays on PostgreSQL {spec.Postgres}",
+                "bring back the disks of its volume, or restore a backup from before the upgrade.");
         }
 
         Task<string?> ReadAsync(StorageClient client) =>

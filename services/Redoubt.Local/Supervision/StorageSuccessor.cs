@@ -4,7 +4,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>The process that takes a copy's place, at another address and with another folder.</summary>
+/// <summary>Defines the process that takes a storage copy's place, at another address and with another folder.</summary>
 internal static class StorageSuccessor
 {
     public static ManagedProcess.Definition Of(ManagedProcess.Definition old, CopyAddress address)
@@ -29,7 +29,7 @@ internal static class StorageSuccessor
         };
     }
 
-    /// <summary>Gives processes its address from their next start on.</summary>
+    /// <summary>Gives processes the successor's address, from their next start on.</summary>
     public static void Announce(ManagedProcess successor, IEnumerable<ManagedProcess> processes)
     {
         string segments = successor.Is.Environment[Variables.Segments];

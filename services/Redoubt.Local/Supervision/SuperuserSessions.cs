@@ -7,7 +7,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>The supervisor's own sessions on its computes.</summary>
+/// <summary>Opens the supervisor's own superuser sessions on its computes.</summary>
 internal static class SuperuserSessions
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(60), ConnectPause = TimeSpan.FromMilliseconds(50);

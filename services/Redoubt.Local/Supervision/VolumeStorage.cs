@@ -4,13 +4,12 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
 
-/// <summary>What the supervisor has for the storage processes of one volume: a client, and the issuer of their configurations.</summary>
+/// <summary>The supervisor's client for one volume's storage processes, and the issuer of their configurations.</summary>
 internal sealed class VolumeStorage : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _issuing;
 
-    /// <param name="spec">The cluster with that volume.</param>
     /// <param name="processes">The process of each copy, and one that is to replace one of them.</param>
     /// <param name="log">Gets each configuration.</param>
     /// <param name="isAwaited">Clients wait for the volume's start.</param>

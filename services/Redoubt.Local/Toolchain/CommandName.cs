@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Local.Toolchain;
 
-/// <summary>Hints and help are written with <c>./redoubt</c>, as a checkout has it. Installed, the command is <c>redoubt</c>.</summary>
+/// <summary>Rewrites <c>./redoubt</c> in hints and help to <c>redoubt</c> when the program is installed, and not in a checkout.</summary>
 internal static partial class CommandName
 {
     /// <summary>The words that may follow the program's name. The command line sets them.</summary>
@@ -22,7 +22,7 @@ internal static partial class CommandName
         }
     }
 
-    /// <summary>Only before the name of a command: a user's path that looks the same stays as it is.</summary>
+    /// <summary>Replaces it only before the name of a command: a user's path that looks the same stays as it is.</summary>
     internal static string AsInstalled(string text) => !text.Contains("./redoubt ", StringComparison.Ordinal) ? text
         : Launcher().Replace(text, found => Commands.Value.Contains(found.Groups["command"].Value) ? "redoubt " : found.Value);
 

@@ -8,7 +8,6 @@ public static class PostgresBinaries
 {
     private static readonly ConcurrentDictionary<int, string> Found = new();
 
-    /// <summary>The major versions that Redoubt runs.</summary>
     public static IReadOnlyList<int> SupportedMajors { get; } = [17, 18, 19];
 
     /// <summary>True for a version that is tested less, because its download has no client programs (docs/reference/limits.md).</summary>
@@ -32,7 +31,6 @@ public static class PostgresBinaries
     public static string? FindClient(string program, int major = 17) => PostgresFolders.OfThisMachine.FindClient(program, major);
 
     /// <inheritdoc cref="FindClient"/>
-    /// <exception cref="CliException">There is none.</exception>
     public static string RequireClient(string program, int major = 17) => FindClient(program, major) ?? throw new CliException(
         $"{program} is not installed; install PostgreSQL {major} with its client programs, "
         + $"or install micromamba and run ./redoubt bindir --postgres {Math.Min(major, PostgresFolders.FirstPreview - 1)}.");

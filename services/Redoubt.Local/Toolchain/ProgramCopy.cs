@@ -19,14 +19,17 @@ internal sealed class ProgramCopy : IDisposable
     /// <summary>Shared by all users of the copy. Whoever gets it exclusively may delete the copy.</summary>
     private readonly FileStream _lock;
 
-    private ProgramCopy(string folder, FileStream held) => (Folder, _lock) = (folder, held);
+    private ProgramCopy(string folder, FileStream held)
+    {
+        Folder = folder;
+        _lock = held;
+    }
 
     public string Folder { get; }
 
     /// <summary>Opens the copy, makes it if it is missing, and deletes the copies of other builds that nobody has open.</summary>
     /// <param name="id">The name of its build.</param>
     /// <param name="parent">The folder of all copies.</param>
-    /// <exception cref="CliException">It cannot be made.</exception>
     public static ProgramCopy Open(string source, string id, string parent)
     {
         string folder = Path.Combine(parent, id);
@@ -75,7 +78,7 @@ internal sealed class ProgramCopy : IDisposable
         }
     }
 
-    /// <summary>Under another name first, so that a partial copy never looks complete.</summary>
+    /// <summary>Copies under another name first, so that a partial copy never looks complete.</summary>
     private static void Make(string source, string folder)
     {
         string partial = Aside(folder);

@@ -1,10 +1,9 @@
 namespace Redoubt.Local.Toolchain;
 
-/// <summary>Which build of storage and compute this program starts, judged by their files.</summary>
+/// <summary>Names the build of storage and compute that this program starts, judging by their files.</summary>
 internal static class ServiceBuild
 {
     /// <summary>The build's name, for reports.</summary>
-    /// <exception cref="CliException">The services were never built.</exception>
     public static string Describe() => Describe(RepositoryLayout.Service("Redoubt.Storage"), RepositoryLayout.Service("Redoubt.Compute"));
 
     /// <summary>The name of the build that these programs are of. A program for the .NET runtime has its assembly beside it.</summary>

@@ -20,7 +20,6 @@ internal static class UserFolders
     public static string? Cache(Func<string, string?> variable) => Find(variable, "XDG_CACHE_HOME", ".cache");
 
     /// <summary>Makes a folder. For root, it is a link into /var/lib/redoubt if PostgreSQL's user cannot enter its parent.</summary>
-    /// <exception cref="CliException">It cannot be made.</exception>
     public static string PrepareHome(string home)
     {
         try
@@ -87,7 +86,7 @@ internal static class UserFolders
     /// <summary>The same inside a cluster's folder, where missing parents are closed too.</summary>
     public static string CreateInside(string folder) => PrivateFiles.CreateFolder(folder, OsAccount.ForPostgres());
 
-    /// <summary>The specification has an empty or relative value ignored.</summary>
+    /// <summary>The specification says to ignore an empty or relative value.</summary>
     private static string? Find(Func<string, string?> variable, string name, string belowHome) =>
         variable(name) is ['/', ..] named ? Path.GetFullPath(Path.Combine(named, "redoubt"))
         : variable("HOME") is ['/', ..] home ? Path.GetFullPath(Path.Combine(home, belowHome, "redoubt"))

@@ -5,7 +5,7 @@ using Redoubt.Local.Manifests;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>The agent makes <c>spec.database</c> and its owner only together with the cluster, and does not look for them again.</summary>
+/// <summary>Checks that <c>spec.database</c> and its owner exist. The agent creates them only together with the cluster.</summary>
 internal static class DeclaredDatabase
 {
     /// <summary>The sentence for a database or owner that the manifest names and the serving primary lacks; otherwise null.</summary>
@@ -17,7 +17,8 @@ internal static class DeclaredDatabase
             return null;
         }
 
-        var (name, owner) = (manifest.Has("spec.database.name") ? manifest.Spec.Database.Name : null, manifest.Spec.Database.Owner);
+        string? name = manifest.Has("spec.database.name") ? manifest.Spec.Database.Name : null;
+        var owner = manifest.Spec.Database.Owner;
         try
         {
             await using var session = new NpgsqlConnection(LocalDatabase.ConnectionString(status, name ?? "postgres"));

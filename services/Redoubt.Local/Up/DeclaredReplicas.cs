@@ -8,12 +8,11 @@ using Redoubt.Wal;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>Makes the replicas named <c>at-NAME</c> of a running cluster those of <c>spec.pointInTimeReplicas</c>.</summary>
+/// <summary>Adds and removes a running cluster's <c>at-NAME</c> replicas, so that they match <c>spec.pointInTimeReplicas</c>.</summary>
 internal static class DeclaredReplicas
 {
     /// <summary>A point that cannot be shown is reported on stderr. As on Kubernetes, it stops neither the cluster nor the rest.</summary>
     /// <param name="manifest">Null: nothing changes.</param>
-    /// <param name="status">The cluster as it is.</param>
     /// <returns>The status afterwards, and whether every point is shown.</returns>
     public static async Task<(ClusterStatus Status, bool IsComplete)> ApplyAsync(
         Manifest? manifest, ClusterStatus status, ClusterPaths paths, CancellationToken cancellation)

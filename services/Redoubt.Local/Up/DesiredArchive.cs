@@ -3,7 +3,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>Where a local cluster archives, and with which key: by the options, else the manifest, else as before.</summary>
+/// <summary>Decides where a local cluster archives, and with which key: by the options, else the manifest, else as before.</summary>
 internal static class DesiredArchive
 {
     /// <exception cref="CliException">An option has no archive to apply to, or the archive's encryption would change.</exception>
@@ -21,11 +21,13 @@ internal static class DesiredArchive
         };
         if (url is null)
         {
-            string option = request.ArchiveKey is not null ? "--archive-key" : "--archive-retention";
-            return request is not { ArchiveKey: null, RetentionHours: null }
-                ? throw CliException.Usage(
-                    $"{option} has no effect without an archive", "add --archive URL, or leave it out.")
-                : spec with { Archive = null, ArchiveKey = null };
+            if (request is not { ArchiveKey: null, RetentionHours: null })
+            {
+                string option = request.ArchiveKey is not null ? "--archive-key" : "--archive-retention";
+                throw CliException.Usage($"{option} has no effect without an archive", "add --archive URL, or leave it out.");
+            }
+
+            return spec with { Archive = null, ArchiveKey = null };
         }
 
         bool continues = spec.Archive is not null && PlaceOf(url) == PlaceOf(spec.Archive);
@@ -33,9 +35,13 @@ internal static class DesiredArchive
         if (continues && !IsSameKey(spec.ArchiveKey, key, given?.Seal))
         {
             string how = spec.ArchiveKey is null ? "not encrypted" : $"encrypted with the key in {spec.ArchiveKey}";
-            string remedy = given?.Seal is null ? "leave --archive-key out, or name another URL with --archive"
-                : spec.ArchiveKey is not null && !File.Exists(spec.ArchiveKey) ? "it is gone, so name the key's file with --archive-key"
-                : "undo the change of spec.objectStore.encryptionSecretName or of its Secret, or write another url";
+            string remedy = given?.Seal switch
+            {
+                null => "leave --archive-key out, or name another URL with --archive",
+                _ when spec.ArchiveKey is not null && !File.Exists(spec.ArchiveKey) =>
+                    "it is gone, so name the key's file with --archive-key",
+                _ => "undo the change of spec.objectStore.encryptionSecretName or of its Secret, or write another url",
+            };
             throw CliException.Usage(
                 $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed", $"{remedy}.");
         }
@@ -53,10 +59,9 @@ internal static class DesiredArchive
         if (key is null && (manifest?.Spec.ObjectStore?.EncryptionSecretName is not null
             || (spec is { Archive: not null, ArchiveKey: not null } && !dropsItsKey)))
         {
-            throw new CliException(
-                $"The cluster's archive is encrypted, but {PlaceOf(url)} would not be; name a key with --archive-key, "
-                + "or turn encryption off with --archive none first.",
-                CliException.WrongUsage);
+            throw CliException.Usage(
+                $"The cluster's archive is encrypted, but {PlaceOf(url)} would not be",
+                "name a key with --archive-key, or turn encryption off with --archive none first.");
         }
 
         return spec with { Archive = url, ArchiveKey = key };

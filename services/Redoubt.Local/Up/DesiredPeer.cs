@@ -4,7 +4,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>The archive of a local cluster's peer: by the options, else the manifest, else as before.</summary>
+/// <summary>Decides which archive is that of a local cluster's peer: by the options, else the manifest, else as before.</summary>
 internal static class DesiredPeer
 {
     /// <exception cref="CliException">The peer cannot be used, or a standby would be left without it.</exception>
@@ -25,7 +25,7 @@ internal static class DesiredPeer
         };
         if (problem is not null || url is null)
         {
-            return problem is null ? spec with { Peer = null } : throw new CliException($"{problem}.", CliException.WrongUsage);
+            return problem is null ? spec with { Peer = null } : throw CliException.Usage($"{problem}.");
         }
 
         string? key = request.PeerKey switch
@@ -55,7 +55,7 @@ internal static class DesiredPeer
         }
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"--peer: {e.Message.TrimEnd('.')}.", CliException.WrongUsage);
+            throw CliException.Usage($"--peer: {e.Message.TrimEnd('.')}.");
         }
     }
 }

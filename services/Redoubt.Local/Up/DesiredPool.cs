@@ -11,7 +11,6 @@ internal static class DesiredPool
 {
     private const long LeastSize = 256 << 20;
 
-    /// <exception cref="CliException">The cluster cannot be there.</exception>
     public static ClusterSpec In(ClusterSpec spec, ClusterSpec? existing, UpRequest request)
     {
         string? pool = request.StoragePool switch
@@ -35,18 +34,18 @@ internal static class DesiredPool
                 $"{ofNodes} is a setting of a pool's nodes; remove it from spec.settings, and set it for ./redoubt storage-pool up",
             _ => null,
         };
-        return problem is null ? spec : throw new CliException($"{problem}.", CliException.WrongUsage);
+        return problem is null ? spec : throw CliException.Usage($"{problem}.");
     }
 
-    /// <summary>Before anything is stored: checks that a cluster that exists fits where it shall be.</summary>
-    /// <exception cref="CliException">It does not.</exception>
+    /// <summary>Throws unless an existing cluster fits where it shall be. Call it before anything is stored.</summary>
     public static async Task CheckAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
         new FolderOwnership(paths, spec).Require();
         if (spec.StorageSizeBytes < (before.StorageSizeBytes ?? long.MaxValue)
             && before.Disks.Max(disk => PageBytes(before, paths, disk)) is var pages && spec.StorageSizeBytes < pages + (pages / 2))
         {
-            throw new CliException($"{spec.Name} has {pages >> 20} MiB of pages; give it a --storage-size of half as much again, or more.");
+            throw new CliException(
+                $"{spec.Name} has {pages >> 20} MiB of pages", "give it a --storage-size of half as much again, or more.");
         }
 
         // A cluster that turns back in the middle of a move may have to give up a node before it can take it again.

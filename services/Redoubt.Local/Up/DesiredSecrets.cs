@@ -10,8 +10,8 @@ using static Redoubt.Protocol.Tls.TlsIdentity;
 namespace Redoubt.Local.Up;
 
 /// <summary>
-/// What the Secrets in a manifest's file give a cluster. All are checked before <see cref="Save"/> writes any. As in a namespace, a Secret
-/// stays when a later file lacks it.
+/// Turns the Secrets in a manifest's file into a cluster's files. All are checked before <see cref="Save"/> writes any. As in a namespace,
+/// a Secret stays when a later file lacks it.
 /// </summary>
 internal sealed class DesiredSecrets : IDisposable
 {
@@ -35,7 +35,9 @@ internal sealed class DesiredSecrets : IDisposable
     /// <exception cref="CliException">A Secret lacks a key, or has a value that cannot be used.</exception>
     public DesiredSecrets(UpRequest request, ClusterSpec? existing, ClusterPaths paths, bool isSourceNamed = false)
     {
-        (_manifest, _paths, _folder) = (request.Manifest!, paths, new SecretFolder(paths));
+        _manifest = request.Manifest!;
+        _paths = paths;
+        _folder = new SecretFolder(paths);
         var spec = _manifest.Spec;
         if (request.Archive is null && spec.ObjectStore is { } store)
         {
@@ -68,13 +70,13 @@ internal sealed class DesiredSecrets : IDisposable
         }
     }
 
-    /// <summary>Of <c>spec.objectStore</c>; null: it is not applied.</summary>
+    /// <summary>The store of <c>spec.objectStore</c>; null: it is not applied.</summary>
     public Store? Archive { get; }
 
-    /// <summary>Of <c>spec.bootstrap.restore</c>; null: it is not read.</summary>
+    /// <summary>The store of <c>spec.bootstrap.restore</c>; null: it is not read.</summary>
     public Store? Source { get; }
 
-    /// <summary>Of <c>spec.peer</c>; null: it is not applied.</summary>
+    /// <summary>The store of <c>spec.peer</c>; null: it is not applied.</summary>
     public Store? Peer { get; }
 
     public bool HasAppPassword => _files.ContainsKey(_folder.AppPassword);
@@ -100,12 +102,12 @@ internal sealed class DesiredSecrets : IDisposable
     }
 
     /// <returns>Whether a value has changed.</returns>
-    /// <exception cref="CliException">The folder cannot be written.</exception>
     public bool Save()
     {
         try
         {
-            (_isSaved, _makesFolder) = (true, !Directory.Exists(_paths.Folder));
+            _isSaved = true;
+            _makesFolder = !Directory.Exists(_paths.Folder);
             return _files.Aggregate(false, (isChanged, file) => _folder.Write(file.Key, file.Value) || isChanged);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -208,7 +210,8 @@ internal sealed class DesiredSecrets : IDisposable
             }
         }
 
-        var (roles, spec) = (Own("-roles"), _manifest.Spec);
+        var roles = Own("-roles");
+        var spec = _manifest.Spec;
         foreach (string role in roles?.Keys ?? [])
         {
             if (role != spec.Database.Owner && spec.Roles?.Any(declared => declared.Login && declared.Name == role) == true)

@@ -8,7 +8,7 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>A new cluster does not start while its pool or its archive may hold data of its name that it would lack.</summary>
+/// <summary>Refuses to start a new cluster while its pool or its archive may hold earlier data of the same name.</summary>
 internal static class EarlierData
 {
     private const string Anew = "To start without that data, add --start-over";

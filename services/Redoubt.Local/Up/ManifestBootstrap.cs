@@ -24,16 +24,12 @@ internal static class ManifestBootstrap
         { RestoreKey: null, Manifest.Spec: { Bootstrap.Restore.ObjectStore.EncryptionSecretName: not null } spec } => request with
         {
             RestoreKey = request.ArchiveKey,
-            ArchiveKey = request.Archive is not (null or "none")
-                || (request.Archive is null && spec.ObjectStore?.EncryptionSecretName is not null
-                    && !DesiredSecrets.HasOwnKey(request.Manifest))
-                ? request.ArchiveKey : null,
+            ArchiveKey = NeedsArchiveKey(request, spec) ? request.ArchiveKey : null,
         },
         _ => request,
     };
 
     /// <summary>Writes what the cluster needs to start from its source.</summary>
-    /// <returns>The spec with its source.</returns>
     /// <exception cref="CliException">The folder is in use, or the source cannot be had or does not fit; nothing is made then.</exception>
     public static async Task<ClusterSpec> PrepareAsync(
         ClusterSpec spec, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
@@ -105,15 +101,21 @@ internal static class ManifestBootstrap
             AppUser = request.Manifest!.Has("spec.database.owner") ? spec.AppUser : of.AppUser ?? spec.AppUser,
         };
         return PageLayoutRules.Fields.Problem(spec.Copies, spec.Groups, spec.PageCopies, spec.PageShards) is { } problem
-            ? throw new CliException($"{problem}.", CliException.WrongUsage)
+            ? throw CliException.Usage($"{problem}.")
             : spec;
     }
+
+    /// <summary>Whether <c>--archive-key</c> is for the cluster's own archive too.</summary>
+    private static bool NeedsArchiveKey(UpRequest request, DatabaseClusterSpec spec) => request.Archive is null
+        ? spec.ObjectStore?.EncryptionSecretName is not null && !DesiredSecrets.HasOwnKey(request.Manifest!)
+        : request.Archive != "none";
 
     private static async Task<ClusterSpec> RestoreAsync(
         ClusterSpec spec, RestoreSpec source, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
     {
         const string Path = "spec.bootstrap.restore";
-        var (manifest, asked) = (request.Manifest!, RequestOf(source, request));
+        var manifest = request.Manifest!;
+        var asked = RequestOf(source, request);
         try
         {
             var (archive, point) = await ArchiveRestore.FindAsync(asked, cancellation);
@@ -131,7 +133,7 @@ internal static class ManifestBootstrap
         }
     }
 
-    /// <summary>The clusters of the home and beside the new one stand for a namespace.</summary>
+    /// <summary>Restores a snapshot. The clusters in the home and beside the new one stand for a Kubernetes namespace.</summary>
     private static async Task<ClusterSpec> CopyAsync(
         ClusterSpec spec, string snapshot, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
     {

@@ -77,7 +77,7 @@ internal static class ManifestSpec
         _ => manifest.Has($"spec.{field}"),
     };
 
-    /// <summary>The agent creates <c>spec.database</c> only with the cluster. Later it has to be declared like any other database.</summary>
+    /// <summary>The agent creates <c>spec.database</c> only with the cluster. Later it is declared like any other database.</summary>
     private static ClusterSpec WithLateDatabase(ClusterSpec spec, Manifest manifest)
     {
         string name = manifest.Spec.Database.Name;

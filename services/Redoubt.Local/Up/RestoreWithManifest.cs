@@ -5,13 +5,12 @@ using Redoubt.Local.Manifests;
 
 namespace Redoubt.Local.Up;
 
-/// <summary><c>restore -f</c>: the manifest describes the new cluster, and the options count before its <c>spec.bootstrap</c>.</summary>
+/// <summary><c>restore -f</c>: the manifest describes the new cluster, and options override its <c>spec.bootstrap</c>.</summary>
 internal static class RestoreWithManifest
 {
     /// <summary>The cluster as the manifest describes it, without its source. Stores its Secrets, and prints the notices.</summary>
     /// <param name="request">With a manifest.</param>
     /// <param name="option">What names the source in place of <c>spec.bootstrap</c>; null: nothing does.</param>
-    /// <exception cref="CliException">The manifest cannot be applied.</exception>
     public static ClusterSpec Describe(UpRequest request, string? option)
     {
         var manifest = request.Manifest!;
@@ -48,7 +47,6 @@ internal static class RestoreWithManifest
     /// <summary>The source: <c>--from</c>, else <c>spec.bootstrap.restore</c>.</summary>
     /// <param name="request">With a manifest, after <see cref="AssignKeys"/>.</param>
     /// <param name="target">What the options name; null: nothing.</param>
-    /// <exception cref="CliException">Neither names an archive.</exception>
     public static RestoreRequest SourceOf(UpRequest request, string? from, RecoveryTarget? target)
     {
         Manifest manifest = request.Manifest!;
@@ -59,8 +57,7 @@ internal static class RestoreWithManifest
 
         var declared = ManifestBootstrap.RequestOf(
             manifest.Spec.Bootstrap.Restore
-                ?? throw new CliException(
-                    $"Name the archive with --from, or in spec.bootstrap.restore of {manifest.File}.", CliException.WrongUsage),
+                ?? throw CliException.Usage($"Name the archive with --from, or in spec.bootstrap.restore of {manifest.File}."),
             request);
         if (target is not null && declared.Target is not RecoveryTarget.Latest)
         {

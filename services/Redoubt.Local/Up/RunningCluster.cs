@@ -16,7 +16,6 @@ internal static class RunningCluster
 {
     private static readonly TimeSpan ReloadTimeout = TimeSpan.FromSeconds(30);
 
-    /// <returns>The status afterwards.</returns>
     /// <exception cref="CliException">A replica does not start, or the primary does not read its new files.</exception>
     public static async Task<ClusterStatus> ApplyAsync(
         ClusterSpec before, ClusterSpec spec, Manifest? manifest, DesiredSecrets? secrets, ClusterPaths paths,
@@ -112,8 +111,10 @@ internal static class RunningCluster
 
             if (clock.Elapsed > (status.Phase is ClusterPhases.Ready or ClusterPhases.Degraded ? StartWatch.Deadline : ReloadTimeout))
             {
-                throw new CliException("The roles, databases and extensions are stored, but the primary has not applied them "
-                    + $"({status.Message ?? status.Phase}); see ./redoubt status.");
+                throw new CliException(
+                    "The roles, databases and extensions are stored, but the primary has not applied them "
+                    + $"({status.Message ?? status.Phase})",
+                    "see ./redoubt status.");
             }
         }
     }
@@ -161,7 +162,7 @@ internal static class RunningCluster
 
                 if (clock.Elapsed > ReloadTimeout)
                 {
-                    throw new CliException("The Secrets are stored, but the superuser's password is not in force; see ./redoubt status.");
+                    throw new CliException("The Secrets are stored, but the superuser's password is not in force", "see ./redoubt status.");
                 }
             }
         }
@@ -243,7 +244,8 @@ internal static class RunningCluster
             {
                 throw new CliException(
                     $"The parameters are written, but compute has not read them within {ReloadTimeout.TotalSeconds:0} s "
-                    + $"({status.Message ?? status.Phase}); see ./redoubt status.");
+                    + $"({status.Message ?? status.Phase})",
+                    "see ./redoubt status.");
             }
         }
     }

@@ -26,12 +26,14 @@ internal sealed class StartWatch
     {
         if (status is not null && _restore.HasAdvanced(status))
         {
-            (_advanced, _servesSince) = (now, null);
+            _advanced = now;
+            _servesSince = null;
         }
 
         if (status is not { Phase: ClusterPhases.Degraded })
         {
-            (_servesSince, IsOverdue) = (null, now - _advanced >= Deadline);
+            _servesSince = null;
+            IsOverdue = now - _advanced >= Deadline;
             return status is { Phase: ClusterPhases.Ready or ClusterPhases.Sleeping }
                 or { Processes: [{ State: ProcessStates.AwaitingCutover }, ..] };
         }
@@ -40,7 +42,7 @@ internal sealed class StartWatch
         return IsSettled(status) || now - _servesSince > (status.Processes.Any(IsStarting) ? StartingTimeout : DegradedTimeout);
     }
 
-    /// <summary>In its first attempt, and with no known obstacle.</summary>
+    /// <summary>Whether a process is in its first attempt to start, with no known obstacle.</summary>
     public static bool IsStarting(ClusterStatus.Member process) =>
         process is { Restarts: 0 } and ({ State: ProcessStates.Recovering } or { State: ProcessStates.Starting, Message: null });
 

@@ -2,8 +2,8 @@ using Redoubt.Local.Manifests;
 
 namespace Redoubt.Local.Up;
 
-/// <summary>What <c>up</c> is given. Null means not given; an option counts before the manifest.</summary>
-/// <param name="Name">Of a cluster that is new.</param>
+/// <summary>The options and the manifest of <c>up</c>. Null means not given; an option overrides the manifest.</summary>
+/// <param name="Name">Used only for a new cluster.</param>
 internal sealed record UpRequest(string Name)
 {
     public int? Postgres { get; init; }

@@ -12,19 +12,19 @@ internal static class BranchRehearsal
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <exception cref="CliException">The branch cannot be made.</exception>
     public static async Task<UpgradeResult> RunAsync(ClusterHost host, UpgradeProgress progress, CancellationToken stop)
     {
-        var (name, checks) = (progress.Request.Branch!, new UpgradeChecks(host));
+        string name = progress.Request.Branch!;
+        var checks = new UpgradeChecks(host);
         var result = new UpgradeResult(host.Spec.Postgres, progress.Request.Postgres);
         _ = await checks.AskPrimaryAsync();
         var made = await host.Branches.HandleAsync(new BranchRequest(BranchVerb.Create, name) { Postgres = result.To });
         if (made.Notice is { } notice)
         {
-            progress.Say(notice);
+            progress.Report(notice);
         }
 
-        progress.Say($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
+        progress.Report($"Upgrading the branch {name} to PostgreSQL {result.To}, while {host.Spec.Name} serves");
         var starting = host.Branches.HandleAsync(new BranchRequest(BranchVerb.Start, name));
         var clock = Stopwatch.StartNew();
         while (!starting.IsCompleted && !progress.IsCancelled && clock.Elapsed < MajorUpgrade.RehearsalDeadline)
@@ -35,9 +35,17 @@ internal static class BranchRehearsal
         var compute = host.Branches.Computes.Of(made.Branches[0].Volume);
         try
         {
-            var branch = progress.IsCancelled ? throw new CliException("it was cancelled")
-                : !starting.IsCompleted ? throw new CliException(MajorUpgrade.RehearsalOverdue)
-                : (await starting).Branches[0];
+            if (progress.IsCancelled)
+            {
+                throw new CliException("it was cancelled");
+            }
+
+            if (!starting.IsCompleted)
+            {
+                throw new CliException(MajorUpgrade.RehearsalOverdue);
+            }
+
+            var branch = (await starting).Branches[0];
             var report = compute?.Process is { } process ? (await host.Status.AskComputeAsync(process))?.Upgrade : null;
             if (report is not { Stage: UpgradeStages.Done })
             {
@@ -46,7 +54,7 @@ internal static class BranchRehearsal
 
             double pause = Math.Round(MajorUpgrade.ExpectedPause(report).TotalSeconds, 1);
             var findings = UpgradeChecks.Merge(checks.Findings(), checks.Findings(report));
-            progress.Say(string.Create(CultureInfo.InvariantCulture, $"The rehearsal has succeeded; expect a pause of {pause:0.0} s"));
+            progress.Report(string.Create(CultureInfo.InvariantCulture, $"The rehearsal has succeeded; expect a pause of {pause:0.0} s"));
             progress.Name(findings);
             return result with
             {

@@ -5,7 +5,6 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
-using Redoubt.Local.Toolchain;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
@@ -73,7 +72,6 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
     }
 
     /// <summary>Refuses what would add something that the user has not consented to losing, or would start the old version.</summary>
-    /// <exception cref="CliException">The request is such a one.</exception>
     public void RequireCompatible(ControlRequest request)
     {
         bool interferes = request switch
@@ -135,7 +133,6 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
     }
 
     /// <summary>Deletes the files of the volumes that the cluster no longer has.</summary>
-    /// <exception cref="IOException">One cannot be deleted.</exception>
     public void SweepFolders()
     {
         lock (_folders)
@@ -194,11 +191,12 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
     private async Task RunAsync(UpgradeProgress progress)
     {
         var result = new UpgradeResult(host.Spec.Postgres, progress.Request.Postgres);
-        string name = host.Spec.Name, options = host.Paths.Options(name);
+        string name = host.Spec.Name, options = host.Options;
         try
         {
-            result = await (progress.Request.Branch is null ? UpgradeAsync(progress)
-                : BranchRehearsal.RunAsync(host, progress, _stop.Token));
+            result = progress.Request.Branch is null
+                ? await UpgradeAsync(progress)
+                : await BranchRehearsal.RunAsync(host, progress, _stop.Token);
         }
         catch (Exception e)
         {
@@ -207,10 +205,13 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
             result = result with
             {
                 Upgraded = host.Spec.Postgres == result.To,
-                Failure = _stop.IsCancellationRequested ? $"{name} was stopped, and has {has}; start it with ./redoubt up {options}"
-                    : e is CliException && host.Spec.Postgres != result.To ? e.Message
-                    : $"The upgrade was interrupted ({Reason(e).TrimEnd('.')}), and {name} has {has}; "
+                Failure = e switch
+                {
+                    _ when _stop.IsCancellationRequested => $"{name} was stopped, and has {has}; start it with ./redoubt up {options}",
+                    CliException when host.Spec.Postgres != result.To => e.Message,
+                    _ => $"The upgrade was interrupted ({Reason(e).TrimEnd('.')}), and {name} has {has}; "
                         + $"run ./redoubt down {options}, then ./redoubt up {options}",
+                },
             };
         }
 
@@ -227,7 +228,7 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
     {
         if (host.Spec.RestoredFrom is { IsOwn: true })
         {
-            progress.Say("Waiting until all pages of the earlier volume are copied");
+            progress.Report("Waiting until all pages of the earlier volume are copied");
             while (host.Spec.RestoredFrom is not null && !progress.IsCancelled)
             {
                 await Task.Delay(RetryInterval, _stop.Token);
@@ -263,7 +264,7 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
     /// <returns>Why it has failed; null: it is done.</returns>
     private async Task<string?> TrySweepAsync(bool isOwn)
     {
-        await _sweeping.WaitAsync();
+        using var turn = await _sweeping.EnterAsync(CancellationToken.None);
         try
         {
             if (isOwn || !IsUnderWay)
@@ -277,10 +278,6 @@ internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
         catch (Exception e) when (IsFailure(e) || e is OperationCanceledException)
         {
             return Reason(e);
-        }
-        finally
-        {
-            _sweeping.Release();
         }
     }
 }

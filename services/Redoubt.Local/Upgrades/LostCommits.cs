@@ -11,7 +11,6 @@ internal sealed record LostCommits(long? Commits, bool IsExact = false, string? 
 {
     private const int TimeoutSeconds = 60;
 
-    /// <summary>The sentences for the user.</summary>
     public string Describe() => RollbackCost.Describe(Commits, IsExact, Subscriptions);
 
     /// <param name="session">A superuser's, not yet open. It is disposed of.</param>

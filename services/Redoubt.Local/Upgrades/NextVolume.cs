@@ -12,7 +12,6 @@ namespace Redoubt.Local.Upgrades;
 internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.Definition Primary)
 {
     /// <summary>Starts the new storage ahead of the pause. It waits for its source, and writes nothing meanwhile.</summary>
-    /// <param name="next">The cluster with the new volume.</param>
     /// <param name="bin">The programs of its version.</param>
     public static async Task<NextVolume> StartAsync(ClusterHost host, ClusterSpec next, string bin)
     {

@@ -3,14 +3,12 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
-using Redoubt.Local.Clusters;
-using Redoubt.Local.Streams;
 using Redoubt.Local.Supervision;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>A rollback without consent must lose nothing, so its last count is made on a primary that no client can reach.</summary>
+/// <summary>Counts commits on a primary that no client can reach, so that a rollback without <c>--force</c> loses nothing.</summary>
 internal static class RollbackFence
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(20);
@@ -27,7 +25,8 @@ internal static class RollbackFence
         string given = await File.ReadAllTextAsync(host.Paths.Parameters, stop);
         WholeFile.Replace(parameters, given + "\n" + ParametersFile.Line("max_logical_replication_workers", "0"));
         await host.Changing.WaitAsync(stop);
-        var (primary, open) = (host.Primary, host.Primary.Is);
+        var primary = host.Primary;
+        var open = primary.Is;
         var lost = new LostCommits(Commits: null);
         try
         {
@@ -63,7 +62,7 @@ internal static class RollbackFence
 
         if (lost.Commits != 0)
         {
-            throw new CliException($"{lost.Describe()} {host.Spec.Name} is unchanged; repeat the command with --force.");
+            throw new CliException($"{lost.Describe()} {host.Spec.Name} is unchanged", "repeat the command with --force.");
         }
 
         var reopening = ReopenAsync(host, Timeout, stop);

@@ -3,7 +3,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>Two empty files of the newer version's volume, from which a rollback that was killed goes on.</summary>
+/// <summary>Two empty marker files in the newer version's volume, from which an interrupted rollback resumes.</summary>
 internal static class RollbackMarks
 {
     /// <summary>Whether the primary was stopped without a commit since the upgrade, and has not run since.</summary>

@@ -9,19 +9,16 @@ using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>What the supervisor knows without a rehearsal: what forbids an upgrade, and what an upgrade would end.</summary>
+/// <summary>Finds what forbids a major upgrade, and what the upgrade would end, as far as that is known without a rehearsal.</summary>
 internal sealed class UpgradeChecks(ClusterHost host)
 {
-    private string Options => host.Paths.Options(host.Spec.Name);
-
     /// <summary>The primary's last report while it served.</summary>
     public ComputeReport? Primary { get; private set; }
 
-    /// <summary>Each once.</summary>
+    /// <summary>Joins two lists of findings, without duplicates.</summary>
     public static List<UpgradeFinding> Merge(IEnumerable<UpgradeFinding> own, IEnumerable<UpgradeFinding> reported) =>
         [.. own.Concat(reported).DistinctBy(f => UpgradeTerms.SubjectOf(f.Kind, f.Message))];
 
-    /// <summary>Asks the primary.</summary>
     /// <returns>Whether it serves or sleeps.</returns>
     public async Task<bool> AskPrimaryAsync()
     {
@@ -34,7 +31,7 @@ internal sealed class UpgradeChecks(ClusterHost host)
     /// <summary>Why the cluster cannot get another volume, as the end of a sentence; null: it can.</summary>
     public async Task<string?> ObstacleAsync()
     {
-        var spec = ClusterSpec.Load(host.Paths.Spec) ?? host.Spec;
+        var spec = host.Stored;
         var import = (await host.Import.ObserveAsync()).Status;
         var obstacle = InPlace.Against(
             spec.Follows is not null, hasDatabase: true, spec.RestoredFrom is not null, hasBranches: false, import is { IsSettled: false },
@@ -42,11 +39,12 @@ internal sealed class UpgradeChecks(ClusterHost host)
         return obstacle switch
         {
             InPlace.Obstacle.Standby =>
-                $"it is a standby cluster; upgrade its source and recreate it, or run ./redoubt promote {Options} first",
+                $"it is a standby cluster; upgrade its source and recreate it, or run ./redoubt promote {host.Options} first",
             InPlace.Obstacle.StillCopying =>
-                $"it still copies pages from its restore source; wait until ./redoubt status {Options} no longer reports that",
-            InPlace.Obstacle.Peer => $"it has a peer, which cannot follow that; run ./redoubt up {Options} --peer none first",
-            InPlace.Obstacle.Import => $"it has an unfinished {import!.Title()}; finish that, or run ./redoubt import cancel {Options}",
+                $"it still copies pages from its restore source; wait until ./redoubt status {host.Options} no longer reports that",
+            InPlace.Obstacle.Peer => $"it has a peer, which cannot follow that; run ./redoubt up {host.Options} --peer none first",
+            InPlace.Obstacle.Import =>
+                $"it has an unfinished {import!.Title()}; finish that, or run ./redoubt import cancel {host.Options}",
             _ when ArchiveRefusal.IsKnown(host.Paths, spec) => ArchiveRefusal.Obstacle,
             _ when RestoreFiles.Needing(host.Paths, spec with { Kept = null }) is [var reader, ..] =>
                 $"{reader} still copies pages from it; wait until that is done",
@@ -54,7 +52,7 @@ internal sealed class UpgradeChecks(ClusterHost host)
         };
     }
 
-    /// <summary>Those that need no rehearsal.</summary>
+    /// <summary>The findings that need no rehearsal.</summary>
     public List<UpgradeFinding> Findings()
     {
         var spec = host.Spec;
@@ -78,7 +76,7 @@ internal sealed class UpgradeChecks(ClusterHost host)
         return findings;
     }
 
-    /// <summary>Those that a rehearsal adds.</summary>
+    /// <summary>The findings that a rehearsal adds.</summary>
     public List<UpgradeFinding> Findings(UpgradeReport rehearsal)
     {
         var pause = MajorUpgrade.LongPause(MajorUpgrade.ExpectedPause(rehearsal), UpgradeTerms.HoldTime(host.Spec.Settings));

@@ -3,13 +3,13 @@ using Redoubt.Local.Requests;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>How commands have the supervisor upgrade a cluster.</summary>
+/// <summary>Sends a command's requests about a major upgrade to the supervisor.</summary>
 internal static class UpgradeClient
 {
     /// <summary>Starts an upgrade or a rehearsal, and follows it to its end. A cancellation abandons it while it can.</summary>
     /// <exception cref="CliException">The cluster does not run, or the supervisor refuses or ends.</exception>
     public static async Task<UpgradeResult> RunAsync(
-        ClusterPaths paths, UpgradeRequest request, Action<string> say, CancellationToken cancellation)
+        ClusterPaths paths, UpgradeRequest request, Action<string> progress, CancellationToken cancellation)
     {
         for (int seen = 0; ; request = new UpgradeRequest(UpgradeVerb.Follow) { Seen = seen })
         {
@@ -24,7 +24,7 @@ internal static class UpgradeClient
                 answer = await AskAsync(paths, new UpgradeRequest(UpgradeVerb.Cancel) { Seen = seen }, cancellation);
             }
 
-            answer.Lines.ToList().ForEach(say);
+            answer.Lines.ToList().ForEach(progress);
             seen += answer.Lines.Count;
             if (answer.Result is { } result)
             {
@@ -33,7 +33,6 @@ internal static class UpgradeClient
         }
     }
 
-    /// <exception cref="CliException">The cluster does not run, or the supervisor refuses or ends.</exception>
     public static async Task<UpgradeAnswer> AskAsync(ClusterPaths paths, UpgradeRequest request, CancellationToken cancellation)
     {
         if (await ControlClient.TryAskAsync(paths, new ControlRequest.OnUpgrade(request), cancellation) is { } answer)
@@ -42,7 +41,8 @@ internal static class UpgradeClient
         }
 
         var spec = ClusterSpec.Load(paths.Spec)!;
-        throw new CliException($"The supervisor has ended, and {spec.Name} has PostgreSQL {spec.Postgres}; "
-            + $"start it with ./redoubt up {paths.Options(spec.Name)}");
+        throw new CliException(
+            $"The supervisor has ended, and {spec.Name} has PostgreSQL {spec.Postgres}",
+            $"start it with ./redoubt up {paths.Options(spec.Name)}");
     }
 }

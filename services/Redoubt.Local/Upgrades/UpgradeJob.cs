@@ -15,13 +15,13 @@ namespace Redoubt.Local.Upgrades;
 /// <summary>A temporary branch of the new version, and the agent that upgrades it.</summary>
 internal sealed class UpgradeJob(ClusterHost host, int postgres, string bin)
 {
-    /// <summary>Of its process, role and log.</summary>
+    /// <summary>The name of the agent's process, role and log.</summary>
     public const string Name = "upgrade";
 
     private readonly string _root = host.Spec.Volume.ToString("D");
     private volatile ManagedProcess? _process;
 
-    /// <summary>The branch's.</summary>
+    /// <summary>The volume of the branch.</summary>
     public string Volume { get; } = Guid.NewGuid().ToString("D");
 
     /// <summary>Null before its start and after its stop.</summary>
@@ -93,11 +93,13 @@ internal sealed class UpgradeJob(ClusterHost host, int postgres, string bin)
         }
 
         var report = await host.Status.ProbeAsync(process);
-        string? failure = process.Restarts > 0 || process.State != ManagedProcess.Running
-            ? $"its agent has ended{(process.Problem is { } problem ? $" ({problem.TrimEnd('.')})" : "")}"
-            : report is { State: ProcessStates.Failed, Upgrade: not { Stage: UpgradeStages.Failed } }
-                ? report.Message ?? "its agent has failed"
-            : null;
+        string? failure = report switch
+        {
+            _ when process.Restarts > 0 || process.State != ManagedProcess.Running =>
+                $"its agent has ended{(process.Problem is { } problem ? $" ({problem.TrimEnd('.')})" : "")}",
+            { State: ProcessStates.Failed, Upgrade: not { Stage: UpgradeStages.Failed } } => report.Message ?? "its agent has failed",
+            _ => null,
+        };
         return failure is null ? report?.Upgrade : new UpgradeReport { Stage = UpgradeStages.Failed, Failure = failure };
     }
 
@@ -113,9 +115,8 @@ internal sealed class UpgradeJob(ClusterHost host, int postgres, string bin)
 
     private string Certify()
     {
-        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         string trusted = File.ReadAllText(host.Paths.AuthorityCertificate);
-        string folder = Directory.CreateDirectory(Path.Combine(Folder, "tls"), OwnerOnly).FullName;
+        string folder = Directory.CreateDirectory(Path.Combine(Folder, "tls"), PrivateFiles.OwnerOnly).FullName;
         using var authority = CertificateAuthority.Load(trusted, File.ReadAllText(host.Paths.AuthorityKey));
         var issued = authority.IssueForBranch(
             ClusterPaths.ComputeRole, Volume, _root, DateTimeOffset.UtcNow, CertificateAuthority.Lifetime);

@@ -38,7 +38,7 @@ internal sealed class UpgradePause(ClusterHost host)
 
     public Task AwaitReplicasStoppedAsync() => _replicas;
 
-    /// <summary>May be repeated.</summary>
+    /// <summary>Ends the pause, and starts what it has stopped. It may be repeated.</summary>
     /// <param name="resumes">False: the cluster stops.</param>
     public async Task EndAsync(bool resumes)
     {
@@ -64,8 +64,14 @@ internal sealed class UpgradePause(ClusterHost host)
             }
         }
 
-        await (streams ?? Task.CompletedTask);
-        await (streams is not null && resumes ? host.Streams.StartAsync() : Task.CompletedTask);
+        if (streams is not null)
+        {
+            await streams;
+            if (resumes)
+            {
+                await host.Streams.StartAsync();
+            }
+        }
     }
 
     /// <returns>The name of one that is not ready in time; null: all are.</returns>

@@ -4,8 +4,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>What one upgrade or rehearsal has told its user so far. Thread-safe.</summary>
-/// <param name="log">Gets each line too.</param>
+/// <summary>The progress lines and the result of one upgrade or rehearsal, which commands poll for. Thread-safe.</summary>
 internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log)
 {
     private readonly List<string> _lines = [];
@@ -22,7 +21,7 @@ internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log
 
     public void Cancel() => _isCancelled = true;
 
-    public void Say(string line)
+    public void Report(string line)
     {
         log(line);
         lock (_lines)
@@ -33,13 +32,13 @@ internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log
         _changed.Raise();
     }
 
-    /// <summary>Says those that it has not said yet.</summary>
+    /// <summary>Reports the findings that it has not reported yet.</summary>
     public void Name(IEnumerable<UpgradeFinding> findings)
     {
         foreach (var finding in findings.Where(_named.Add))
         {
             bool isOpen = !request.Force && UpgradeFindingKinds.NeedingConsent.Contains(finding.Kind);
-            Say($"  {(isOpen ? "Needs --force: " : "")}{finding.Message}");
+            Report($"  {(isOpen ? "Needs --force: " : "")}{finding.Message}");
         }
     }
 
@@ -60,7 +59,9 @@ internal sealed class UpgradeProgress(UpgradeRequest request, Action<string> log
     {
         while (true)
         {
-            var (next, result) = (_changed.Next, _result);
+            // In this order: a change after the first read completes the task, and all lines are there before the result.
+            var next = _changed.Next;
+            var result = _result;
             lock (_lines)
             {
                 if (_lines.Count > seen || result is not null)

@@ -59,8 +59,6 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
 
     private string Root => _old.Volume.ToString("D");
 
-    private string Options => host.Paths.Options(_old.Name);
-
     /// <summary>Unique, so that a late snapshot of an earlier attempt is not taken for this one's.</summary>
     private string NeededBy => $"{UpgradeSweep.NeededBy} ({VolumeFolder})";
 
@@ -78,15 +76,23 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
         finally
         {
             await (Job?.StopAsync() ?? Task.CompletedTask);
-            await (_next is not null && _rest is null ? _next.AbandonAsync() : Task.CompletedTask);
+            if (_next is not null && _rest is null)
+            {
+                await _next.AbandonAsync();
+            }
+
             await _pause.EndAsync(resumes: !stop.IsCancellationRequested);
-            await (_rest is not null && !stop.IsCancellationRequested ? _rest() : Task.CompletedTask);
+            if (_rest is not null && !stop.IsCancellationRequested)
+            {
+                await _rest();
+            }
+
             _isSwitching = false;
         }
 
         if (_pause.HasBegun && await _pause.AwaitComputesAsync(stop) is { } late)
         {
-            progress.Say($"{late} is not ready yet; see ./redoubt status {Options}");
+            progress.Report($"{late} is not ready yet; see ./redoubt status {host.Options}");
         }
 
         return _result;
@@ -144,7 +150,7 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 Begin(Phase.Rehearsing);
                 await LookAsync();
                 progress.Name(_own);
-                progress.Say($"Rehearsing the upgrade to PostgreSQL {_request.Postgres} on a branch, while {_old.Name} serves");
+                progress.Report($"Rehearsing the upgrade to PostgreSQL {_request.Postgres} on a branch, while {_old.Name} serves");
                 break;
             case Step.StartJob:
                 await Job!.StartAsync(new UpgradeEnvironment
@@ -161,9 +167,10 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 _ = await host.Client.CallAsync(Root, new StorageCall.Create(Job!.Request(_kept?.Name)), cancellation);
                 break;
             case Step.RecordRehearsal:
-                (_rehearsal, _view) = (_view.Report!, _view with { Phase = Phase.Rehearsed });
+                _rehearsal = _view.Report!;
+                _view = _view with { Phase = Phase.Rehearsed };
                 await LookAsync();
-                progress.Say($"The rehearsal has succeeded; expect a pause of {Seconds(ExpectedPause(_rehearsal))}");
+                progress.Report($"The rehearsal has succeeded; expect a pause of {Seconds(ExpectedPause(_rehearsal))}");
                 Record(_rehearsal);
                 break;
             case Step.StopJob:
@@ -196,7 +203,7 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 _stepEnded = 0;
                 break;
             case Step.StopComputes:
-                progress.Say($"Stopping PostgreSQL {_old.Postgres}");
+                progress.Report($"Stopping PostgreSQL {_old.Postgres}");
                 await _pause.BeginAsync();
                 _view = _view with { HasComputes = false };
                 break;
@@ -206,10 +213,11 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 string name = VolumeSwitch.FreeName(
                     UpgradeTerms.SnapshotBefore(_request.Postgres), host.Spec, _earlier.Select(s => s.Name));
                 _kept = await SnapshotAsync(Root, name, cancellation);
-                progress.Say($"Running pg_upgrade at the snapshot {_kept.Name}");
+                progress.Report($"Running pg_upgrade at the snapshot {_kept.Name}");
                 break;
             case Step.SnapshotBranch:
-                (_pin, _view) = (await SnapshotAsync(Job!.Volume, "upgraded", cancellation), _view with { HasBranchSnapshot = true });
+                _pin = await SnapshotAsync(Job!.Volume, "upgraded", cancellation);
+                _view = _view with { HasBranchSnapshot = true };
                 _earlier = await host.Client.ListSnapshotsAsync(Root, cancellation);
                 _view = _view with { Obstacle = _view.Obstacle ?? await _checks.ObstacleAsync() };
                 _own = _checks.Findings();
@@ -237,7 +245,8 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
 
     private void Begin(Phase phase)
     {
-        (Job, _view) = (new UpgradeJob(host, _request.Postgres, _request.Bin!), _view with { Phase = phase, Report = null });
+        Job = new UpgradeJob(host, _request.Postgres, _request.Bin!);
+        _view = _view with { Phase = phase, Report = null };
         _inPhase.Restart();
     }
 
@@ -245,7 +254,8 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
     {
         // A primary that restarts during the rehearsal is no obstacle. One that does not serve cannot stop cleanly.
         bool mayGo = await _checks.AskPrimaryAsync() || _view.Phase == Phase.Rehearsed;
-        string? obstacle = await _checks.ObstacleAsync() ?? (mayGo ? null : $"its primary does not serve; see ./redoubt status {Options}");
+        string? obstacle = await _checks.ObstacleAsync()
+            ?? (mayGo ? null : $"its primary does not serve; see ./redoubt status {host.Options}");
         _own = obstacle is null ? _checks.Findings() : throw new CliException(obstacle);
     }
 
@@ -289,7 +299,7 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
         List<KeptSnapshot> snapshots = [.. VolumeSwitch.UsersOwn(_earlier), KeptSnapshot.Of(_kept)];
         List<string> branches = [.. new BranchFolder(host.Paths).Volumes];
         Record(report);
-        progress.Say($"Starting PostgreSQL {_request.Postgres}");
+        progress.Report($"Starting PostgreSQL {_request.Postgres}");
         await _pause.AwaitReplicasStoppedAsync();
         _isSwitching = true;
         _rest = await _next!.SwitchAsync(
@@ -300,7 +310,8 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 Kept = [.. spec.Kept ?? [], KeptVolume.Of(spec, snapshots, branches)],
                 Rollback = point,
             });
-        (_result, _view) = (_result with { Upgraded = true, Rollback = point }, new View { Phase = Phase.Idle, IsWanted = false });
+        _result = _result with { Upgraded = true, Rollback = point };
+        _view = new View { Phase = Phase.Idle, IsWanted = false };
     }
 
     private async Task AwaitPrimaryAsync(CancellationToken stop)
@@ -322,7 +333,7 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
                 _result = _result with
                 {
                     Failure = $"{_old.Name} has PostgreSQL {_request.Postgres}, which does not start ({failure.TrimEnd('.')}); "
-                        + $"see ./redoubt status {Options}, or go back with ./redoubt upgrade --rollback --force {Options}",
+                        + $"see ./redoubt status {host.Options}, or go back with ./redoubt upgrade --rollback --force {host.Options}",
                 };
                 return;
             }
@@ -332,7 +343,8 @@ internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : I
     private void Count(string step)
     {
         long now = _inPhase.ElapsedMilliseconds;
-        (_stepsMs[step], _stepEnded) = (_stepsMs.GetValueOrDefault(step) + now - _stepEnded, now);
+        _stepsMs[step] = _stepsMs.GetValueOrDefault(step) + now - _stepEnded;
+        _stepEnded = now;
     }
 
     private string Failed(string why) => $"{_old.Name} stays on PostgreSQL {_old.Postgres}, unchanged: {why.TrimEnd('.')}"

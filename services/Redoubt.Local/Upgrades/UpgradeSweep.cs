@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Supervision;
@@ -7,15 +6,13 @@ using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
 
-/// <summary>Deletes what an upgrade has left that did not reach its switch. Nothing else records such an attempt.</summary>
+/// <summary>Deletes the branches, snapshots and files of an upgrade that did not reach its switch. Nothing else records those.</summary>
 internal static class UpgradeSweep
 {
     /// <summary>How the <c>needed_by</c> of an attempt's snapshots begins.</summary>
     public const string NeededBy = "a major upgrade";
 
-    /// <summary>No upgrade may be under way.</summary>
-    /// <exception cref="RpcException">Storage does not answer.</exception>
-    /// <exception cref="IOException">A file cannot be deleted.</exception>
+    /// <summary>Call it only while no upgrade is under way.</summary>
     public static async Task RunAsync(ClusterHost host, CancellationToken cancellation)
     {
         if (!Directory.Exists(host.Paths.Upgrade))
@@ -25,7 +22,8 @@ internal static class UpgradeSweep
 
         ProcessTree.WaitUntilGone(
             [.. ProcessTree.BeginKillIn(host.Paths.Upgrade, "pg_upgrade"), .. ProcessTree.BeginKillIn(host.Paths.Upgrade, "postgres")]);
-        var (client, root) = (host.Client, host.Spec.Volume.ToString("D"));
+        var client = host.Client;
+        string root = host.Spec.Volume.ToString("D");
         var asked = Directory.GetDirectories(host.Paths.Upgrade).Select(folder => Path.GetFileName(folder));
         var listed = await client.ListBranchesAsync(root, asked, cancellation);
         foreach (var branch in listed.Branches.Concat(listed.Undecided).Where(branch => branch.Owner == BranchRecord.UpgradeOwner))
@@ -38,7 +36,6 @@ internal static class UpgradeSweep
     }
 
     /// <summary>Deletes a temporary branch, which may be gone.</summary>
-    /// <exception cref="RpcException">Storage does not answer.</exception>
     public static async Task<CallResult> DeleteBranchAsync(StorageClient client, string root, string volume, CancellationToken cancellation)
     {
         if ((await client.ListBranchesAsync(root, [volume], cancellation)).Branches.Any(branch => branch.Volume == volume))
@@ -50,7 +47,6 @@ internal static class UpgradeSweep
     }
 
     /// <summary>Drops the snapshots that attempts have taken of a volume.</summary>
-    /// <exception cref="RpcException">Storage does not answer.</exception>
     public static async Task DropSnapshotsAsync(StorageClient client, string root, string volume, CancellationToken cancellation)
     {
         var all = await client.ListSnapshotsAsync(volume, cancellation);

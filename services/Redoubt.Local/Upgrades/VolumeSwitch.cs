@@ -40,11 +40,11 @@ internal static class VolumeSwitch
         };
     }
 
-    /// <summary>Those that no restore, archive or upgrade has taken for itself.</summary>
+    /// <summary>The snapshots that no restore, archive or upgrade has taken for itself.</summary>
     public static IEnumerable<KeptSnapshot> UsersOwn(IEnumerable<Snapshot> snapshots) =>
         snapshots.Where(snapshot => snapshot.NeededBy.Length == 0).Select(KeptSnapshot.Of);
 
-    /// <summary>That name, with a number if a snapshot of any volume has it.</summary>
+    /// <summary>The wanted name, with a number if a snapshot of any volume has it.</summary>
     public static string FreeName(string wanted, ClusterSpec spec, IEnumerable<string> present) =>
         UpgradeTerms.FreeName(wanted, present.Concat(spec.KeptSnapshots.Select(snapshot => snapshot.Name)));
 
@@ -65,7 +65,8 @@ internal static class VolumeSwitch
     /// <summary>Tells a volume's storage where its source is.</summary>
     public static void Point(ClusterPaths paths, ClusterSpec spec, IEnumerable<ManagedProcess> source)
     {
-        var (from, restored) = (spec.RestoredFrom!, paths.For(spec));
+        var from = spec.RestoredFrom!;
+        var restored = paths.For(spec);
         var document = RestoreFiles.Document(restored, from, spec.WithoutTls, source.Select(process => process.Is.Endpoint!));
         RestoreFiles.Write(restored, document with { Upgrade = from.Root is not null, Fork = spec.Fork });
     }

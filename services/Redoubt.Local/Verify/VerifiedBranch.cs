@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Local.Verify;
 
-/// <summary>A branch in the terms of a cluster, for <see cref="ClusterVerifier"/>. It stays awake until this is disposed.</summary>
+/// <summary>Presents a branch as a cluster to <see cref="ClusterVerifier"/>. The branch stays awake until this is disposed.</summary>
 /// <param name="Status">The cluster's storage, with the branch's compute as the primary.</param>
 internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlConnection Session) : IAsyncDisposable
 {

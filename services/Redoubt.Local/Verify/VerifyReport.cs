@@ -4,8 +4,8 @@ using Redoubt.Postgres;
 namespace Redoubt.Local.Verify;
 
 /// <summary>What <see cref="ClusterVerifier"/> has found, and what it could not check.</summary>
-/// <param name="say">Gets a line for every step, fault and warning.</param>
-internal sealed class VerifyReport(Action<string> say)
+/// <param name="progress">Gets a line for every step, fault and warning.</param>
+internal sealed class VerifyReport(Action<string> progress)
 {
     private const int MostMessages = 100;
 
@@ -35,7 +35,7 @@ internal sealed class VerifyReport(Action<string> say)
 
     public NotChecked NotChecked { get; } = new();
 
-    public void Step(string message) => say(message);
+    public void Step(string message) => progress(message);
 
     public void Mismatch(string message, Fix? fix = null)
     {
@@ -68,7 +68,7 @@ internal sealed class VerifyReport(Action<string> say)
         if (isNewFix || _messages.Count < MostMessages)
         {
             _messages.Add(message);
-            say(message);
+            progress(message);
         }
     }
 

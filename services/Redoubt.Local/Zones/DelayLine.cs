@@ -45,7 +45,6 @@ internal sealed class DelayLine : IDisposable
         return ((IPEndPoint)listener.LocalEndPoint!).Port;
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _isDisposed = true;
@@ -65,7 +64,8 @@ internal sealed class DelayLine : IDisposable
         PreciseTimer.WakePromptly();
         Span<long> ready = stackalloc long[64];
         byte[] buffer = new byte[256 << 10];
-        for (long armed = 0; !_isDisposed;)
+        long armed = 0;
+        while (!_isDisposed)
         {
             foreach (long token in ready[.._epoll.Wait(ready)])
             {
@@ -80,9 +80,11 @@ internal sealed class DelayLine : IDisposable
                 }
             }
 
-            if (Deliver() is var next && next != armed)
+            long next = Deliver();
+            if (next != armed)
             {
-                _timer.Set(armed = next);
+                armed = next;
+                _timer.Set(next);
             }
         }
     }
@@ -133,8 +135,10 @@ internal sealed class DelayLine : IDisposable
             return;
         }
 
-        var (forth, back) = (Watch(near), Watch(far));
-        (forth.Reverse, back.Reverse) = (back, forth);
+        var forth = Watch(near);
+        var back = Watch(far);
+        forth.Reverse = back;
+        back.Reverse = forth;
     }
 
     private DelayedFlow Watch(Socket source)

@@ -24,12 +24,15 @@ internal sealed class DelayedFlow
 
     public DelayedFlow(Socket source, Epoll epoll, long token)
     {
-        (Source, _epoll, Token, Reverse) = (source, epoll, token, this);
-        (source.Blocking, source.NoDelay) = (false, true);
+        Source = source;
+        Token = token;
+        Reverse = this;
+        _epoll = epoll;
+        source.Blocking = false;
+        source.NoDelay = true;
         Watch();
     }
 
-    /// <summary>Where the bytes come from.</summary>
     public Socket Source { get; }
 
     /// <summary>What epoll reports when the source is readable.</summary>
@@ -77,7 +80,8 @@ internal sealed class DelayedFlow
             }
 
             ArrayPool<byte>.Shared.Return(_chunks.Dequeue().Bytes);
-            (_held, _sentOfFirst) = (_held - chunk.Length, 0);
+            _held -= chunk.Length;
+            _sentOfFirst = 0;
             Watch();
         }
 

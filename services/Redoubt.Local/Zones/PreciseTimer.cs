@@ -33,7 +33,6 @@ internal sealed partial class PreciseTimer : IDisposable
         _ = SetTime(Handle, Absolute, [0, 0, seconds, nanoseconds], 0);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => Handle.Dispose();
 
     [LibraryImport("libc", EntryPoint = "timerfd_create")]

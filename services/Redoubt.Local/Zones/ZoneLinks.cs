@@ -15,10 +15,10 @@ internal sealed class ZoneLinks(TimeSpan roundTrip) : IDisposable
     private readonly DelayLine _line = new(roundTrip);
     private readonly Dictionary<int, int> _entrances = [];
 
-    /// <summary>Of a primary and its clients, and of the first copy.</summary>
+    /// <summary>The zone of a primary and its clients, and of the first copy.</summary>
     public static string PrimaryZone => ClusterDefinition.ZoneOf(0);
 
-    /// <summary>Of replicas, and of standbys that no commit waits for.</summary>
+    /// <summary>The zone of replicas, and of standbys that no commit waits for.</summary>
     public static string ReplicaZone => ClusterDefinition.ZoneOf(1);
 
     /// <summary>Null unless <see cref="Variable"/> is set.</summary>
@@ -63,6 +63,5 @@ internal sealed class ZoneLinks(TimeSpan roundTrip) : IDisposable
         };
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _line.Dispose();
 }

@@ -38,7 +38,7 @@ public struct MapEntry
 
     public readonly bool HasExtra => _extra != 0;
 
-    /// <summary>The pages whose sum is above that one.</summary>
+    /// <summary>A bit for each page whose sum is above the given one.</summary>
     public readonly ushort PagesAbove(uint sum)
     {
         int pages = 0;

@@ -105,7 +105,6 @@ public unsafe ref struct MapHold : IDisposable
         }
     }
 
-    /// <summary>Removes the entry, if there is one.</summary>
     public void Remove()
     {
         _bucket->_changes++;

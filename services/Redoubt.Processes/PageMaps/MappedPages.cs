@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Redoubt.Processes.PageMaps;
 
-/// <summary>Reads and enters pages for a program without pgshim. Files are named by their paths in the data directory.</summary>
+/// <summary>Reads and records pages in a <see cref="PageMap"/> without pgshim. A file's name is its path in the data directory.</summary>
 public static class MappedPages
 {
     extension(PageMap map)

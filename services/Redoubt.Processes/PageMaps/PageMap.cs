@@ -30,7 +30,8 @@ public sealed unsafe class PageMap : IDisposable
     {
         _file = new MappedFile(path, LengthFor(buckets, Capacity));
         _memory = _file.Start;
-        (Location, _buckets) = (path, buckets);
+        Location = path;
+        _buckets = buckets;
         Entries = new MapArena(path, _memory, LengthFor(buckets, 0));
     }
 

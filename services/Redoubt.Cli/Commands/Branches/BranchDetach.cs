@@ -34,9 +34,9 @@ internal static class BranchDetach
             Console.WriteLine($"Branch {branch} accepts no more clients, and {target.Name} copies its pages.");
         }
 
-        bool runs = await ControlClient.TryStatusAsync(paths, cancellation) is not null;
-        int status = runs ? 0 : await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, inBackground, cancellation);
-        if (!runs && !inBackground)
+        bool wasRunning = await ControlClient.TryStatusAsync(paths, cancellation) is not null;
+        int status = wasRunning ? 0 : await ClusterStart.StartAsync(ClusterSpec.Load(paths.Spec)!, paths, inBackground, cancellation);
+        if (!wasRunning && !inBackground)
         {
             return status;
         }

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Cli.Commands.Branches;
 
-/// <summary>Points and sizes as a local cluster takes them. A bad value is a <see cref="CliException"/> for wrong usage.</summary>
+/// <summary>Parses the points in time and the sizes in a branch's options. A bad value is a usage error.</summary>
 internal static partial class BranchOptions
 {
     private const long SmallestSize = 16 << 20;
@@ -48,16 +48,19 @@ internal static partial class BranchOptions
 
         if (SizePattern().Match(text) is not { Success: true } size)
         {
-            throw Wrong($"{option} {UserText.Quote(text)} is not a size; write one such as 500MiB or 20GiB.");
+            throw CliException.Usage($"{option} {UserText.Quote(text)} is not a size", "write one such as 500MiB or 20GiB.");
         }
 
         int shift = 10 * ("KMGT".IndexOf(char.ToUpperInvariant(size.Groups[2].Value[0]), StringComparison.Ordinal) + 1);
         double bytes = double.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) * (1L << shift);
-        return bytes is >= SmallestSize and <= LargestSize ? (long)bytes
-            : throw Wrong($"{option} {UserText.Quote(text)} is not possible; use {SmallestSize >> 20}MiB to {LargestSize >> 40}TiB.");
-    }
+        if (bytes is < SmallestSize or > LargestSize)
+        {
+            throw CliException.Usage(
+                $"{option} {UserText.Quote(text)} is not possible", $"use {SmallestSize >> 20}MiB to {LargestSize >> 40}TiB.");
+        }
 
-    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+        return (long)bytes;
+    }
 
     [GeneratedRegex(@"^ *([0-9]{1,20}(?:\.[0-9]{1,9})?) *([kmgt])i?b? *\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex SizePattern();

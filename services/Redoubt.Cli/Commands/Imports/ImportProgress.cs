@@ -5,7 +5,7 @@ using Redoubt.Local.Imports;
 
 namespace Redoubt.Cli.Commands.Imports;
 
-/// <summary>Shows what a command waits for: one changing line on a terminal, and now and then a line elsewhere.</summary>
+/// <summary>Shows an import's progress: one changing line on a terminal, or a new line every few seconds in a file.</summary>
 internal sealed class ImportProgress : IDisposable
 {
     private const string ClearLine = "\r\e[K";
@@ -14,7 +14,6 @@ internal sealed class ImportProgress : IDisposable
     private TimeSpan _next = QuietStart;
     private string? _last;
 
-    /// <summary>Runs the work with a client whose waiting is shown.</summary>
     public static async Task<T> ShowAsync<T>(ClusterPaths paths, Func<ImportClient, Task<T>> work)
     {
         using var progress = new ImportProgress();

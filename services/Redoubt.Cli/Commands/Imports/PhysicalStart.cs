@@ -2,17 +2,16 @@ using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Imports;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Supervision;
 
 namespace Redoubt.Cli.Commands.Imports;
 
-/// <summary>A physical import fills a new volume. So an existing cluster gets one before it, and another after a cancel.</summary>
+/// <summary>Replaces an existing cluster's volume before a physical import and after its cancel: it needs an empty one.</summary>
 internal static class PhysicalStart
 {
-    /// <summary>After a check that has passed, replaces the volume, and returns when the copy is under way.</summary>
+    /// <summary>Replaces the volume, and returns when the copy is under way. The check must have passed.</summary>
     public static async Task<ImportStatus> RunAsync(
         ClusterPaths paths, ImportOrder order, string uri, ImportStatus check, CancellationToken cancellation)
     {
@@ -22,7 +21,7 @@ internal static class PhysicalStart
         return await ImportProgress.ShowAsync(paths, client => client.StartAsync(null, uri, cancellation));
     }
 
-    /// <summary>After a cancel, makes a cluster empty again that has only a part of a physical import. Any other stays as it is.</summary>
+    /// <summary>After a cancel, empties a cluster that holds only a part of a physical import. Any other stays as it is.</summary>
     public static async Task DiscardAsync(ImportStatus ended, ClusterPaths paths, CancellationToken cancellation)
     {
         if (ended is { IsPhysical: true, IsCutOver: false }
@@ -38,17 +37,20 @@ internal static class PhysicalStart
         var spec = ClusterSpec.Load(paths.Spec)!;
         await BranchCalls.RequireNoneAsync(paths, spec.Name, "take a physical import", cancellation);
         using var snapshots = await SnapshotClient.OpenAsync(paths, cancellation);
-        string? obstacle = spec.RestoredFrom is not null ? "still copies pages from its restore source"
-            : new StreamFolder(paths).Names() is [_, ..] ? "has change streams"
-            : spec.Kept is not null || await snapshots.HasAnyButTheArchivesAsync(cancellation) ? "has snapshots"
-            : null;
+        string? obstacle = spec switch
+        {
+            { RestoredFrom: not null } => "still copies pages from its restore source",
+            _ when new StreamFolder(paths).Names() is [_, ..] => "has change streams",
+            _ when spec.Kept is not null || await snapshots.HasAnyButTheArchivesAsync(cancellation) => "has snapshots",
+            _ => null,
+        };
         if (obstacle is not null)
         {
             throw new CliException($"{spec.Name} {obstacle}, and a physical import replaces its volume", "import into a new cluster.");
         }
     }
 
-    /// <summary>Restarts the cluster. What that prints is about the steps, and must not mix with the command's result.</summary>
+    /// <summary>Restarts the cluster on a new volume. Its output is dropped, so that it does not mix with the command's result.</summary>
     private static async Task ReplaceVolumeAsync(ClusterPaths paths, Action<ImportFolder> prepare, CancellationToken cancellation)
     {
         var output = Console.Out;

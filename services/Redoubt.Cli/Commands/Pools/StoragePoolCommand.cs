@@ -9,7 +9,7 @@ using Redoubt.Local.Pools;
 
 namespace Redoubt.Cli.Commands.Pools;
 
-/// <summary><c>./redoubt storage-pool</c>.</summary>
+/// <summary><c>./redoubt storage-pool</c>: starts, stops, shows and changes a pool of storage nodes that clusters share.</summary>
 internal static class StoragePoolCommand
 {
     private const string DefaultName = "shared", Example = "\n\nExample: ./redoubt storage-pool ";
@@ -30,13 +30,13 @@ internal static class StoragePoolCommand
         };
         return OnPool(command, async (parsed, paths, cancellation) =>
         {
-            var life = new PoolLife(paths, cancellation);
-            await life.PrepareAsync(parsed.GetValue<string>("--name")!, parsed.GetValue(nodes), parsed.GetValue(overcommit));
+            var lifecycle = new PoolLife(paths, cancellation);
+            await lifecycle.PrepareAsync(parsed.GetValue<string>("--name")!, parsed.GetValue(nodes), parsed.GetValue(overcommit));
             bool runs = PoolSupervisor.PidOf(paths) is not null;
             if (!runs && !parsed.GetValue(detach))
             {
                 var supervising = new PoolSupervisor(paths).RunAsync(cancellation);
-                await Task.WhenAny(supervising, AnnounceAsync(life, paths, "Ctrl-C stops it."));
+                await Task.WhenAny(supervising, AnnounceAsync(lifecycle, paths, "Ctrl-C stops it."));
                 await supervising;
                 return;
             }
@@ -48,7 +48,7 @@ internal static class StoragePoolCommand
                 await shell.WaitForExitAsync(cancellation);
             }
 
-            if (!await AnnounceAsync(life, paths, $"To stop it: ./redoubt storage-pool down {paths.Options}"))
+            if (!await AnnounceAsync(lifecycle, paths, $"To stop it: ./redoubt storage-pool down {paths.Options}"))
             {
                 throw new CliException("A node cannot start", $"see {paths.Common.Logs}.");
             }
@@ -145,18 +145,20 @@ internal static class StoragePoolCommand
         command.SetAction((parsed, cancellation) =>
         {
             var paths = PoolPaths.Of(parsed.GetValue(name)!, parsed.GetValue(dir));
-            return parsed.IsGiven(name) && parsed.IsGiven(dir) && File.Exists(paths.Spec) && paths.Load().Name != parsed.GetValue(name)
-                ? throw CliException.Usage(
-                    $"The pool in {paths.Folder} is {paths.Load().Name}", "correct --name or --dir.")
-                : action(parsed, paths, cancellation);
+            if (parsed.IsGiven(name) && parsed.IsGiven(dir) && File.Exists(paths.Spec) && paths.Load().Name != parsed.GetValue(name))
+            {
+                throw CliException.Usage($"The pool in {paths.Folder} is {paths.Load().Name}", "correct --name or --dir.");
+            }
+
+            return action(parsed, paths, cancellation);
         });
         return command;
     }
 
     /// <returns>Whether all nodes run.</returns>
-    private static async Task<bool> AnnounceAsync(PoolLife life, PoolPaths paths, string end)
+    private static async Task<bool> AnnounceAsync(PoolLife lifecycle, PoolPaths paths, string end)
     {
-        var status = await life.AwaitNodesAsync();
+        var status = await lifecycle.AwaitNodesAsync();
         PoolText.Print(status);
         string copies = status.Processes.Count < PoolLife.UsualNodes ? " --copies 3" : "";
         Console.WriteLine($"To put a cluster into it: ./redoubt up --storage-pool {UserText.ShellWord(paths.Title)}{copies}\n{end}");

@@ -54,7 +54,7 @@ internal sealed class KafkaOptions
         Description = $"File with the SASL password. Without it, --user takes the password from {PasswordVariable}.",
     };
 
-    /// <summary>Known only to be refused: the parser would repeat the value of an unknown option.</summary>
+    /// <summary>Declared only to be refused: the parser would print the value of an unknown option.</summary>
     private readonly Option<string?> _plainPassword = new("--password") { Description = "Refused.", Hidden = true };
 
     public KafkaOptions()
@@ -66,12 +66,13 @@ internal sealed class KafkaOptions
     public Option[] All =>
         [_partitions, _replicationFactor, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password, _plainPassword];
 
-    /// <summary>What the given options say, with the contents of their files.</summary>
+    /// <summary>Reads the given options, and the files that they name.</summary>
     public StreamChange Read(ParseResult parsed)
     {
         if (parsed.IsGiven(_plainPassword))
         {
-            throw Wrong($"Other users can read a command's arguments; give the password with --password-file, or in {PasswordVariable}.");
+            throw CliException.Usage(
+                "Other users can read a command's arguments", $"give the password with --password-file, or in {PasswordVariable}.");
         }
 
         var secrets = new Dictionary<string, string>();
@@ -87,7 +88,7 @@ internal sealed class KafkaOptions
         if (password is not null)
         {
             secrets[KafkaTarget.PasswordFile] = password.Length > 0 && password.AsSpan().IndexOfAny("\0\r\n") < 0 ? password
-                : throw Wrong("The SASL password is empty, or has more than one line; give it alone on one line.");
+                : throw CliException.Usage("The SASL password is empty, or has more than one line", "give it alone on one line.");
         }
 
         return new StreamChange
@@ -105,22 +106,23 @@ internal sealed class KafkaOptions
     {
         if (ReadFile(parsed, _authorities) is { } authorities)
         {
-            secrets[KafkaTarget.AuthoritiesFile] = Holds(() => X509Certificate2.CreateFromPem(authorities)) ? authorities
-                : throw Wrong($"--ca-file {UserText.Quote(parsed.GetValue(_authorities)!)} holds no PEM certificate.");
+            secrets[KafkaTarget.AuthoritiesFile] = IsValid(() => X509Certificate2.CreateFromPem(authorities)) ? authorities
+                : throw CliException.Usage($"--ca-file {UserText.Quote(parsed.GetValue(_authorities)!)} holds no PEM certificate.");
         }
 
         switch (ReadFile(parsed, _certificate), ReadFile(parsed, _key))
         {
-            case ({ } certificate, { } key) when Holds(() => X509Certificate2.CreateFromPem(certificate, key)):
-                (secrets[KafkaTarget.CertificateFile], secrets[KafkaTarget.KeyFile]) = (certificate, key);
+            case ({ } certificate, { } key) when IsValid(() => X509Certificate2.CreateFromPem(certificate, key)):
+                secrets[KafkaTarget.CertificateFile] = certificate;
+                secrets[KafkaTarget.KeyFile] = key;
                 break;
             case (not null, not null):
-                throw Wrong("--cert-file and --key-file are not a PEM certificate and its unencrypted key.");
+                throw CliException.Usage("--cert-file and --key-file are not a PEM certificate and its unencrypted key.");
             case (not null, null) or (null, not null):
-                throw Wrong("--cert-file and --key-file belong together; give both.");
+                throw CliException.Usage("--cert-file and --key-file belong together", "give both.");
         }
 
-        static bool Holds(Func<X509Certificate2> read)
+        static bool IsValid(Func<X509Certificate2> read)
         {
             try
             {
@@ -149,13 +151,12 @@ internal sealed class KafkaOptions
             byte[] bytes = new byte[MostFileBytes + 1];
             var read = bytes.AsSpan(0, file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
             return read.Length <= MostFileBytes && Utf8.IsValid(read) ? Encoding.UTF8.GetString(read).TrimStart('\uFEFF')
-                : throw Wrong($"{named} is not UTF-8 text of at most 1 MiB.");
+                : throw CliException.Usage($"{named} is not UTF-8 text of at most 1 MiB.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Wrong($"{named} {(Directory.Exists(path) ? "is a folder" : File.Exists(path) ? "cannot be read" : "does not exist")}.");
+            throw CliException.Usage(
+                $"{named} {(Directory.Exists(path) ? "is a folder" : File.Exists(path) ? "cannot be read" : "does not exist")}.");
         }
     }
-
-    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
 }

@@ -5,10 +5,10 @@ using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Commands.Streams;
 
-/// <summary>Streams for people.</summary>
+/// <summary>Formats change streams as text.</summary>
 internal static class StreamText
 {
-    /// <summary>A row for each stream, and below it what a person must know.</summary>
+    /// <summary>A row for each stream, followed by problems and warnings.</summary>
     public static string[] List(IReadOnlyList<StreamListing> streams) =>
     [
         Table.Format(["stream", "database", "destination", "state", "position", "lag"], streams.Select(stream => new[]

@@ -20,7 +20,7 @@ namespace Redoubt.Cli.Commands.Upgrades;
 /// </summary>
 internal static class Rollback
 {
-    /// <summary>The line that names the command which deletes a kept volume.</summary>
+    /// <summary>The hint with the command that deletes a kept volume.</summary>
     public static string HowToFree(ClusterSpec spec, string snapshot, string options)
     {
         var kept = spec.Kept!.First(volume => volume.Snapshots.Any(s => s.Name == snapshot));
@@ -70,7 +70,11 @@ internal static class Rollback
             _ = await UpgradeClient.AskAsync(paths, new UpgradeRequest(UpgradeVerb.CloseForRollback), cancellation);
         }
 
-        _ = status is null ? 0 : await ClusterStop.RunAsync(paths, destroy: false, force: false, CancellationToken.None);
+        if (status is not null)
+        {
+            _ = await ClusterStop.RunAsync(paths, destroy: false, force: false, CancellationToken.None);
+        }
+
         return await FinishAsync(await SwitchAsync(paths, point, snapshots, branches, needsMark: !force), result);
 
         async Task<int> FinishAsync(ClusterSpec back, Result result)
@@ -84,9 +88,9 @@ internal static class Rollback
                 Console.WriteLine($"Stream {stream} stops; delete it, and create one with another destination.");
             }
 
-            int exitCode = await (!LockFile.IsHeld(paths.Lock)
-                ? ClusterStart.StartAsync(back, paths, detach: true, cancellation)
-                : ClusterStart.JoinAsync(paths, cancellation));
+            int exitCode = LockFile.IsHeld(paths.Lock)
+                ? await ClusterStart.JoinAsync(paths, cancellation)
+                : await ClusterStart.StartAsync(back, paths, detach: true, cancellation);
             RollbackMarks.Finish(paths, back);
             call.Print(new Report(result with { RolledBack = true, KeptSnapshot = kept }));
             return exitCode;
@@ -157,7 +161,7 @@ internal static class Rollback
         }
     }
 
-    /// <summary>The one write. The lock keeps a supervisor from starting with the file as it was.</summary>
+    /// <summary>Commits the rollback by one write of <c>cluster.json</c>. The lock keeps a supervisor from reading the old file.</summary>
     private static async Task<ClusterSpec> SwitchAsync(
         ClusterPaths paths, RollbackPoint point, IReadOnlyList<Snapshot> snapshots, string[] checkedBranches, bool needsMark)
     {
@@ -189,7 +193,7 @@ internal static class Rollback
     {
         public bool RolledBack { get; init; }
 
-        /// <summary>Has the last state of the newer version.</summary>
+        /// <summary>The snapshot with the last state of the newer version.</summary>
         public string? KeptSnapshot { get; init; }
     }
 }

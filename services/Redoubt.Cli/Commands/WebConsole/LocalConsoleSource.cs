@@ -59,7 +59,7 @@ internal sealed class LocalConsoleSource(ClusterPaths paths, string name) : ICon
             return new HistoryOutcome(status, Encoding.UTF8.GetString(notes.ToArray()));
         });
 
-    /// <summary>An error names the command as the user types it, as it would on the terminal.</summary>
+    /// <summary>Rewrites an error so that it names the command as the user types it.</summary>
     private static async Task<T> AsTypedAsync<T>(Func<Task<T>> read)
     {
         try

@@ -31,7 +31,7 @@ internal static class LocalViews
         Activities = [.. Activities(status)],
     };
 
-    /// <summary>Without its URI, which has its password.</summary>
+    /// <summary>Leaves out the branch's URI, which contains its password.</summary>
     public static BranchView Branch(ListedBranch branch, ClusterSpec spec) => new()
     {
         Name = branch.Name,
@@ -79,7 +79,7 @@ internal static class LocalViews
         };
     }
 
-    /// <summary>While storage says nothing, only the spec tells a window that is off from one that is not known.</summary>
+    /// <summary>Until storage reports the window, only the spec shows whether it is off or just unknown.</summary>
     private static HistoryWindowView? History(ClusterStatus status, ClusterSpec spec)
     {
         if (status.History is { } reported)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Redoubt.Local.Toolchain.Postgres;
 
 /// <summary>conda-forge's PostgreSQL: the server, the contrib modules, the client programs, lz4 and zstd.</summary>
@@ -17,16 +15,7 @@ internal static class CondaBuild
             "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge",
             $"postgresql={major}", "lz4-c", "zstd",
         ];
-        ToolResult result;
-        try
-        {
-            result = await Tool.RunAsync(micromamba, arguments, cancellation: cancellation);
-        }
-        catch (Win32Exception e)
-        {
-            result = new ToolResult(-1, "", e.Message);
-        }
-
+        var result = await PostgresSource.TryRunAsync(micromamba, arguments, cancellation);
         if (result.ExitCode != 0)
         {
             throw new CliException($"micromamba could not install PostgreSQL {major} from conda-forge ({Reason(result)}); "

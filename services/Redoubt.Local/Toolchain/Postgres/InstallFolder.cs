@@ -20,7 +20,6 @@ internal sealed class InstallFolder(string parent, string name)
 
     /// <summary>Installs unless that is done. Of concurrent callers one installs, and the others wait for it.</summary>
     /// <param name="install">Creates the folder that it is given, with <c>bin/postgres</c>.</param>
-    /// <returns>The folder of programs.</returns>
     /// <exception cref="CliException">The installation failed, and left nothing behind.</exception>
     public async Task<string> EnsureAsync(Func<string, Task> install, CancellationToken cancellation)
     {

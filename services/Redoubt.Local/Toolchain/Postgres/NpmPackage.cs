@@ -7,7 +7,6 @@ using System.Text.Json;
 namespace Redoubt.Local.Toolchain.Postgres;
 
 /// <summary>A package of @embedded-postgres: a third party's build of the server and the contrib modules, without clients.</summary>
-/// <param name="Name">Its name within the scope.</param>
 /// <param name="Version">Its version, which begins with PostgreSQL's.</param>
 /// <param name="Sha512">Of its tarball, in base64: <c>npm view PACKAGE@VERSION dist.integrity</c>.</param>
 internal sealed record NpmPackage(string Name, string Version, string Sha512)
@@ -17,7 +16,6 @@ internal sealed record NpmPackage(string Name, string Version, string Sha512)
     /// <summary>PostgreSQL's version, such as 17.12.</summary>
     public string Release => string.Join('.', Version.Split('.').Take(2));
 
-    /// <summary>Path of the tarball in a registry.</summary>
     public string Tarball => $"{Scope}/{Name}/-/{Name}-{Version}.tgz";
 
     /// <summary>The newest package of a major version for this machine's processor; null when there is none.</summary>

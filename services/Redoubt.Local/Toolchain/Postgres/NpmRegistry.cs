@@ -55,7 +55,6 @@ internal sealed partial class NpmRegistry
     /// <summary>Its URL, without a login.</summary>
     public override string ToString() => _address.ToString();
 
-    /// <exception cref="CliException">The registry does not deliver the file.</exception>
     public async Task DownloadAsync(string path, Stream to, CancellationToken cancellation)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -10,7 +10,6 @@ internal sealed record PostgresFolders(Func<string, string?> Variable, string Ca
 
     public static PostgresFolders OfThisMachine => new(Environment.GetEnvironmentVariable, RepositoryLayout.Downloads);
 
-    /// <summary>The folders of PATH.</summary>
     public IEnumerable<string> SearchPath => (Variable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
 
     public static bool HasServer(string bin) => File.Exists(Path.Combine(bin, "postgres")) && File.Exists(Path.Combine(bin, "initdb"));

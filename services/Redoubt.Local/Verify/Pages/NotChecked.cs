@@ -22,7 +22,6 @@ internal sealed class NotChecked
 
     /// <param name="What">What is counted, in the plural.</param>
     /// <param name="Reason">A clause in lower case, without a full stop.</param>
-    /// <param name="Count">At least 1.</param>
     internal sealed record Entry(string What, string Reason, long Count)
     {
         public override string ToString() => $"Not checked: {Reason} ({What}: {Count})";

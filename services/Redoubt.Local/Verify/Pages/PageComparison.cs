@@ -8,7 +8,6 @@ namespace Redoubt.Local.Verify.Pages;
 /// </summary>
 internal static class PageComparison
 {
-    /// <summary>Why free space maps are not compared.</summary>
     public const string FreeSpaceMaps = "free space maps hold only hints";
 
     /// <summary>Why unlogged relations are not compared, but for their init forks.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.Local.Verify.Pages;
 /// <summary>Hints that a running PostgreSQL writes to its pages without logging them.</summary>
 public static class UnloggedHints
 {
-    /// <summary>Clears those that <see cref="PageMask"/> leaves, because <c>wal_consistency_checking</c> never meets them.</summary>
+    /// <summary>Clears the hints that <see cref="PageMask"/> leaves, because <c>wal_consistency_checking</c> never meets them.</summary>
     public static void Hide(byte rmgr, Span<byte> page, uint block)
     {
         if (rmgr == RmgrId.SpGist && block == 0)
@@ -17,7 +17,7 @@ public static class UnloggedHints
         }
     }
 
-    /// <summary>What the hints that only the server's heap page has say of transactions. Valid if the masked pages are equal.</summary>
+    /// <summary>The transaction outcomes that only the server's heap page has as hints. Valid if the masked pages are equal.</summary>
     public static HashSet<Outcome> OutcomesOnlyOnServer(ReadOnlySpan<byte> redone, ReadOnlySpan<byte> theirs)
     {
         // access/htup_details.h, access/transam.h
