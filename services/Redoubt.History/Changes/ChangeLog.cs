@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.History.Servers;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
@@ -7,23 +6,21 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Changes;
 
-/// <summary>What the WAL in storage tells of transactions and blocks. It needs no compute, and fails with a HistoryException.</summary>
-/// <param name="storage">With the root's certificate. The caller disposes it.</param>
+/// <summary>Looks up transactions and changed blocks in storage's WAL. It needs no compute, and throws HistoryException.</summary>
+/// <param name="storage">Has the root volume's certificate. The caller disposes it.</param>
 /// <param name="root">The volume of the cluster, or of a branch.</param>
 internal sealed class ChangeLog(StorageClient storage, string root)
 {
     private ulong? _nextXid;
 
-    /// <summary>Just before the oldest commit that the command is about. A writer before that is not searched in the archive.</summary>
+    /// <summary>The LSN just before the command's oldest commit. The archive is not searched for earlier writers.</summary>
     public ulong Floor { get; set; } = ulong.MaxValue;
 
-    /// <summary>For other questions.</summary>
     public HistoryCopies Copies { get; } = new(storage, root);
 
-    /// <summary>A committed transaction. Its database is 0 if it has written nothing but its commit.</summary>
+    /// <summary>Finds a committed transaction. Its database is 0 if it has written nothing but its commit.</summary>
     public async Task<Commit> FindAsync(ulong xid, CancellationToken cancellation) => Commit.Of(await ReadAsync(xid, cancellation));
 
-    /// <summary>The same as storage tells it.</summary>
     public async Task<CommittedTransaction> ReadAsync(ulong xid, CancellationToken cancellation)
     {
         FindTransactionReply found;
@@ -36,31 +33,32 @@ internal sealed class ChangeLog(StorageClient storage, string root)
             throw TooOld(xid);
         }
 
+        // The newest XID with the same lower 32 bits.
+        ulong fullXid = found.NextXid - 1 - (uint)(found.NextXid - 1 - xid);
         return found.Fate switch
         {
             TransactionFate.Committed when found.Transaction is { Partial: true, Database: 0 } => throw new HistoryException(
-                $"Transaction {xid} made its changes before the history begins, so its database is not known; to see them, run `diff` "
-                + $"between the LSNs {new Lsn(found.Transaction.End - 1)} and {new Lsn(found.Transaction.End)}."),
+                $"Transaction {xid} made its changes before the history begins, so its database is not known",
+                $"to see them, run `diff` between the LSNs {new Lsn(found.Transaction.End - 1)} and {new Lsn(found.Transaction.End)}."),
             TransactionFate.Committed => found.Transaction,
             TransactionFate.Subtransaction => throw new HistoryException(
-                $"{xid} is a subtransaction of transaction {found.Transaction.Xid}; name that one."),
+                $"{xid} is a subtransaction of transaction {found.Transaction.Xid}", "name that one."),
             TransactionFate.Aborted => throw new HistoryException(
-                $"Transaction {xid} was rolled back, so it changed nothing; `history` lists those that committed."),
+                $"Transaction {xid} was rolled back, so it changed nothing", "`history` lists those that committed."),
             TransactionFate.Open => throw new HistoryException(
-                $"Transaction {xid} has not committed; if it is still open, roll it back or wait for its end."),
+                $"Transaction {xid} has not committed", "if it is still open, roll it back or wait for its end."),
             TransactionFate.Prepared => throw new HistoryException(
-                $"Transaction {xid} is prepared and has not committed; use ROLLBACK PREPARED with its name in pg_prepared_xacts."),
+                $"Transaction {xid} is prepared and has not committed", "use ROLLBACK PREPARED with its name in pg_prepared_xacts."),
             TransactionFate.Future => throw new HistoryException(
-                $"This cluster has not committed a transaction {xid}: the newest in its WAL is {found.NextXid - 1}; "
-                + "a branch has IDs of its own, and --branch names it."),
-            _ when xid <= uint.MaxValue && found.NextXid > uint.MaxValue && WithEpoch(xid, found.NextXid) is var full && full != xid =>
-                throw new HistoryException(
-                    $"Transaction {xid} is older than the history; if that is a row's xmin or xmax, which lack the epoch, name {full}."),
+                $"This cluster has not committed a transaction {xid}: the newest in its WAL is {found.NextXid - 1}",
+                "a branch has IDs of its own, and --branch names it."),
+            _ when xid <= uint.MaxValue && found.NextXid > uint.MaxValue && fullXid != xid => throw new HistoryException(
+                $"Transaction {xid} is older than the history", $"if that is a row's xmin or xmax, which lack the epoch, name {fullXid}."),
             _ => throw TooOld(xid),
         };
     }
 
-    /// <summary>The transaction of a row's <c>xmin</c>, or the lower half of an XID; null if the history lacks it.</summary>
+    /// <summary>Finds a transaction by a row's <c>xmin</c> or the lower 32 bits of an XID; null if the history lacks it.</summary>
     public async Task<Commit?> WriterAsync(uint xmin, CancellationToken cancellation)
     {
         try
@@ -79,7 +77,7 @@ internal sealed class ChangeLog(StorageClient storage, string root)
     public Task<HistoryReach> ReachAsync(CancellationToken cancellation) =>
         Copies.AskAsync((to, with) => to.GetReachAsync(new() { Root = root }, with), cancellation);
 
-    /// <summary>The same with the archive, unless storage's own disks have all commits since a time.</summary>
+    /// <summary>How far the history reaches with the archive, which is skipped if storage's disks have all commits since a time.</summary>
     public async Task<HistoryReach> ReachAsync(DateTimeOffset? since, CancellationToken cancellation)
     {
         var local = await ReachAsync(cancellation);
@@ -92,33 +90,24 @@ internal sealed class ChangeLog(StorageClient storage, string root)
     public Task<ChangedBlocks> ChangedByAsync(Commit commit, CancellationToken cancellation) =>
         ChangedByAsync(commit.DatabaseOid, commit.End - 1, commit.End, cancellation);
 
-    /// <summary>The same for all commits that end above one LSN and at or below another.</summary>
+    /// <summary>The blocks changed by all commits that end above one LSN and at or below another.</summary>
     public async Task<ChangedBlocks> ChangedByAsync(uint database, ulong after, ulong upTo, CancellationToken cancellation) =>
         await BlocksAsync(new() { Root = root, After = after, UpTo = upTo, CommitsOnly = true }, cancellation) is { } all
             ? all.GetValueOrDefault(database) ?? new ChangedBlocks(new Dictionary<FileId, IReadOnlyList<BlockRange>>())
             : ChangedBlocks.Any;
 
-    /// <summary>The same for two states, by database. One that is absent has no change; null: the WAL is not kept.</summary>
+    /// <summary>The blocks that may differ between two LSNs, by database. An absent one is unchanged. Null: the WAL is gone.</summary>
     public async Task<IReadOnlyDictionary<uint, ChangedBlocks>?> ChangedAsync(ulong fromLsn, ulong toLsn, CancellationToken cancellation) =>
         fromLsn == toLsn
             ? new Dictionary<uint, ChangedBlocks>()
             : await BlocksAsync(new() { Root = root, After = Math.Min(fromLsn, toLsn), UpTo = Math.Max(fromLsn, toLsn) }, cancellation);
 
-    /// <summary>The same for a branch now and where it began. It leaves out what inherited prepared transactions wrote before.</summary>
-    public async Task<IReadOnlyDictionary<uint, ChangedBlocks>?> ChangedInBranchAsync(string branchVolume, CancellationToken cancellation)
-    {
-        try
-        {
-            return ByDatabase(await Task.WhenAll(Partitions.Shards.Select(shard => Copies.AskAsync(
-                (to, with) => to.GetBranchBlocksAsync(new() { Volume = branchVolume, Partitions = shard.Bits }, with), cancellation))));
-        }
-        catch (PastGoneException)
-        {
-            return null;
-        }
-    }
+    /// <summary>The blocks that a branch has changed, by database, without earlier writes of inherited prepared transactions.</summary>
+    public Task<IReadOnlyDictionary<uint, ChangedBlocks>?> ChangedInBranchAsync(string branchVolume, CancellationToken cancellation) =>
+        ByDatabaseAsync(Partitions.Shards.Select(shard => Copies.AskAsync(
+            (to, with) => to.GetBranchBlocksAsync(new() { Volume = branchVolume, Partitions = shard.Bits }, with), cancellation)));
 
-    /// <summary>The transactions after one that have a <see cref="Mark"/>, oldest first, among all that were acknowledged.</summary>
+    /// <summary>The acknowledged transactions after a commit that carry a <see cref="Mark"/>, oldest first.</summary>
     public async Task<IReadOnlyList<Commit>> MarkedAsync(ulong mark, Commit commit, CancellationToken cancellation)
     {
         var request = new ListTransactionsRequest { Root = root, After = commit.End, Undoes = mark };
@@ -133,13 +122,20 @@ internal sealed class ChangeLog(StorageClient storage, string root)
         }
     }
 
-    /// <summary>The newest XID with the same lower 32 bits.</summary>
-    private static ulong WithEpoch(ulong xid, ulong nextXid) => nextXid - 1 - (uint)(nextXid - 1 - xid);
-
     private static HistoryException TooOld(ulong xid) => new($"Transaction {xid} is older than the history.") { IsTooOld = true };
 
-    private static Dictionary<uint, ChangedBlocks> ByDatabase(ChangedBlocksReply[] replies)
+    private static async Task<IReadOnlyDictionary<uint, ChangedBlocks>?> ByDatabaseAsync(IEnumerable<Task<ChangedBlocksReply>> calls)
     {
+        ChangedBlocksReply[] replies;
+        try
+        {
+            replies = await Task.WhenAll(calls);
+        }
+        catch (PastGoneException)
+        {
+            return null;
+        }
+
         var databases = replies.SelectMany(reply => reply.Files).GroupBy(file => file.File.Db).ToDictionary(
             files => files.Key,
             files => new ChangedBlocks(
@@ -158,15 +154,6 @@ internal sealed class ChangeLog(StorageClient storage, string root)
     private Task<FindTransactionReply> FateAsync(ulong xid, ulong after, CancellationToken cancellation) =>
         Copies.AskAsync((to, with) => to.FindTransactionAsync(new() { Root = root, Xid = xid, After = after }, with), cancellation);
 
-    private async Task<Dictionary<uint, ChangedBlocks>?> BlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return ByDatabase([await Copies.AskAsync((to, with) => to.GetChangedBlocksAsync(request, with), cancellation)]);
-        }
-        catch (PastGoneException)
-        {
-            return null;
-        }
-    }
+    private Task<IReadOnlyDictionary<uint, ChangedBlocks>?> BlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation) =>
+        ByDatabaseAsync([Copies.AskAsync((to, with) => to.GetChangedBlocksAsync(request, with), cancellation)]);
 }

@@ -10,9 +10,9 @@ internal sealed class ChangedBlocks(IReadOnlyDictionary<FileId, IReadOnlyList<Bl
     /// <summary>For states between which the WAL is not known.</summary>
     public static ChangedBlocks Any { get; } = new(null);
 
-    /// <summary>The files that have such blocks; null: any may have.</summary>
+    /// <summary>The files with changed blocks; null if any file may have changed.</summary>
     public IEnumerable<FileId>? Files => files?.Keys;
 
-    /// <summary>Those of one file; null: any of its blocks may differ.</summary>
+    /// <summary>The changed blocks of one file; null if any of them may differ.</summary>
     public IReadOnlyList<BlockRange>? Of(FileId file) => files is null ? null : files.GetValueOrDefault(file, []);
 }

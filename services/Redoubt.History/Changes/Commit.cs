@@ -5,16 +5,16 @@ namespace Redoubt.History.Changes;
 
 /// <summary>A committed transaction.</summary>
 /// <param name="Xid">As <c>txid_current()</c> prints it.</param>
-/// <param name="End">Of its commit record: the first state that has it. <c>End - 1</c> is the last state that lacks it.</param>
+/// <param name="End">The LSN at which its commit record ends. <c>End - 1</c> is the last state without the transaction.</param>
 internal sealed record Commit(ulong Xid, DateTimeOffset Time, uint DatabaseOid, ulong End)
 {
-    /// <summary>What it says of itself if it is an undo or a recovery; see <see cref="Mark"/>.</summary>
+    /// <summary>The marks that an undo or a recovery has written; see <see cref="Mark"/>.</summary>
     public IReadOnlyList<ulong> Marks { get; init; } = [];
 
-    /// <summary>The transactions that it is an undo of.</summary>
+    /// <summary>The XIDs of the transactions that this one undoes.</summary>
     public IEnumerable<ulong> Undoes => Marks.Where(Mark.IsXid);
 
-    /// <summary>No other transaction that changed a catalog committed between here and <see cref="End"/>.</summary>
+    /// <summary>No other transaction that changed a catalog committed between this LSN and <see cref="End"/>.</summary>
     public ulong CatalogEnd { get; init; }
 
     /// <summary>If it dropped files: OIDs of the relations that it locked exclusively.</summary>

@@ -7,7 +7,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.History.Changes;
 
-/// <summary>Asks one storage process about the history: first the one that reaches back furthest, and after a failure the next.</summary>
+/// <summary>Sends history requests to storage: first to the copy that reaches back furthest, and after a failure to the next.</summary>
 internal sealed class HistoryCopies(StorageClient storage, string root)
 {
     /// <summary>A call may have to read much WAL. A copy that hangs is asked last.</summary>
@@ -19,10 +19,9 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
     /// <summary>The volume of the cluster, or of a branch.</summary>
     public string Root => root;
 
-    /// <summary>Reads what lies before every copy's horizon; null: nothing does.</summary>
+    /// <summary>The fallback for pages that are older than every copy's horizon; null if there is none.</summary>
     public Func<ReadPastRequest, CancellationToken, Task<ReadPastReply>>? OlderPages { get; set; }
 
-    /// <inheritdoc cref="AskAsync"/>
     public async Task<ReadPastReply> ReadPastAsync(ReadPastRequest request, CancellationToken cancellation)
     {
         try
@@ -35,7 +34,7 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
         }
     }
 
-    /// <exception cref="PastGoneException">A copy says so, and no other one knows better.</exception>
+    /// <exception cref="PastGoneException">A copy no longer has the data, and no other copy answers with it.</exception>
     /// <exception cref="HistoryException">No copy answers.</exception>
     public async Task<T> AskAsync<T>(
         Func<HistoryService.HistoryServiceClient, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellation)
@@ -58,7 +57,10 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             {
                 cancellation.ThrowIfCancellationRequested();
                 problem ??= $"{copy.Name}: {e.Reason().TrimEnd('.')}";
-                _order = e.Refusal() == Refusal.Partition ? _order : [.. _order.Where(other => other != copy), copy];
+                if (e.Refusal() != Refusal.Partition)
+                {
+                    _order = [.. _order.Where(other => other != copy), copy];
+                }
             }
         }
 
@@ -68,7 +70,7 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
         }
 
         throw new HistoryException(
-            $"Storage cannot read its history now ({problem ?? "no process runs"}); check the cluster's status, and try again.");
+            $"Storage cannot read its history now ({problem ?? "no process runs"})", "check the cluster's status, and try again.");
     }
 
     /// <summary>Whether the first copy that answers knows of archived WAL.</summary>

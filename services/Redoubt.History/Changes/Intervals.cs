@@ -1,14 +1,14 @@
 namespace Redoubt.History.Changes;
 
 /// <summary>
-/// Covers transactions with few <see cref="Interval"/>s, because each costs two servers. An interval grows for as long as no other
-/// transaction within it has written one of its blocks, and none has changed a catalog.
+/// Groups transactions into as few <see cref="Interval"/>s as possible, because each one starts two servers. An interval grows as long as
+/// no other transaction within it has written one of its blocks or changed a catalog.
 /// </summary>
 internal static class Intervals
 {
     /// <param name="commits">Of one database, oldest first.</param>
-    /// <param name="blocks">Gives those of the commits that end above one LSN and at or below another.</param>
-    /// <param name="oneEach">Each transaction gets its own, which keeps its update chains.</param>
+    /// <param name="blocks">Returns the blocks changed by the commits that end above one LSN and at or below another.</param>
+    /// <param name="oneEach">Each transaction gets an interval of its own, which keeps its update chains.</param>
     /// <returns>Oldest first.</returns>
     public static async Task<List<Interval>> CoverAsync(
         IReadOnlyList<Commit> commits, Func<ulong, ulong, Task<ChangedBlocks>> blocks, bool oneEach = false)
@@ -24,7 +24,9 @@ internal static class Intervals
                 intervals.Add(new Interval(open[0].End - 1, open, new(files.ToDictionary(file => file.Key, BlockRange.Merge))));
             }
 
-            (open, own, foreign) = ([], [], []);
+            open = [];
+            own = [];
+            foreign = [];
         }
 
         foreach (var commit in commits)

@@ -6,7 +6,6 @@ namespace Redoubt.History.Changes;
 /// </summary>
 internal static class Mark
 {
-    /// <summary>Of the messages.</summary>
     public const string Prefix = "redoubt.undo";
 
     /// <summary>The undo has skipped no row.</summary>
@@ -19,13 +18,13 @@ internal static class Mark
     /// <summary>A recovery has replaced the rows of this table or partition.</summary>
     public static ulong Replaced(uint table) => Table | table;
 
-    /// <summary>It took them from this LSN; 0: from a state of another volume.</summary>
+    /// <summary>A recovery took its rows from this LSN; 0: from a state of another volume.</summary>
     public static ulong From(ulong lsn) => Point | lsn;
 
-    /// <summary>The argument of <see cref="From"/>, or else 0.</summary>
+    /// <summary>The LSN in a recovery's <see cref="From"/> mark, or 0.</summary>
     public static ulong SourceOf(Commit recovery) => recovery.Marks.FirstOrDefault(mark => (mark & Kind) == Point) & ~Kind;
 
-    /// <summary>What follows SELECT or PERFORM to write marks.</summary>
+    /// <summary>The SQL that writes marks, to follow SELECT or PERFORM.</summary>
     public static string Call(IEnumerable<ulong> marks) =>
         $"pg_catalog.pg_logical_emit_message(true, '{Prefix}', m) FROM pg_catalog.unnest('{{{string.Join(',', marks)}}}'::text[]) m";
 }

@@ -7,14 +7,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>Tells a user who asks for too early a point where the history begins, and what works instead.</summary>
+/// <summary>Explains where the history begins, and what works instead, to a user who asks for too early a point.</summary>
 internal static class Beginning
 {
     /// <summary>Null unless a part of the archive is missing from the history.</summary>
     public static string? ArchiveNote(HistoryReach reach) =>
         reach.ArchiveProblem.Length > 0 ? $"Older transactions are not known: {reach.ArchiveProblem.TrimEnd('.')}." : null;
 
-    /// <summary>A refusal of storage may have named the <paramref name="earliest"/> state.</summary>
+    /// <summary><paramref name="earliest"/> is the earliest LSN, if storage's refusal has named it.</summary>
     public static async Task<string> ExplainAsync(ChangeLog log, HistoryRequest request, ulong? earliest, CancellationToken cancellation)
     {
         var reach = await log.ReachAsync(since: null, cancellation);

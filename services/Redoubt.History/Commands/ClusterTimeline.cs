@@ -6,8 +6,8 @@ using Redoubt.History.Undo;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>One database's history in storage. The context closes the last states.</summary>
-/// <param name="database">Its OID; 0 for a transaction that wrote in none, so that any serves.</param>
+/// <summary>Reads one database's history from storage. The context closes the states that were opened last.</summary>
+/// <param name="database">Its OID; 0 for a transaction that wrote in no database, so that any will do.</param>
 internal sealed class ClusterTimeline(HistoryContext context, uint database) : ITimeline
 {
     private PastServer[] _open = [];
@@ -29,7 +29,6 @@ internal sealed class ClusterTimeline(HistoryContext context, uint database) : I
         return (await InAsync(before, cancellation), await InAsync(after, cancellation));
     }
 
-    /// <summary>The database in one state.</summary>
     public async Task<Database> InAsync(PastServer server, CancellationToken cancellation) => database == 0
         ? server.AnyDatabase
         : server.Database((await server.DatabasesAsync(cancellation)).FirstOrDefault(each => each.Oid == database).Name

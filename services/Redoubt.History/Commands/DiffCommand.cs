@@ -12,7 +12,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
-/// <summary><c>diff</c>: opens the two states, asks the log where they may differ, and pairs their databases by OID.</summary>
+/// <summary>Runs <c>diff</c>: opens the two states, asks the log where they may differ, and pairs their databases by OID.</summary>
 internal static class DiffCommand
 {
     private static readonly ChangedBlocks Unchanged = new(new Dictionary<FileId, IReadOnlyList<BlockRange>>());
@@ -37,11 +37,7 @@ internal static class DiffCommand
             (before, after) = (after, before);
         }
 
-        // A branch that commits an inherited prepared transaction shows its rows without writing their blocks.
-        var changed = request.Branch is not null
-            ? before.HadPreparedTransactions ? null : await context.Log.ChangedInBranchAsync(after.SourceVolume, cancellation)
-                ?? await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation)
-            : areUnrelated ? null : await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation);
+        var changed = areUnrelated ? null : await ChangedBlocksAsync(context, before, after, cancellation);
         if (changed is null)
         {
             context.Terminal.Notes.WriteLine("The changed blocks are not known for these states, so whole tables are compared.");
@@ -63,6 +59,21 @@ internal static class DiffCommand
         bool isMasked = request is { Branch: not null, WithScript: false } && after.Scripts.Count > 0;
         await run.RunAsync([.. databases.Select(states => states with { AreUnrelated = areUnrelated, IsMasked = isMasked })], cancellation);
         return 0;
+    }
+
+    /// <summary>The blocks that may differ, by database; null if they are not known.</summary>
+    private static async Task<IReadOnlyDictionary<uint, ChangedBlocks>?> ChangedBlocksAsync(
+        HistoryContext context, PastServer before, PastServer after, CancellationToken cancellation)
+    {
+        // A branch that commits an inherited prepared transaction shows its rows without writing their blocks.
+        bool isBranch = context.Request.Branch is not null;
+        if (isBranch && before.HadPreparedTransactions)
+        {
+            return null;
+        }
+
+        var inBranch = isBranch ? await context.Log.ChangedInBranchAsync(after.SourceVolume, cancellation) : null;
+        return inBranch ?? await context.Log.ChangedAsync(before.Lsn, after.Lsn, cancellation);
     }
 
     /// <summary>A time before the cluster began means its first state, as long as the history has all of its WAL.</summary>
@@ -99,7 +110,7 @@ internal static class DiffCommand
         }
     }
 
-    /// <summary>It starts after the branch's scripts, whose changes would show the originals, or as SQL mask the cluster.</summary>
+    /// <summary>Starts after the branch's scripts, whose changes would show unmasked values, and as SQL mask the cluster.</summary>
     private static async Task<(PastServer, PastServer)> OpenBranchAsync(HistoryContext context, CancellationToken cancellation)
     {
         var request = context.Request;
@@ -120,8 +131,8 @@ internal static class DiffCommand
         foreach (uint xmin in scripts)
         {
             end = Math.Max(end, (await context.Log.WriterAsync(xmin, cancellation))?.End ?? throw new HistoryException(
-                $"The script of branch '{request.Branch}' ran before its history begins, so the diff would include its masking; "
-                + "make the change on a branch of this branch, or add --with-script if it masks nothing."));
+                $"The script of branch '{request.Branch}' ran before its history begins, so the diff would include its masking",
+                "make the change on a branch of this branch, or add --with-script if it masks nothing."));
         }
 
         await origin.DisposeAsync();
@@ -139,7 +150,7 @@ internal static class DiffCommand
         return SharedObject.Compare(both[0], both[1], request.Database);
     }
 
-    /// <summary>The usual databases stay, so that their unlogged and foreign tables are named.</summary>
+    /// <summary>Keeps postgres and the application's database, so that their unlogged and foreign tables are named.</summary>
     private static async Task LeaveOutUnchangedAsync(HistoryContext context, List<StatePair> databases)
     {
         bool IsIdle(StatePair states) =>
@@ -171,9 +182,13 @@ internal static class DiffCommand
             }
         }
 
-        return pairs.Count > 0 || request.Database is null
-            ? [.. pairs.OrderBy(states => states.Name, StringComparer.Ordinal)]
-            : throw new HistoryException($"Neither state has a database {UserText.Quote(request.Database)}; give --database one of "
-                + $"{string.Join(", ", later.Values.Select(UserText.Quote))}.");
+        if (pairs.Count == 0 && request.Database is not null)
+        {
+            throw new HistoryException(
+                $"Neither state has a database {UserText.Quote(request.Database)}",
+                $"give --database one of {string.Join(", ", later.Values.Select(UserText.Quote))}.");
+        }
+
+        return [.. pairs.OrderBy(states => states.Name, StringComparer.Ordinal)];
     }
 }

@@ -12,14 +12,16 @@ using Branch = Redoubt.Protocol.V1.Branch;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>All that a command works with. It connects to nothing before it is asked to.</summary>
+/// <summary>Gives a command its request, its output, the log, past states and the live cluster. It connects only on demand.</summary>
 internal sealed class HistoryContext : IAsyncDisposable
 {
     private readonly HistoryHost _host;
 
     private HistoryContext(HistoryRequest request, Terminal terminal, HistoryHost host, Branch? branch)
     {
-        (Request, Terminal, _host) = (request, terminal, host);
+        Request = request;
+        Terminal = terminal;
+        _host = host;
         Log = new ChangeLog(host.Storage, branch?.Volume ?? host.Root);
         Past = new PastServers(host.Storage, host.Root, host.Bin, host.Start, request, branch);
         Log.Copies.OlderPages = Past.Pages.ReadAsync;
@@ -36,7 +38,6 @@ internal sealed class HistoryContext : IAsyncDisposable
     /// <summary>The application's database.</summary>
     public string DefaultDatabase => _host.Live.Database ?? "postgres";
 
-    /// <summary>Where the command writes.</summary>
     public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request) { IsRehearsal = _host.IsRehearsal };
 
     /// <summary>With <c>--branch</c>, the log, the past and the live server are that branch's.</summary>
@@ -50,16 +51,14 @@ internal sealed class HistoryContext : IAsyncDisposable
         }
 
         var branch = (await host.Storage.ListBranchesAsync(host.Root, [], cancellation)).Branches.FirstOrDefault(b => b.Name == name)
-            ?? throw new HistoryException($"There is no branch {UserText.Quote(name)}; {request.Advice("branch list")} lists them.");
+            ?? throw new HistoryException($"There is no branch {UserText.Quote(name)}", $"{request.Advice("branch list")} lists them.");
         return branch.PgVersion == 0
             ? new HistoryContext(request, terminal, host, branch)
-            : throw new HistoryException($"Branch '{name}' runs PostgreSQL {branch.PgVersion}, and this command reads only states of the "
-                + "cluster's own major version; compare dumps of pg_dump instead.");
+            : throw new HistoryException(
+                $"Branch '{name}' runs PostgreSQL {branch.PgVersion}, and this command reads only states of the cluster's own "
+                    + "major version",
+                "compare dumps of pg_dump instead.");
     }
-
-    /// <summary>A database of the live cluster, under its present name. It wakes a sleeping primary.</summary>
-    /// <exception cref="HistoryException">It is dropped or closed, or the cluster cannot be reached or takes no writes.</exception>
-    public Task<Database> LiveAsync(uint databaseOid, CancellationToken cancellation) => Live.FindAsync(databaseOid, cancellation);
 
     /// <summary>Takes a snapshot of the present.</summary>
     /// <returns>The sentence that says how to get back to it.</returns>

@@ -5,10 +5,9 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>What the program that runs a command knows of the cluster.</summary>
+/// <summary>The connections and settings that the hosting program gives a history command.</summary>
 /// <param name="Storage">With the cluster's certificate.</param>
 /// <param name="Bin">Folder with PostgreSQL's programs.</param>
-/// <param name="Live">Where the cluster takes writes.</param>
 /// <param name="Start">Starts a private PostgreSQL on a temporary branch; it fails with a <c>HistoryException</c>.</param>
 internal sealed record HistoryHost(
     StorageClient Storage, string Root, string Bin, HistoryEnvironment Live, Func<Branch, CancellationToken, Task<IBranchServer>> Start)

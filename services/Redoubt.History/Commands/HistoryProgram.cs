@@ -16,7 +16,7 @@ internal static class HistoryProgram
     /// <summary>EPIPE, asm-generic/errno-base.h.</summary>
     private const int BrokenPipe = 32;
 
-    /// <summary>Null when the line is no request; the notes then say so.</summary>
+    /// <summary>Parses a request. If the line is not one, it writes why to the notes and returns null.</summary>
     public static HistoryRequest? Read(string? line, TextWriter notes)
     {
         try
@@ -31,7 +31,6 @@ internal static class HistoryProgram
         }
     }
 
-    /// <returns>The exit status.</returns>
     public static async Task<int> RunAsync(HistoryRequest request, Terminal terminal, HistoryHost host, CancellationToken cancellation)
     {
         try
@@ -56,18 +55,17 @@ internal static class HistoryProgram
         }
     }
 
-    /// <exception cref="HistoryException">It is refused or has failed.</exception>
     public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
     {
         try
         {
             return await (context.Request.Verb switch
             {
-                HistoryVerb.List => ListCommand.RunAsync(context, cancellation),
+                HistoryVerb.List => ListCommand.RunAsync(context.Log, context.Request, context.Terminal, cancellation),
                 HistoryVerb.Recover => RecoverCommand.RunAsync(context, cancellation),
                 HistoryVerb.Diff => DiffCommand.RunAsync(context, cancellation),
                 HistoryVerb.Undo => UndoCommand.RunAsync(context, cancellation),
-                _ => throw new HistoryException("This release has no such command; use the command line of the cluster's release."),
+                _ => throw new HistoryException("This release has no such command", "use the command line of the cluster's release."),
             });
         }
         catch (HistoryException e) when (e.IsTooOld)

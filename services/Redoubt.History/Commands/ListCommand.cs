@@ -8,20 +8,17 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
-/// <summary><c>history</c>. It asks only storage, so it starts no PostgreSQL and wakes none.</summary>
+/// <summary>Runs <c>history</c>. It asks only storage, so it neither starts nor wakes a PostgreSQL.</summary>
 internal static class ListCommand
 {
     private const int UsualLimit = 100, Batch = 1000;
-
-    public static Task<int> RunAsync(HistoryContext context, CancellationToken cancellation) =>
-        RunAsync(context.Log, context.Request, context.Terminal, cancellation);
 
     /// <exception cref="HistoryException">The history has no such table or database, or storage does not answer.</exception>
     public static async Task<int> RunAsync(ChangeLog log, HistoryRequest request, Terminal terminal, CancellationToken cancellation)
     {
         if (request.Output == HistoryOutput.Sql)
         {
-            throw new HistoryException("history has no SQL form; use -o table or -o json.");
+            throw new HistoryException("history has no SQL form", "use -o table or -o json.");
         }
 
         try
@@ -38,7 +35,7 @@ internal static class ListCommand
             if (count == 0 && reach is { IsArchived: false, ArchiveProblem: [_, ..] problem })
             {
                 throw new HistoryException(
-                    $"Storage's disks have no such transaction, and the archive was not searched ({problem.TrimEnd('.')}); try again.");
+                    $"Storage's disks have no such transaction, and the archive was not searched ({problem.TrimEnd('.')})", "try again.");
             }
 
             if (count == 0)
@@ -50,9 +47,9 @@ internal static class ListCommand
             {
                 terminal.Notes.WriteLine(note);
             }
-            else if (count is not null && reach.HasLostUntil && TransactionTime.ToMoment(reach.LostUntil) is var begin
-                && request.Since <= begin)
+            else if (count is not null && reach.HasLostUntil && request.Since <= TransactionTime.ToMoment(reach.LostUntil))
             {
+                var begin = TransactionTime.ToMoment(reach.LostUntil);
                 terminal.Notes.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
                     $"The history begins at {begin:u}, later than --since; the transactions before that are not kept."));
@@ -62,7 +59,7 @@ internal static class ListCommand
         }
         catch (PastGoneException e)
         {
-            throw new HistoryException($"The history moved on while it was read ({e.Message}); try again.", e);
+            throw new HistoryException($"The history moved on while it was read ({e.Message})", "try again.", e);
         }
     }
 

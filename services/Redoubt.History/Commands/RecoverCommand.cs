@@ -11,7 +11,7 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Commands;
 
-/// <summary><c>recover table</c>, <c>recover schema</c> and <c>recover database</c>.</summary>
+/// <summary>Runs <c>recover table</c>, <c>recover schema</c> and <c>recover database</c>.</summary>
 internal static class RecoverCommand
 {
     public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
@@ -21,7 +21,8 @@ internal static class RecoverCommand
         string? named = isDatabase ? request.Recovered[0] : request.Database;
         if (request.Database is not null && request.Database != named)
         {
-            throw new HistoryException("--database names another database than the one to recover; leave it out, or use --as for a copy.");
+            throw new HistoryException(
+                "--database names another database than the one to recover", "leave it out, or use --as for a copy.");
         }
 
         var commit = request.Xid is { } xid ? await context.Log.FindAsync(xid, cancellation) : null;
@@ -48,7 +49,7 @@ internal static class RecoverCommand
         var request = context.Request;
         var (oid, name) = source;
         bool isDatabase = request.Scope == RecoveryScope.Database;
-        var live = await (isDatabase ? context.Live.BesideAsync(name, cancellation) : context.LiveAsync(oid, cancellation));
+        var live = await (isDatabase ? context.Live.BesideAsync(name, cancellation) : context.Live.FindAsync(oid, cancellation));
         string lsn = $"{past.Lsn >> 32:X}/{(uint)past.Lsn:X}";
         context.Terminal.Notes.WriteLine(
             $"Recovering {string.Join(", ", request.Recovered.Select(UserText.Quote))} as of {lsn}.");
@@ -73,7 +74,7 @@ internal static class RecoverCommand
         return 0;
     }
 
-    /// <summary>A point within a database's drop means the state before it.</summary>
+    /// <summary>Opens the state at a point. If the database is being dropped there, it opens the state before the drop.</summary>
     private static async Task<PastServer> OpenWithAsync(
         HistoryContext context, HistoryPoint point, string database, CancellationToken cancellation)
     {
@@ -101,7 +102,7 @@ internal static class RecoverCommand
         return await context.Past.OpenAsync(point, cancellation);
     }
 
-    /// <summary>The transaction's, or the one that is named, or the default one, or the only one that had the first name.</summary>
+    /// <summary>Chooses the transaction's database, else the named one, else the default one, else the only one with the object.</summary>
     private static async Task<(uint Oid, string Name)> ChooseDatabaseAsync(
         HistoryContext context, PastServer past, Commit? commit, string? named, CancellationToken cancellation)
     {
@@ -111,13 +112,13 @@ internal static class RecoverCommand
         if (commit is not null && all.Find(database => database.Oid == commit.DatabaseOid) is { Name: not null } its)
         {
             return named is null || named == its.Name ? its : throw new HistoryException(
-                $"Transaction {commit.Xid} ran in database {UserText.Quote(its.Name)}; leave out --database, or give a point with --at.");
+                $"Transaction {commit.Xid} ran in database {UserText.Quote(its.Name)}", "leave out --database, or give a point with --at.");
         }
 
         if (named is not null)
         {
             return all.Find(database => database.Name == named) is { Name: not null } found ? found : throw new HistoryException(
-                $"There was no database {UserText.Quote(named)} at that point; give one of {Names(all)}.");
+                $"There was no database {UserText.Quote(named)} at that point", $"give one of {Names(all)}.");
         }
 
         var usual = all.FindAll(database => database.Name == context.DefaultDatabase);
@@ -129,13 +130,21 @@ internal static class RecoverCommand
         List<(uint Oid, string Name)> holders = [];
         foreach (var database in all.Except(usual))
         {
-            holders.AddRange(await HasAsync(past.Database(database.Name), request, cancellation) ? [database] : []);
+            if (await HasAsync(past.Database(database.Name), request, cancellation))
+            {
+                holders.Add(database);
+            }
         }
 
-        // The default database may still have it under a later name.
-        return (holders.Count > 0 ? holders : usual) is [var only] ? only : throw new HistoryException(holders.Count > 0
-            ? $"The databases {Names(holders)} each had a {sought}; choose one with --database."
-            : $"No database had a {sought} at that point; {request.Advice("history")} shows when it was created or dropped.");
+        if (holders.Count > 1)
+        {
+            throw new HistoryException($"The databases {Names(holders)} each had a {sought}", "choose one with --database.");
+        }
+
+        // The default database may still have the object under a later name.
+        var candidates = holders.Count > 0 ? holders : usual;
+        return candidates is [var only] ? only : throw new HistoryException(
+            $"No database had a {sought} at that point", $"{request.Advice("history")} shows when it was created or dropped.");
     }
 
     private static async Task<bool> HasAsync(Database past, HistoryRequest request, CancellationToken cancellation)

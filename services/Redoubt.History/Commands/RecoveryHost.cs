@@ -10,7 +10,7 @@ using Database = Redoubt.History.Servers.Database;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>The cluster as a recovery sees it. The context closes the states that it opens.</summary>
+/// <summary>Gives a recovery access to the cluster's history and snapshots. The context closes the states that it opens.</summary>
 /// <param name="past">The state that is recovered from.</param>
 /// <param name="database">The OID of its database.</param>
 /// <param name="name">Its name in that state.</param>
@@ -23,7 +23,7 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
 
     public ulong SourceLsn => past.SourceVolume == context.Log.Copies.Root ? past.Lsn : 0;
 
-    /// <summary>A time such as "1 hour ago" would mean another point by then, and the plugin has its own names for snapshots.</summary>
+    /// <summary>The point for advice. A time such as "1 hour ago" would drift, and the plugin has its own names for snapshots.</summary>
     private HistoryRequest Point => context.Request switch
     {
         { Xid: { } xid } request => Remedy.Beside(request) with { Xid = xid },
@@ -34,7 +34,7 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
 
     public Remedy Recovery(IEnumerable<string> tables, bool replace) => Remedy.Recover(Point, RecoveryScope.Table, [.. tables], replace);
 
-    /// <summary>The ways to a copy of what the request names, the smallest first.</summary>
+    /// <summary>The commands that give a copy of what the request names, the smallest first.</summary>
     public IEnumerable<Remedy> Copies()
     {
         var request = context.Request;
@@ -103,9 +103,16 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
     }
 
     /// <summary>The state before the database was dropped, or else its present one.</summary>
-    private async Task<Database> LastOfDatabaseAsync(CancellationToken cancellation) =>
-        await (_beforeDrop ??= DatabaseDrops.LastAsync(context.Log.Copies, database, past.Lsn, cancellation)) is { } lsn
-            ? await StateAsync(lsn, cancellation) : _present ??= await context.LiveAsync(database, cancellation);
+    private async Task<Database> LastOfDatabaseAsync(CancellationToken cancellation)
+    {
+        _beforeDrop ??= DatabaseDrops.LastAsync(context.Log.Copies, database, past.Lsn, cancellation);
+        if (await _beforeDrop is { } lsn)
+        {
+            return await StateAsync(lsn, cancellation);
+        }
+
+        return _present ??= await context.Live.FindAsync(database, cancellation);
+    }
 
     private async Task<Database> StateAsync(ulong lsn, CancellationToken cancellation)
     {

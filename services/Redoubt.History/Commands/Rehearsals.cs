@@ -2,7 +2,7 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>Chooses a refusal's advice. Each remedy runs on a temporary branch of the present, which stands in for the cluster.</summary>
+/// <summary>Chooses the advice for a refusal by trying each remedy on a temporary branch of the present.</summary>
 internal static class Rehearsals
 {
     /// <summary>A large table takes long to copy, and the refusal does not wait for that.</summary>

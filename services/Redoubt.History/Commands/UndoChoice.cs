@@ -10,12 +10,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Commands;
 
-/// <summary>The transactions that <c>undo</c> is given, by their IDs or by a period and a table.</summary>
+/// <summary>Selects the transactions for <c>undo</c>, by their IDs or by a period and a table.</summary>
 internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWriter notes)
 {
     private const int MostTransactions = 100_000, MostListed = 10;
 
-    /// <summary>Chooses them, and says which they are.</summary>
+    /// <summary>Selects the transactions, and lists them in the notes.</summary>
     /// <returns>At least one, oldest first.</returns>
     /// <exception cref="HistoryException">There are none, or they are not all of one database.</exception>
     public async Task<List<HistoryEntry>> ReadAsync(CancellationToken cancellation)
@@ -100,13 +100,14 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
 
         if (entries.Find(entry => entry.MayNotMatch)?.Commit is { } partial)
         {
-            throw new HistoryException($"Transaction {partial.Xid} began before the history, so it may have changed {request.Table} too; "
-                + $"give the IDs to undo, or a --since after {TransactionTime.ToMoment(partial.Time).UtcDateTime:O}.");
+            throw new HistoryException(
+                $"Transaction {partial.Xid} began before the history, so it may have changed {request.Table} too",
+                $"give the IDs to undo, or a --since after {TransactionTime.ToMoment(partial.Time).UtcDateTime:O}.");
         }
 
         if (entries.Count > MostTransactions)
         {
-            throw new HistoryException($"More than {MostTransactions} transactions match; undo shorter periods, the newest first.");
+            throw new HistoryException($"More than {MostTransactions} transactions match", "undo shorter periods, the newest first.");
         }
 
         RefuseAmbiguousName(entries, list.Parents);
@@ -119,11 +120,11 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         }
 
         return entries.Count > 0 ? entries : throw new HistoryException(
-            $"That period has no change of {request.Table} to undo; "
-            + $"\"{request.Advice($"history --table {UserText.ShellWord(request.Table!)}")}\" lists its transactions.");
+            $"That period has no change of {request.Table} to undo",
+            $"\"{request.Advice($"history --table {UserText.ShellWord(request.Table!)}")}\" lists its transactions.");
     }
 
-    /// <summary>The list takes a bare name for that table in every schema.</summary>
+    /// <summary>The history list matches a name without a schema in every schema, so it may mean several tables.</summary>
     private void RefuseAmbiguousName(List<HistoryEntry> entries, IEnumerable<string> parents)
     {
         var (schema, name) = SqlNames.Parse(request.Table!);
@@ -136,7 +137,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         }
     }
 
-    /// <summary>Of a transaction and its undos, the oldest in the period stands for all.</summary>
+    /// <summary>Leaves out what is undone. Among a transaction and its undos, the oldest in the period stands for all.</summary>
     private async Task<List<HistoryEntry>> InForceAsync(List<HistoryEntry> entries, CancellationToken cancellation)
     {
         var undos = new UndoLog(log.WriterAsync, log.MarkedAsync);
@@ -145,7 +146,11 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
         foreach (var entry in Enumerable.Reverse(entries))
         {
             var standing = await undos.StandingAsync(Commit.Of(entry.Commit), cancellation);
-            kept.AddRange(standing.IsUndone || roots.Overlaps(standing.Roots) ? [] : [entry]);
+            if (!standing.IsUndone && !roots.Overlaps(standing.Roots))
+            {
+                kept.Add(entry);
+            }
+
             roots.UnionWith(standing.Roots);
         }
 

@@ -6,10 +6,9 @@ using Redoubt.History.Undo;
 
 namespace Redoubt.History.Commands;
 
-/// <summary><c>undo</c>. Without <c>--apply</c> it rehearses on a temporary branch, and leaves the primary alone.</summary>
+/// <summary>Runs <c>undo</c>. Without <c>--apply</c> it rehearses on a temporary branch, and leaves the primary alone.</summary>
 internal static class UndoCommand
 {
-    /// <returns>The exit status.</returns>
     public static async Task<int> RunAsync(HistoryContext context, CancellationToken cancellation)
     {
         var request = context.Request;
@@ -18,14 +17,14 @@ internal static class UndoCommand
         var timeline = new ClusterTimeline(context, database);
         var present = request.Apply ? null : context.Past.PresentAsync();
         async Task<Database> TargetAsync(CancellationToken token) =>
-            await (present is null ? context.LiveAsync(database, token) : timeline.InAsync(await present.WaitAsync(token), token));
+            await (present is null ? context.Live.FindAsync(database, token) : timeline.InAsync(await present.WaitAsync(token), token));
 
         var commits = entries.ConvertAll(entry => Commit.Of(entry.Commit) with { DatabaseOid = database });
         var order =
             new UndoOrder(request, commits, timeline, TargetAsync) { Progress = context.Terminal.Notes, Volume = context.Log.Copies.Root };
         if (entries.SelectMany(entry => entry.DroppedDatabases).FirstOrDefault() is { } dropped)
         {
-            // Its files go before the commit.
+            // DROP DATABASE removes the files before it commits.
             ulong before = await DatabaseDrops.BeforeAsync(context.Log.Copies, dropped, commits[0].End - 1, cancellation);
             throw order.Refusal(
                 $"it dropped database {dropped}", order.Recovery(RecoveryScope.Database, [dropped]),

@@ -4,21 +4,17 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>What differs in a database that both states have. Rows are read when they are asked for.</summary>
-internal sealed class DatabaseDiff : IAsyncDisposable
+/// <summary>The differences in a database that both states have. Rows are read on demand.</summary>
+internal sealed class DatabaseDiff(StatePair states, RowReader reader, List<TablePair> pairs, bool isWhole) : IAsyncDisposable
 {
-    private DatabaseDiff(StatePair states, RowReader reader, List<TablePair> pairs, bool isWhole) =>
-        (States, Reader, Pairs, IsWhole) = (states, reader, pairs, isWhole);
+    public StatePair States { get; } = states;
 
-    public StatePair States { get; }
+    public RowReader Reader { get; } = reader;
 
-    public RowReader Reader { get; }
+    public List<TablePair> Pairs { get; } = pairs;
 
-    /// <summary>All that is compared, whether it differs or not.</summary>
-    public List<TablePair> Pairs { get; }
-
-    /// <summary>No <c>--table</c> limits it.</summary>
-    public bool IsWhole { get; }
+    /// <summary>No <c>--table</c> limits the comparison.</summary>
+    public bool IsWhole { get; } = isWhole;
 
     public List<SchemaChange> Schema { get; private set; } = [];
 
@@ -27,7 +23,7 @@ internal sealed class DatabaseDiff : IAsyncDisposable
 
     public List<SequenceChange> Sequences { get; private set; } = [];
 
-    /// <summary>Not among <see cref="Sequences"/>; see <see cref="SequenceChange.IsReturn"/>.</summary>
+    /// <summary>Sequences that count as unchanged; see <see cref="SequenceChange.IsReturn"/>.</summary>
     public List<SequenceChange> Returned { get; private set; } = [];
 
     public List<LargeObjectChange> LargeObjects { get; private set; } = [];
@@ -64,7 +60,8 @@ internal sealed class DatabaseDiff : IAsyncDisposable
             }
 
             var moved = await SequenceChange.ReadAsync(reader, diff.Pairs, states.Changed, cancellation);
-            (diff.Sequences, diff.Returned) = (moved.FindAll(one => !one.IsReturn), moved.FindAll(one => one.IsReturn));
+            diff.Sequences = moved.FindAll(one => !one.IsReturn);
+            diff.Returned = moved.FindAll(one => one.IsReturn);
             diff.LargeObjects = diff.IsWhole ? await LargeObjectChange.ReadAsync(reader, states.Changed, cancellation) : [];
             reader = null;
             return diff;
@@ -78,7 +75,7 @@ internal sealed class DatabaseDiff : IAsyncDisposable
     public IAsyncEnumerable<RowChange> RowsAsync(TablePair pair, CancellationToken cancellation) =>
         Reader.ReadAsync(pair, States.Changed, cancellation);
 
-    /// <summary>It reads up to the first table that differs.</summary>
+    /// <summary>Whether anything differs. It stops reading at the first table that does.</summary>
     public async Task<bool> DiffersAsync(CancellationToken cancellation) =>
         Schema.Count + Sequences.Count + LargeObjects.Count + Converted.Count > 0
         || await Tables.ToAsyncEnumerable().AnyAsync((pair, token) => RowsAsync(pair, token).AnyAsync(token), cancellation);
@@ -87,17 +84,18 @@ internal sealed class DatabaseDiff : IAsyncDisposable
     public async Task<List<string>> ElsewhereAsync(CancellationToken cancellation)
     {
         var tables = Pairs.ConvertAll(pair => pair.Table.Oid);
-        var both = await Task.WhenAll(
-            ExtensionStorage.ElsewhereAsync(Reader.Before, tables, cancellation),
-            ExtensionStorage.ElsewhereAsync(Reader.After, tables, cancellation));
-        return [.. both[0].Union(both[1])];
+        var (before, after) = await Reader.BothAsync(state => ExtensionStorage.ElsewhereAsync(state, tables, cancellation));
+        return [.. before.Union(after)];
     }
 
     public ValueTask DisposeAsync() => Reader.DisposeAsync();
 
-    private static string? ReasonAgainst(TablePair pair) => pair.Table.Kind == 'f' ? "foreign"
-        : pair.Table.Kind == 'r' && (pair.Table.IsUnlogged || pair.Before is { IsUnlogged: true }) ? "unlogged"
-        : null;
+    private static string? ReasonAgainst(TablePair pair) => pair switch
+    {
+        { Table.Kind: 'f' } => "foreign",
+        { Table.Kind: 'r' } when pair.Table.IsUnlogged || pair.Before is { IsUnlogged: true } => "unlogged",
+        _ => null,
+    };
 
     private async Task FollowRewritesAsync(CancellationToken cancellation)
     {

@@ -8,8 +8,6 @@ using Redoubt.History.Servers;
 namespace Redoubt.History.Diff;
 
 /// <summary>Compares databases and prints the result. The output waits in a file, so a refusal never leaves half a script.</summary>
-/// <param name="request">Has the form, the table and the limit.</param>
-/// <param name="terminal">Gets the result and the notes.</param>
 internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string scratch)
 {
     private bool _hasTable;
@@ -17,7 +15,7 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
     /// <summary>The earlier and the later LSN, for JSON.</summary>
     public (string From, string To) Lsns { get; init; } = ("", "");
 
-    /// <summary>What differs outside the databases. A script only names it.</summary>
+    /// <summary>The differences outside the databases, such as roles. A script only names them.</summary>
     public IReadOnlyList<SchemaChange> Shared { get; init; } = [];
 
     /// <exception cref="HistoryException">No database has the table, or no script can express the difference.</exception>
@@ -38,8 +36,8 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
         {
             throw new HistoryException(
                 $"Neither state has a table {UserText.Quote(request.Table)}"
-                + $"{(request.Database is null ? "" : $" in database {UserText.Quote(request.Database)}")}; write its name as in SQL, "
-                + "such as orders or sales.\"Order Lines\".");
+                + $"{(request.Database is null ? "" : $" in database {UserText.Quote(request.Database)}")}",
+                "write its name as in SQL, such as orders or sales.\"Order Lines\".");
         }
 
         spool.Position = 0;
@@ -55,9 +53,14 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
         foreach (var states in databases)
         {
             await using var diff = await OpenAsync(states, cancellation);
-            await (states.Change is not null ? report.AddAsync(states, cancellation)
-                : diff is not null ? report.AddAsync(diff, cancellation)
-                : Task.CompletedTask);
+            if (states.Change is not null)
+            {
+                await report.AddAsync(states, cancellation);
+            }
+            else if (diff is not null)
+            {
+                await report.AddAsync(diff, cancellation);
+            }
         }
 
         await report.EndAsync(Shared, cancellation);
@@ -88,8 +91,9 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
 
             if (differing.Count > 1)
             {
-                throw new HistoryException("A script is for one database, and several differ; add --database with one of "
-                    + $"{string.Join(", ", differing.Select(states => UserText.Quote(states.Name)))}.");
+                throw new HistoryException(
+                    "A script is for one database, and several differ",
+                    $"add --database with one of {string.Join(", ", differing.Select(states => UserText.Quote(states.Name)))}.");
             }
 
             if (differing is [{ Change: not null } whole])
@@ -108,10 +112,7 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
                 notes.AddRange(script.Notes);
             }
 
-            foreach (string note in notes)
-            {
-                terminal.Notes.WriteLine(Printable.Text(note));
-            }
+            notes.ForEach(Note);
         }
         finally
         {
@@ -119,35 +120,34 @@ internal sealed class DiffRun(HistoryRequest request, Terminal terminal, string 
         }
     }
 
+    private void Note(string text) => terminal.Notes.WriteLine(Printable.Text(text));
+
+    /// <summary>Opens the comparison of one database, and notes what it cannot show.</summary>
     private async Task<DatabaseDiff?> OpenAsync(StatePair states, CancellationToken cancellation)
     {
         var diff = states.Change is null ? await DatabaseDiff.OpenAsync(states, request.Table, cancellation) : null;
         _hasTable |= diff is not null;
         foreach (var tables in (diff?.NotCompared ?? []).GroupBy(one => one.Reason, one => one.Table.Display))
         {
-            terminal.Notes.WriteLine(Printable.Text(
-                $"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}."));
+            Note($"The rows of {tables.Key} tables are not compared, in database {states.Name}: {string.Join(", ", tables)}.");
         }
 
         foreach (var pair in (diff?.Tables ?? []).Where(pair => pair.UnknownColumns.Count > 0 && request.Output != HistoryOutput.Sql))
         {
-            terminal.Notes.WriteLine(Printable.Text(
-                $"Table {pair.Table.Display} was rewritten, so the first values of its new column {pair.UnknownColumns[0].Name} "
-                + "are not known; all its rows are listed, with NULL as the earlier value."));
+            Note($"Table {pair.Table.Display} was rewritten, so the first values of its new column {pair.UnknownColumns[0].Name} "
+                + "are not known; all its rows are listed, with NULL as the earlier value.");
         }
 
         if (diff is { IsWhole: true } && await diff.ElsewhereAsync(cancellation) is [_, ..] elsewhere)
         {
-            terminal.Notes.WriteLine(Printable.Text(
-                "An extension keeps rows of these tables elsewhere, so only its storage is compared, and a row that it has moved counts "
-                + $"as deleted or inserted, in database {states.Name}: {string.Join(", ", elsewhere)}."));
+            Note("An extension keeps rows of these tables elsewhere, so only its storage is compared, and a row that it has moved counts "
+                + $"as deleted or inserted, in database {states.Name}: {string.Join(", ", elsewhere)}.");
         }
 
         if (diff is { Returned: [_, ..] returned })
         {
-            terminal.Notes.WriteLine(Printable.Text(
-                "Sequences that went back only by their reserved values, as at a clean stop, count as unchanged, in database "
-                + $"{states.Name}: {string.Join(", ", returned.Select(one => one.Sequence.Display))}."));
+            Note("Sequences that went back only by their reserved values, as at a clean stop, count as unchanged, in database "
+                + $"{states.Name}: {string.Join(", ", returned.Select(one => one.Sequence.Display))}.");
         }
 
         return diff;

@@ -8,8 +8,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Diff;
 
 /// <summary>
-/// <c>diff -o sql</c>: the script that turns the earlier state into the later one. If more than rows differ, it is rehearsed: the earlier
-/// state runs each statement as it is written, so the rows are compared with what the schema changes really leave.
+/// Writes the script of <c>diff -o sql</c>, which turns the earlier state into the later one. If more than rows differ, each statement is
+/// also run on the earlier state ("the copy"), so the rows are compared with what the schema changes really leave.
 /// </summary>
 /// <param name="diff">Its earlier state may be changed.</param>
 /// <param name="script">Gets the script, which is useless if an exception follows.</param>
@@ -25,7 +25,6 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
 
     private RowReader Reader => diff.Reader;
 
-    /// <exception cref="Servers.HistoryException">A difference cannot be expressed.</exception>
     public async Task WriteAsync()
     {
         if (diff.Schema is [var change, ..] && (!diff.IsWhole || diff.Dumps is null))
@@ -62,7 +61,7 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
 
         await script.WriteAsync(await _checks.EndAsync());
 
-        // They come last, because a rollback does not take them back.
+        // Sequences come last, because a rollback does not undo setval().
         foreach (var one in sequences.ExceptBy(diff.Returned.Select(one => one.Sequence.Sql), one => one.Sequence.Sql))
         {
             await script.WriteAsync($"{one.Statement};\n");
@@ -108,12 +107,19 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         }
 
         await script.WriteAsync("\n");
-        await (schema?.AfterRowsAsync() ?? Task.CompletedTask);
+        if (schema is not null)
+        {
+            await schema.AfterRowsAsync();
+        }
+
         await RefreshAsync(copy);
         var last = await PairsAsync(copy);
-        return diff.Pairs.Find(pair => pair.After is { } table && !last.Exists(other => other.Table.Sql == table.Sql)) is { } missing
-            ? throw copy.Refusal($"table {missing.Table.Display}")
-            : await SequenceChange.ReadAsync(Reader, last, ChangedBlocks.Any, cancellation);
+        if (diff.Pairs.Find(pair => pair.After is { } table && !last.Exists(other => other.Table.Sql == table.Sql)) is { } missing)
+        {
+            throw copy.Refusal($"table {missing.Table.Display}");
+        }
+
+        return await SequenceChange.ReadAsync(Reader, last, ChangedBlocks.Any, cancellation);
     }
 
     private async Task BeginSchemaAsync(Rehearsal copy, SchemaScript schema)
@@ -167,7 +173,7 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
         }
     }
 
-    /// <summary>The tables of the copy as it is now, each with the later one of its name.</summary>
+    /// <summary>Pairs each table of the copy, as it is now, with the later table of the same name.</summary>
     private async Task<List<TablePair>> PairsAsync(Rehearsal copy)
     {
         var present = (await TableCatalog.ReadAsync(Reader.Before, cancellation)).Values.ToDictionary(table => table.Sql);

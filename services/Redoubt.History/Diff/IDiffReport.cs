@@ -2,7 +2,7 @@ using Redoubt.History.Schemas;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>A form of the result that can hold several databases.</summary>
+/// <summary>An output format of <c>diff</c> that can hold several databases.</summary>
 internal interface IDiffReport : IAsyncDisposable
 {
     /// <summary>Adds a database that only one state has.</summary>
@@ -11,6 +11,6 @@ internal interface IDiffReport : IAsyncDisposable
     /// <summary>Adds a database, if anything differs in it.</summary>
     Task AddAsync(DatabaseDiff diff, CancellationToken cancellation);
 
-    /// <summary>Ends it with what differs outside the databases.</summary>
+    /// <summary>Ends the report with the differences outside the databases.</summary>
     Task EndAsync(IReadOnlyList<SchemaChange> shared, CancellationToken cancellation);
 }

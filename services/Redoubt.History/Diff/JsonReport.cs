@@ -5,7 +5,7 @@ using Redoubt.History.Schemas;
 
 namespace Redoubt.History.Diff;
 
-/// <summary><c>diff -o json</c>: every row, with each value as PostgreSQL's text. docs/reference/diff.md has the members.</summary>
+/// <summary>Writes <c>diff -o json</c>: every row, with each value as PostgreSQL's text. docs/reference/diff.md has the members.</summary>
 internal sealed class JsonReport : IDiffReport
 {
     private const int Piece = 1 << 16;
@@ -13,17 +13,14 @@ internal sealed class JsonReport : IDiffReport
     private readonly Stream _output;
     private readonly Utf8JsonWriter _json;
 
-    /// <param name="output">Gets the document.</param>
-    /// <param name="from">The earlier state's LSN.</param>
-    /// <param name="to">The later state's LSN.</param>
-    public JsonReport(Stream output, string from, string to)
+    public JsonReport(Stream output, string fromLsn, string toLsn)
     {
         _output = output;
         _json = new Utf8JsonWriter(
             output, new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         _json.WriteStartObject();
-        _json.WriteString("fromLsn", from);
-        _json.WriteString("toLsn", to);
+        _json.WriteString("fromLsn", fromLsn);
+        _json.WriteString("toLsn", toLsn);
         _json.WriteStartArray("databases");
     }
 
@@ -32,7 +29,7 @@ internal sealed class JsonReport : IDiffReport
         _json.WriteStartObject();
         _json.WriteString("name", states.Name);
         _json.WriteString("change", states.Change);
-        Array.ForEach(["schema", "tables", "sequences", "largeObjects", "notCompared"], name => Objects<int>(name, [], _ => { }));
+        Array.ForEach(["schema", "tables", "sequences", "largeObjects", "notCompared"], name => _json.WriteStrings(name, []));
         _json.WriteEndObject();
         return Task.CompletedTask;
     }
@@ -66,7 +63,10 @@ internal sealed class JsonReport : IDiffReport
                 Values("before", pair, row.Before);
                 Values("after", pair, row.After);
                 _json.WriteEndObject();
-                await (_json.BytesPending > Piece ? _json.FlushAsync(cancellation) : Task.CompletedTask);
+                if (_json.BytesPending > Piece)
+                {
+                    await _json.FlushAsync(cancellation);
+                }
             }
 
             if (counts.All > 0)
@@ -89,7 +89,7 @@ internal sealed class JsonReport : IDiffReport
     public async Task EndAsync(IReadOnlyList<SchemaChange> shared, CancellationToken cancellation)
     {
         _json.WriteEndArray();
-        Objects("shared", shared, Definition);
+        _json.WriteObjects("shared", shared, Definition);
         _json.WriteEndObject();
         await _json.FlushAsync(cancellation);
         _output.WriteByte((byte)'\n');
@@ -102,7 +102,7 @@ internal sealed class JsonReport : IDiffReport
         _json.WriteStartObject();
         _json.WriteString("name", diff.States.Name);
         _json.WriteString("change", "changed");
-        Objects("schema", diff.Schema, Definition);
+        _json.WriteObjects("schema", diff.Schema, Definition);
         _json.WriteStartArray("tables");
     }
 
@@ -119,19 +119,19 @@ internal sealed class JsonReport : IDiffReport
     private void EndDatabase(DatabaseDiff diff)
     {
         _json.WriteEndArray();
-        Objects("sequences", diff.Sequences, change =>
+        _json.WriteObjects("sequences", diff.Sequences, change =>
         {
             Name(change.Sequence);
             _json.WriteString("before", change.Before is { } before ? $"{before.Value}" : null);
             _json.WriteString("after", $"{change.After.Value}");
             _json.WriteBoolean("isCalled", change.After.IsCalled);
         });
-        Objects("largeObjects", diff.LargeObjects, change =>
+        _json.WriteObjects("largeObjects", diff.LargeObjects, change =>
         {
             _json.WriteNumber("oid", change.Oid);
             _json.WriteString("change", change.Change);
         });
-        Objects("notCompared", diff.NotCompared, one =>
+        _json.WriteObjects("notCompared", diff.NotCompared, one =>
         {
             Name(one.Table);
             _json.WriteString("reason", one.Reason);
@@ -144,19 +144,13 @@ internal sealed class JsonReport : IDiffReport
         _json.WriteStartObject();
         Name(pair.Table);
         _json.WriteString("kind", pair.Table.Kind == 'm' ? "materialized view" : "table");
-        _json.WriteString("change", pair.Before is null ? "created" : pair.After is null ? "dropped" : "changed");
-        Objects("columns", pair.Columns, column =>
+        _json.WriteString("change", StatePair.ChangeOf(pair.Before, pair.After) ?? "changed");
+        _json.WriteObjects("columns", pair.Columns, column =>
         {
             _json.WriteString("name", column.Name);
             _json.WriteString("type", column.Type);
         });
-        _json.WriteStartArray("key");
-        foreach (int i in pair.Key)
-        {
-            _json.WriteStringValue(pair.Columns[i].Name);
-        }
-
-        _json.WriteEndArray();
+        _json.WriteStrings("key", pair.Key.Select(i => pair.Columns[i].Name));
         _json.WriteStartArray("rows");
     }
 
@@ -193,18 +187,5 @@ internal sealed class JsonReport : IDiffReport
         }
 
         _json.WriteEndObject();
-    }
-
-    private void Objects<T>(string name, IEnumerable<T> items, Action<T> members)
-    {
-        _json.WriteStartArray(name);
-        foreach (var item in items)
-        {
-            _json.WriteStartObject();
-            members(item);
-            _json.WriteEndObject();
-        }
-
-        _json.WriteEndArray();
     }
 }

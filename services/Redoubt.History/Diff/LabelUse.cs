@@ -5,7 +5,7 @@ namespace Redoubt.History.Diff;
 /// <summary>Tells whether a script needs its new enum labels as values, which PostgreSQL accepts only after their commit.</summary>
 internal static class LabelUse
 {
-    /// <summary>It searches the later definitions and rows. A use that it misses makes the script fail as a whole.</summary>
+    /// <summary>Searches the later definitions and rows. A use that it misses makes the script fail as a whole.</summary>
     public static async Task<bool> IsPossibleAsync(DatabaseDiff diff, List<string> labels, CancellationToken cancellation)
     {
         if (labels.Count == 0)

@@ -9,27 +9,25 @@ namespace Redoubt.History.Diff;
 /// <param name="Change"><c>created</c>, <c>dropped</c> or <c>changed</c>.</param>
 internal sealed record LargeObjectChange(uint Oid, string Change)
 {
-    /// <summary>A page of <c>pg_largeobject</c> holds so many bytes (LOBLKSIZE).</summary>
+    /// <summary>The bytes in a page of <c>pg_largeobject</c> (LOBLKSIZE).</summary>
     private const int PageBytes = 2048;
 
     private bool HasOtherGrants { get; init; }
 
-    /// <summary>Reads the changed blocks of the two catalogs.</summary>
     public static async Task<List<LargeObjectChange>> ReadAsync(RowReader reader, ChangedBlocks changed, CancellationToken cancellation)
     {
         uint[] catalogs = [TableCatalog.LargeObjectPages, TableCatalog.LargeObjects];
-        var both = await Task.WhenAll(
-            TableCatalog.ReadAsync(reader.Before, catalogs, cancellation), TableCatalog.ReadAsync(reader.After, catalogs, cancellation));
+        var (earlier, later) = await reader.BothAsync(state => TableCatalog.ReadAsync(state, catalogs, cancellation));
         SortedDictionary<uint, LargeObjectChange> found = [];
         foreach (uint catalog in catalogs)
         {
-            var pair = new TablePair(both[0][catalog], both[1][catalog]);
+            var pair = new TablePair(earlier[catalog], later[catalog]);
             await foreach (var (before, after) in reader.ReadAsync(pair, changed, cancellation))
             {
                 uint oid = uint.Parse((after ?? before)!.Values[0]!, CultureInfo.InvariantCulture);
                 found[oid] = catalog == TableCatalog.LargeObjectPages
                     ? new LargeObjectChange(oid, "changed")
-                    : new LargeObjectChange(oid, before is null ? "created" : after is null ? "dropped" : "changed")
+                    : new LargeObjectChange(oid, StatePair.ChangeOf(before, after) ?? "changed")
                     {
                         HasOtherGrants = after is not null && before?.Values[2] != after.Values[2],
                     };
@@ -39,7 +37,7 @@ internal sealed record LargeObjectChange(uint Oid, string Change)
         return [.. found.Values];
     }
 
-    /// <summary>Writes the statements that make the change; they write all of the object.</summary>
+    /// <summary>Writes the statements that make the change. They write the whole object.</summary>
     public async Task WriteAsync(TextWriter script, RowReader reader, CancellationToken cancellation)
     {
         if (Change == "dropped")

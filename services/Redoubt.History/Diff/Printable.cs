@@ -2,14 +2,20 @@ using System.Globalization;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>Names and values for a terminal.</summary>
+/// <summary>Escapes and shortens names and values for a terminal.</summary>
 internal static class Printable
 {
     private const int Width = 40, Lead = 10;
 
-    /// <summary>On one line, without characters that control a terminal or the direction of text.</summary>
-    public static string Text(string text) => !text.Any(IsHidden) ? text : string.Concat(text.Select(c =>
-        !IsHidden(c) ? c.ToString() : c == '\n' ? "\\n" : c == '\t' ? "\\t" : c < 0x100 ? $"\\x{(int)c:x2}" : $"\\u{(int)c:x4}"));
+    /// <summary>The text on one line, without characters that control a terminal or the direction of text.</summary>
+    public static string Text(string text) => !text.Any(IsHidden) ? text : string.Concat(text.Select(c => c switch
+    {
+        _ when !IsHidden(c) => c.ToString(),
+        '\n' => "\\n",
+        '\t' => "\\t",
+        < '\u0100' => $"\\x{(int)c:x2}",
+        _ => $"\\u{(int)c:x4}",
+    }));
 
     /// <summary>A value, cut to a cell's width. It has quotes where it could be mistaken, as the text NULL could.</summary>
     /// <param name="value">Null is NULL.</param>
@@ -24,10 +30,9 @@ internal static class Printable
         int Whole(int at) => at > 0 && at < value.Length && char.IsLowSurrogate(value[at]) ? at - 1 : at;
         int start = Whole(focus < Width - 1 ? 0 : focus - Lead), end = Whole(Math.Min(value.Length, start + Width));
         string shown = $"{(start > 0 ? "…" : "")}{Text(value[start..end])}{(end < value.Length ? "…" : "")}";
-        return shown is "" or "NULL" or [' ' or '\'', ..] or [.., ' '] || shown.Contains("  ", StringComparison.Ordinal)
-            || shown.Contains('→', StringComparison.Ordinal)
-            ? $"'{shown}'"
-            : shown;
+        bool isAmbiguous = shown is "" or "NULL" or [' ' or '\'', ..] or [.., ' ']
+            || shown.Contains("  ", StringComparison.Ordinal) || shown.Contains('→', StringComparison.Ordinal);
+        return isAmbiguous ? $"'{shown}'" : shown;
     }
 
     /// <summary>Both values, each from shortly before their first difference.</summary>

@@ -4,7 +4,7 @@ using Redoubt.History.Schemas;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>Runs in the copy what is written into the script. Each write must consist of whole statements.</summary>
+/// <summary>Runs each statement on the rehearsal copy, and writes it into the script. Each write must be whole statements.</summary>
 internal sealed class RehearsedWriter(TextWriter script, Rehearsal copy, CancellationToken cancellation) : TextWriter
 {
     public override Encoding Encoding => script.Encoding;

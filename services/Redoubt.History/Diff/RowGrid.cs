@@ -4,7 +4,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>Rows of one table, aligned for people. Of many columns it shows the key, the changed ones and the first others.</summary>
+/// <summary>Aligns the rows of one table as text. For a wide table it shows the key, the changed columns and the first others.</summary>
 internal sealed class RowGrid(TablePair pair)
 {
     private const int MostColumns = 12;
@@ -30,10 +30,10 @@ internal sealed class RowGrid(TablePair pair)
             }
         }
 
-        _rows.Add((row.Before is null ? '+' : row.After is null ? '-' : '~', cells));
+        _rows.Add((row switch { { Before: null } => '+', { After: null } => '-', _ => '~' }, cells));
     }
 
-    /// <summary>The lines of the rows so far, which it then forgets.</summary>
+    /// <summary>Formats the rows that were added so far, and clears them.</summary>
     public string Take()
     {
         if (_rows.Count == 0)

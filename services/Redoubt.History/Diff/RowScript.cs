@@ -4,13 +4,12 @@ using Redoubt.History.Scripts;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>The part of a script that changes rows: the staged rows, and the block <c>rows</c>.</summary>
+/// <summary>Writes the part of a diff script that changes rows: the staged rows, and the block <c>rows</c>.</summary>
 internal static class RowScript
 {
     /// <param name="output">Gets whole statements.</param>
     /// <param name="diff">Its earlier state has the tables as the script will find them.</param>
     /// <param name="pairs">Those tables, with the later ones.</param>
-    /// <returns>What the user must know.</returns>
     public static async Task<IReadOnlyList<string>> WriteAsync(
         TextWriter output, DatabaseDiff diff, List<TablePair> pairs, CancellationToken cancellation)
     {
@@ -44,7 +43,7 @@ internal static class RowScript
     {
         var table = changes.Target.Table;
 
-        // A column that it does not know would lose its values, and a trigger or a foreign key would be skipped without a word.
+        // A column that the script does not know would lose its values, and a trigger or a foreign key would be skipped silently.
         string shape = $"""
             SELECT {SqlText.Checksum("fact")}::text FROM (SELECT {SqlText.Literal(table.Display)}::regclass) r (t), LATERAL (
                   SELECT concat(attname, ' ', format_type(atttypid, atttypmod), attgenerated) FROM pg_attribute

@@ -7,12 +7,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Diff;
 
 /// <summary>
-/// The blocks with which a script proves that it starts from the state that it was made for, and ends in the one that it promises.
-/// Each expected value is read from the copy in which the script is rehearsed, at the same step.
+/// Writes the checks with which a script proves that it starts from the expected state, and ends in the promised one. Each expected value
+/// is read from the rehearsal copy, at the same step.
 /// </summary>
 internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancellation)
 {
-    /// <summary>A condition for what a rollback does not take back.</summary>
+    /// <summary>The SQL condition that all checks have passed. It guards statements that a rollback does not undo.</summary>
     public const string AllPassed = $"NOT EXISTS (TABLE {Pending})";
 
     private const string Pending = "pg_temp.redoubt_pending";
@@ -26,13 +26,13 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
     private ScriptInputs _inputs = new([], [], []);
     private List<string> _objects = [];
 
-    /// <summary>Sentences about what must not have changed.</summary>
+    /// <summary>Sentences that tell the user what must not have changed.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>PL/pgSQL that ends a block of <see cref="Begin"/>.</summary>
+    /// <summary>PL/pgSQL that marks one of the checks of <see cref="Begin"/> as passed.</summary>
     public static string Passed(string check) => $"DELETE FROM {Pending} WHERE failed_check = '{check}'";
 
-    /// <summary>Makes COMMIT fail until some blocks have run to their ends, also in a client that goes on after an error.</summary>
+    /// <summary>Makes COMMIT fail until all these checks have passed, even in a client that continues after an error.</summary>
     public static string Begin(params string[] checks) => $"""
         SET LOCAL session_replication_role = origin;
         CREATE TEMPORARY TABLE {Pending} (failed_check text CONSTRAINT all_checks_must_pass UNIQUE INITIALLY DEFERRED) ON COMMIT DROP;
@@ -52,10 +52,9 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
         bool onlyAdds = true;
         if (diff.Schema.Count > 0 && diff.Dumps is var (earlier, wanted))
         {
-            var both = await Task.WhenAll(
-                Fingerprints.ReadAsync(_copy, cancellation), Fingerprints.ReadAsync(diff.Reader.After, cancellation));
-            _objects = both[0].Touched(both[1], SchemaScript.Rebuilt(earlier, wanted));
-            onlyAdds = both[0].AreKeptIn(both[1]);
+            var (before, after) = await diff.Reader.BothAsync(state => Fingerprints.ReadAsync(state, cancellation));
+            _objects = before.Touched(after, SchemaScript.Rebuilt(earlier, wanted));
+            onlyAdds = before.AreKeptIn(after);
         }
 
         _inputs = await ScriptInputs.ReadAsync(diff, onlyAdds, cancellation);

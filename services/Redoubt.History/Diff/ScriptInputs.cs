@@ -4,8 +4,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Diff;
 
 /// <summary>
-/// The data on which a script's result may depend. Two states show what became of their rows, and not the statements that did it. So a
-/// table or sequence may have changed since only if its difference is of a kind that is the same for any data.
+/// The data on which a script's result may depend. Two states show what became of their rows, but not the statements that did it. So a
+/// table or sequence may change before the script runs only if its difference would be the same for any data.
 /// </summary>
 /// <param name="Altered">Earlier tables whose change may depend on their rows.</param>
 /// <param name="Sources">Other earlier tables, from which values may have been computed.</param>
@@ -28,25 +28,27 @@ internal sealed record ScriptInputs(List<Table> Altered, List<Table> Sources, Li
         bool Stays(TablePair pair) =>
             pair is { Before: { } then, After: not null } && holders.GetValueOrDefault(then.Sql, then.Oid) == then.Oid;
 
-        var uses = await Task.WhenAll(new[] { diff.Reader.Before, diff.Reader.After }.Select(session => session.RowsAsync(
-            SequenceUsers, row => (Sequence: row.GetFieldValue<uint>(0), Table: row.GetFieldValue<uint>(1)), cancellation)));
-        var users = uses.SelectMany(state => state).ToLookup(use => use.Sequence, use => use.Table);
+        var uses = await diff.Reader.BothAsync(
+            state => state.RowsAsync(SequenceUsers, row => (Sequence: row.Oid(0), Table: row.Oid(1)), cancellation));
+        var users = uses.Before.Concat(uses.After).ToLookup(use => use.Sequence, use => use.Table);
         var moves = diff.Sequences.ToLookup(move => move.Sequence.Sql);
         var sequences = diff.Pairs.FindAll(pair => pair.Table.Kind == 'S');
 
         // Such a position may come from max(id). The WAL does not show the last few calls of nextval, but the rows do.
         var restarted = sequences.FindAll(pair => !Stays(pair) || moves[pair.Table.Sql].Any(move => move.GoesBack));
         var numbered = restarted.SelectMany(pair => users[pair.Table.Oid])
-            .Concat(uses[1].Except(uses[0]).Select(use => use.Table)).ToHashSet();
+            .Concat(uses.After.Except(uses.Before).Select(use => use.Table)).ToHashSet();
         var altered = diff.Pairs.FindAll(pair => pair.Before is { Kind: 'r' or 'p' } then
             && !(Stays(pair) && KeepsValues(then, pair.Table) && !diff.Converted.Contains(then.Oid) && !numbered.Contains(then.Oid)));
 
         // Rows that went together with the table's file may have been truncated, which takes newer rows too.
         foreach (var pair in diff.Tables.Except(altered).Where(pair => pair is { Before.Kind: 'r', SharesFile: false }).ToList())
         {
-            altered.AddRange(await diff.RowsAsync(pair, cancellation).AnyAsync(row => row.After is null, cancellation) ? [pair] : []);
+            if (await diff.RowsAsync(pair, cancellation).AnyAsync(row => row.After is null, cancellation))
+            {
+                altered.Add(pair);
+            }
         }
-
 
         bool isComputed = restarted.Exists(pair => moves.Contains(pair.Table.Sql) && !users.Contains(pair.Table.Oid))
             || (diff.Schema.Count > 0 && await MigratesRowsAsync(diff, onlyAdds && altered.Count == 0, cancellation));

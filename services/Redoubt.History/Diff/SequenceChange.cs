@@ -10,16 +10,16 @@ namespace Redoubt.History.Diff;
 /// <param name="After">Its <c>last_value</c> and <c>is_called</c>.</param>
 internal sealed record SequenceChange(Table Sequence, (long Value, bool IsCalled)? Before, (long Value, bool IsCalled) After)
 {
-    /// <summary>So many values are logged ahead, beside those of the cache (SEQ_LOG_VALS, commands/sequence.c).</summary>
+    /// <summary>How many values are logged ahead, in addition to the cache (SEQ_LOG_VALS, commands/sequence.c).</summary>
     public const int LoggedAhead = 32;
 
     private const int Batch = 100;
 
-    /// <summary>It went back by no more than the values that its WAL record had reserved. A clean stop gives those back.</summary>
+    /// <summary>The sequence went back by no more than the values that its WAL record had reserved, as it does at a clean stop.</summary>
     public bool IsReturn =>
         KeepsFile && Before is { IsCalled: true } && After.IsCalled && Steps < 0 && -Steps < (Int128)Cache + LoggedAhead;
 
-    /// <summary>Gives it the later position. One that has advanced is not set back in a database where it has advanced further.</summary>
+    /// <summary>Sets the later position. If the change is an advance, a sequence that is already further is not set back.</summary>
     public string Statement =>
         $"SELECT setval({SqlText.Literal(Sequence.Sql)}, {After.Value}, {(After.IsCalled ? "true" : "false")})"
         + $" FROM {Sequence.Sql} WHERE {ScriptChecks.AllPassed}"
@@ -29,20 +29,19 @@ internal sealed record SequenceChange(Table Sequence, (long Value, bool IsCalled
     public bool HasAdvanced =>
         After.IsCalled && Before is var (value, _) && (Increment > 0 ? value <= After.Value : value >= After.Value);
 
-    /// <summary>It may hand out values again.</summary>
+    /// <summary>The sequence may hand out values again.</summary>
     public bool GoesBack => !HasAdvanced && Steps <= 0;
 
     private long Increment { get; init; } = 1;
 
     private long Cache { get; init; } = 1;
 
-    /// <summary><c>ALTER SEQUENCE</c> and <c>RESTART IDENTITY</c> give it a new one.</summary>
+    /// <summary>False after <c>ALTER SEQUENCE</c> or <c>RESTART IDENTITY</c>, which give the sequence a new file.</summary>
     private bool KeepsFile { get; init; }
 
     /// <summary>From the earlier value to the later one, in increments.</summary>
     private Int128 Steps => Before is var (value, _) ? ((Int128)After.Value - value) / Increment : 0;
 
-    /// <summary>It reads those whose file or page has changed.</summary>
     public static async Task<List<SequenceChange>> ReadAsync(
         RowReader reader, IEnumerable<TablePair> pairs, ChangedBlocks changed, CancellationToken cancellation)
     {

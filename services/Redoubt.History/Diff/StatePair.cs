@@ -6,30 +6,35 @@ namespace Redoubt.History.Diff;
 /// <summary>One database in the two states that are compared.</summary>
 /// <param name="Before">Null: it does not exist yet. Writing a script may change it, so it must be disposable.</param>
 /// <param name="After">Null: it exists no more.</param>
-/// <param name="Changed">Where they may differ.</param>
 internal sealed record StatePair(Database? Before, Database? After, ChangedBlocks Changed)
 {
-    /// <summary>The later one, if it exists.</summary>
+    /// <summary>The later name, if the database still exists.</summary>
     public string Name => (After ?? Before)!.Name;
 
-    /// <summary>See <see cref="Rows.RowReader.AreUnrelated"/>.</summary>
     public bool AreUnrelated { get; init; }
 
     /// <summary>A branch's script has run before both, so any value may come from a masked one.</summary>
     public bool IsMasked { get; init; }
 
     /// <summary>What has become of the database itself: <c>created</c>, <c>dropped</c> or null.</summary>
-    public string? Change => Before is null ? "created" : After is null ? "dropped" : null;
+    public string? Change => ChangeOf(Before, After);
 
-    /// <summary>Call it for the data that a script writes.</summary>
-    /// <exception cref="HistoryException">The states are masked.</exception>
+    /// <summary><c>created</c> or <c>dropped</c> for anything that only one state has; otherwise null.</summary>
+    public static string? ChangeOf(object? before, object? after) => (before, after) switch
+    {
+        (null, _) => "created",
+        (_, null) => "dropped",
+        _ => null,
+    };
+
+    /// <summary>Call it for any data that a script writes.</summary>
     public void RefuseIfMasked(string data)
     {
         if (IsMasked)
         {
             throw new HistoryException(
-                $"The SQL would write {data}, whose values may come from what a branch's script has masked; run the original "
-                + "statements instead, or add --with-script if that script masks nothing.");
+                $"The SQL would write {data}, whose values may come from what a branch's script has masked",
+                "run the original statements instead, or add --with-script if that script masks nothing.");
         }
     }
 }

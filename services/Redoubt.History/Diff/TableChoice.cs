@@ -5,8 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Diff;
 
-/// <summary>What <c>--table</c> means: whatever has that name in either state, with its partitions, children and sequences.</summary>
-/// <param name="Roots">The OIDs of the tables of that name.</param>
+/// <summary>The tables that <c>--table</c> selects: that name in either state, with partitions, children and sequences.</summary>
 /// <param name="Pairs">A partition that was attached or detached in between exists in one state only.</param>
 internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pairs)
 {
@@ -18,29 +17,25 @@ internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pa
     /// <summary>Null if neither state has that name.</summary>
     public static async Task<TableChoice?> FindAsync(RowReader reader, string name, CancellationToken cancellation)
     {
-        Relation[] named =
-        [
-            .. (await Task.WhenAll(
-                Relation.ResolveAsync(reader.Before, name, cancellation), Relation.ResolveAsync(reader.After, name, cancellation)))
-            .OfType<Relation>(),
-        ];
+        var (then, now) = await reader.BothAsync(state => Relation.ResolveAsync(state, name, cancellation));
+        Relation[] named = [.. new[] { then, now }.OfType<Relation>()];
         if (named.Length == 0)
         {
             return null;
         }
 
         uint[] roots = [.. named.Select(relation => relation.Oid).Distinct()];
-        var both = await Task.WhenAll(FamilyAsync(reader.Before, roots, cancellation), FamilyAsync(reader.After, roots, cancellation));
-        if (both.SelectMany(state => state.Values).FirstOrDefault(IsUnknown) is { } unknown)
+        var (before, after) = await reader.BothAsync(state => FamilyAsync(state, roots, cancellation));
+        if (before.Values.Concat(after.Values).FirstOrDefault(IsUnknown) is { } unknown)
         {
             throw new HistoryException(
-                $"Table {unknown.Display} is unlogged or foreign in one of the states, so the history does not have its rows; "
-                + "leave out --table to compare its definition and the other tables.");
+                $"Table {unknown.Display} is unlogged or foreign in one of the states, so the history does not have its rows",
+                "leave out --table to compare its definition and the other tables.");
         }
 
-        return both[0].Count + both[1].Count > 0
-            ? new TableChoice(roots, TablePair.Of(both[0], both[1]))
-            : throw new HistoryException($"The {named[0].Kind} {named[0].Display} has no rows to compare; give --table a user's table.");
+        return before.Count + after.Count > 0
+            ? new TableChoice(roots, TablePair.Of(before, after))
+            : throw new HistoryException($"The {named[0].Kind} {named[0].Display} has no rows to compare", "give --table a user's table.");
 
         static bool IsUnknown(Table table) => table is ({ Kind: 'f' } or { Kind: 'r', IsUnlogged: true });
     }
@@ -50,8 +45,7 @@ internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pa
         var tables = await TableCatalog.ReadAsync(session, cancellation);
         var family = roots.SelectMany(root => TableCatalog.Family(tables, root)).ToHashSet();
         await ExtensionStorage.RefuseElsewhereAsync(session, family, cancellation);
-        var owned = await session.RowsAsync(
-            OwnedSequences, row => (Sequence: row.GetFieldValue<uint>(0), Table: row.GetFieldValue<uint>(1)), cancellation);
+        var owned = await session.RowsAsync(OwnedSequences, row => (Sequence: row.Oid(0), Table: row.Oid(1)), cancellation);
         family.UnionWith([.. owned.Where(link => family.Contains(link.Table)).Select(link => link.Sequence)]);
         return tables.Where(table => family.Contains(table.Key)).ToDictionary();
     }

@@ -5,14 +5,13 @@ using Redoubt.Processes;
 
 namespace Redoubt.History.Diff;
 
-/// <summary><c>diff</c> for people: every count, and a bounded sample of rows and definitions.</summary>
-/// <param name="output">Gets the text.</param>
-/// <param name="limit">So many rows of each table, lines of each definition, sequences and large objects; 0: all.</param>
+/// <summary>Writes <c>diff</c> as text: every count, and a bounded sample of rows and definitions.</summary>
+/// <param name="limit">The most rows of a table, lines of a definition, sequences and large objects to show; 0: all.</param>
 internal sealed class TextReport(Stream output, int limit) : IDiffReport
 {
     public const int DefaultLimit = 20;
 
-    /// <summary>So many rows are aligned at once.</summary>
+    /// <summary>The number of rows that are aligned at once.</summary>
     private const int Page = 1000;
 
     private readonly StreamWriter _text = new(output, new UTF8Encoding(false), leaveOpen: true);
@@ -62,7 +61,7 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
 
     private static char Sign(string change) => change switch { "created" => '+', "dropped" => '-', _ => '~' };
 
-    /// <summary>Of a changed definition only the lines that differ, unless just their order does.</summary>
+    /// <summary>For a changed definition, only the lines that differ. If just their order differs, all lines.</summary>
     private static List<string> Lines(SchemaChange change)
     {
         static string[] Split(string? sql) =>
@@ -101,8 +100,9 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
         {
             if (counts.All == 0)
             {
-                await SectionAsync($"{(pair.Table.Kind == 'm' ? "Materialized view" : "Table")} {Printable.Text(pair.Table.Display)}"
-                    + $"{(pair.Before is null ? " (new)" : pair.After is null ? " (gone)" : "")}\n");
+                string kind = pair.Table.Kind == 'm' ? "Materialized view" : "Table";
+                string remark = pair switch { { Before: null } => " (new)", { After: null } => " (gone)", _ => "" };
+                await SectionAsync($"{kind} {Printable.Text(pair.Table.Display)}{remark}\n");
             }
 
             counts = counts.With(row);
@@ -126,6 +126,7 @@ internal sealed class TextReport(Stream output, int limit) : IDiffReport
     private async Task SectionAsync(string text)
     {
         await _text.WriteAsync($"{(_hasText ? "\n" : "")}{_heading}{text}");
-        (_heading, _hasText) = ("", true);
+        _heading = "";
+        _hasText = true;
     }
 }

@@ -6,16 +6,15 @@ namespace Redoubt.History.Listing;
 /// Finds rows of a catalog through one of its indexes. The index only names heap blocks, whose rows are then compared: the versions of a
 /// HOT chain share a block and a key.
 /// </summary>
-/// <param name="files">At the state that is meant.</param>
+/// <param name="files">Positioned at the LSN to read.</param>
 /// <param name="columns">The offsets in a row of the index's leading columns of OIDs.</param>
 internal sealed class CatalogIndex(PastFiles files, RelFileLocator heap, RelFileLocator index, params int[] columns)
 {
-    /// <summary>The rows with one of some OIDs that are not known to be deleted; null stands for all.</summary>
+    /// <summary>The rows with these OIDs that are not known to be deleted. Null means all OIDs.</summary>
     public Task<HeapRow[]> AliveAsync(IEnumerable<uint>? oids, CancellationToken cancellation) => oids is null
         ? files.AliveAsync(heap, blocks: null, cancellation)
         : AliveAsync([.. oids.Distinct().Select(oid => new IndexKey(null, oid))], cancellation);
 
-    /// <summary>The same for keys of several columns.</summary>
     public async Task<HeapRow[]> AliveAsync(List<IndexKey> keys, CancellationToken cancellation)
     {
         HashSet<uint> blocks = [];

@@ -4,9 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.History.Listing;
 
 /// <summary>Reads one database's <see cref="PastCatalog"/> at any LSN from storage's pages, without PostgreSQL.</summary>
-/// <param name="copies">Its exceptions pass through.</param>
 /// <param name="database">Its OID; 0: only the names of databases are wanted.</param>
-/// <param name="withSequences">They count as tables.</param>
+/// <param name="withSequences">Sequences count as tables.</param>
 internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uint database, bool withSequences = false)
 {
     // OIDs, and offsets of columns (catalog/pg_class.h, pg_database.h, pg_inherits.h, pg_largeobject.h, pg_namespace.h).
@@ -17,17 +16,16 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 
     private readonly PastFiles _files = new(copies);
 
-    /// <summary>Since 18, <c>relallfrozen</c> stands before these.</summary>
+    /// <summary>Offsets of columns of <c>pg_class</c>. Since PostgreSQL 18, <c>relallfrozen</c> comes before them.</summary>
     private readonly (int Persistence, int Kind, int IsPartition) _class = version >= PgVersion.Pg18 ? (118, 119, 131) : (114, 115, 127);
     private uint _databaseXmin;
 
     /// <summary>The size of <c>pg_class</c> at the last read.</summary>
     public uint ClassBlocks { get; private set; }
 
-    /// <summary>With all tables.</summary>
     public Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation) => ReadAsync(lsn, wanted: null, cancellation);
 
-    /// <summary>With some, whose number decides the cost.</summary>
+    /// <summary>Reads the catalog with the wanted tables. The cost grows with their number.</summary>
     public async Task<PastCatalog> ReadAsync(ulong lsn, TableKeys? wanted, CancellationToken cancellation)
     {
         await _files.MoveToAsync(lsn, cancellation);
@@ -50,7 +48,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         return new PastCatalog(databases, database, await TablesAsync(home, encoding, wanted, cancellation));
     }
 
-    /// <summary>In <c>pg_class</c>, a mapped catalog has no file, and the database's own tablespace is 0.</summary>
+    /// <summary>In <c>pg_class</c>, a mapped catalog has no file number, and the database's default tablespace is 0.</summary>
     private async Task<HashSet<uint>> OidsAsync(
         TableKeys wanted, DatabaseId home, Dictionary<uint, uint> map, CancellationToken cancellation)
     {
@@ -62,7 +60,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
         return [.. wanted.Oids, .. mapped, .. rows.Select(row => row.Oid)];
     }
 
-    /// <summary>Adds the tables of a name, and then the descendants of all.</summary>
+    /// <summary>Adds the tables with this name, and then the descendants of all tables in the set.</summary>
     private async Task AddFamilyAsync(
         HashSet<uint> oids, (string? Schema, string Name) name, uint encoding, Func<uint, RelFileLocator> fileOf,
         CancellationToken cancellation)

@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>Names what commits did, by the catalogs just before and just after each. It is cheapest for the newest commit first.</summary>
+/// <summary>Names the tables that commits changed, from the catalogs around each. The newest commit first is cheapest.</summary>
 internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
 {
     /// <summary>For more files than this, reading all tables is cheaper than looking each up.</summary>
@@ -50,7 +50,7 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
         {
             if (after.WithOid(old.Oid) is not { } now || now.File == old.File)
             {
-                // A partitioned table has no file that would tell of its end.
+                // A partitioned table has no file whose removal would show its drop.
                 entry.Dropped.AddRange(before.Lineage(old).Where(t => t == old || after.WithOid(t.Oid) is null).Select(before.NameOf));
             }
             else if (entry.Commit.Locked.Contains(now.File.RelNumber) || now.File.SpcOid != old.File.SpcOid)
@@ -90,9 +90,12 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
             else if (inserted + rows.Updated + rows.Deleted > 0 && (table is not null || !entry.Commit.Dropped.Contains(rows.File)))
             {
                 var key = (table?.Oid ?? 0, table is null ? file : default);
-                var sum = tables.GetValueOrDefault(key) ?? (table is null ? new TableRows($"(file {file.RelNumber})", null, 0, 0, 0)
-                    : before.WithOid(table.Oid) is { } old ? NoRows(before, old)
-                    : NoRows(after, table));
+                var sum = tables.GetValueOrDefault(key) ?? table switch
+                {
+                    null => new TableRows($"(file {file.RelNumber})", null, 0, 0, 0),
+                    _ when before.WithOid(table.Oid) is { } old => NoRows(before, old),
+                    _ => NoRows(after, table),
+                };
                 tables[key] = new(
                     sum.Name, sum.PartitionOf, sum.Inserted + inserted, sum.Updated + rows.Updated, sum.Deleted + rows.Deleted);
             }
@@ -113,9 +116,10 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
             return last;
         }
 
-        // The same catalogs are read at the same LSN again, whose pages are at hand.
+        // Reads an unchanged catalog at the same LSN again, because those pages are cached.
         files.UnionWith(last?.Wanted?.Files ?? []);
-        var (lsn, wanted) = (last?.Lsn ?? commit.End - 1, files.Count > MostLookedUp ? null : new TableKeys(files, []));
+        ulong lsn = last?.Lsn ?? commit.End - 1;
+        var wanted = files.Count > MostLookedUp ? null : new TableKeys(files, []);
         var catalog = await ReaderOf(commit.Database).ReadAsync(lsn, wanted, cancellation);
         return _last[commit.Database] = new Known(commit.CatalogEnd, lsn, wanted, catalog);
     }

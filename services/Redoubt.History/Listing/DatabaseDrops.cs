@@ -5,12 +5,12 @@ using Redoubt.Wal;
 namespace Redoubt.History.Listing;
 
 /// <summary>
-/// <c>DROP DATABASE</c> marks the database as invalid and removes its files before it commits, so the last state without that commit no
-/// longer has the database. This finds the last one that does.
+/// Finds the last state that still has a dropped database. That is not the state just before the commit: <c>DROP DATABASE</c> marks the
+/// database as invalid and removes its files earlier.
 /// </summary>
 internal static class DatabaseDrops
 {
-    /// <summary>The LSN itself, or the last one before the drop that is under way at it.</summary>
+    /// <summary>Returns the given LSN, or the last LSN before the drop if one is under way there.</summary>
     /// <exception cref="PastGoneException">Storage does not keep that LSN.</exception>
     public static async Task<ulong> BeforeAsync(HistoryCopies copies, string name, ulong lsn, CancellationToken cancellation)
     {
@@ -20,7 +20,7 @@ internal static class DatabaseDrops
         return catalog.IsBeingDropped(oid) ? await SearchAsync(reader, oid, oldest < lsn ? oldest : 0, lsn, cancellation) : lsn;
     }
 
-    /// <summary>The last LSN that has a database which is dropped after another LSN; null if it is not.</summary>
+    /// <summary>The last LSN that has a database, if it is dropped after the given LSN; otherwise null.</summary>
     /// <exception cref="PastGoneException">The history does not reach back so far.</exception>
     public static async Task<ulong?> LastAsync(HistoryCopies copies, uint database, ulong after, CancellationToken cancellation)
     {
@@ -36,7 +36,7 @@ internal static class DatabaseDrops
         return (new CatalogReader(copies, (PgVersion)reach.PgVersion, database: 0), reach.Oldest);
     }
 
-    /// <summary>The mark is usually a few records before the commit, so the steps start small.</summary>
+    /// <summary>A binary search for the invalid mark. That is usually a few records before the commit, so the steps start small.</summary>
     private static async Task<ulong> SearchAsync(CatalogReader reader, uint oid, ulong valid, ulong marked, CancellationToken cancellation)
     {
         for (ulong step = 4096; valid + 1 < marked; step *= 2)

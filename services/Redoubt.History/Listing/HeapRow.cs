@@ -2,23 +2,29 @@ using System.Buffers.Binary;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>One version of a catalog's row (<c>HeapTupleHeaderData</c>, access/htup_details.h). It has the fixed-width columns.</summary>
+/// <summary>One version of a catalog row (<c>HeapTupleHeaderData</c>, access/htup_details.h). Only fixed-width columns are read.</summary>
 internal readonly struct HeapRow(ReadOnlyMemory<byte> tuple)
 {
     private const int XmaxKeyShareLock = 0x0010, XmaxExclusiveLock = 0x0040, XmaxLockOnly = 0x0080;
     private const int XminCommitted = 0x0100, XminInvalid = 0x0200, XmaxInvalid = 0x0800, XmaxIsMulti = 0x1000;
     private const int PageHeaderLength = 24, NameLength = 64;
+    private const uint InvalidXid = 0, FrozenXid = 2;
 
-    /// <summary>As it was written. Freezing leaves it.</summary>
+    /// <summary>The inserting XID as it was written. Freezing does not change it.</summary>
     public uint Xmin => BinaryPrimitives.ReadUInt32LittleEndian(tuple.Span);
 
-    /// <summary>The XID on whose commit it depends: 0 if that is known to have aborted, and 2 if it is known to have committed.</summary>
-    public uint Inserter => (Infomask & XminCommitted) != 0 ? 2 : (Infomask & XminInvalid) != 0 ? 0 : Xmin;
+    /// <summary>The XID whose commit makes the row visible.</summary>
+    public uint Inserter => Infomask switch
+    {
+        var mask when (mask & XminCommitted) != 0 => FrozenXid,
+        var mask when (mask & XminInvalid) != 0 => InvalidXid,
+        _ => Xmin,
+    };
 
-    /// <summary>The XID whose commit removes it; 0: none does, or <see cref="MayBeDeleted"/>.</summary>
+    /// <summary>The XID whose commit removes the row; 0 if there is none, or if <see cref="MayBeDeleted"/>.</summary>
     public uint Deleter => IsOnlyLocked || (Infomask & XmaxIsMulti) != 0 ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(tuple.Span[4..]);
 
-    /// <summary>A member of a multixact has updated or deleted it, and is not looked up.</summary>
+    /// <summary>A member of a multixact has updated or deleted the row. Multixacts are not looked up.</summary>
     public bool MayBeDeleted => !IsOnlyLocked && (Infomask & XmaxIsMulti) != 0;
 
     /// <summary>The first column.</summary>

@@ -4,14 +4,13 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.History.Listing;
 
 /// <summary>One line of <c>history</c>: a committed transaction, with names in place of files.</summary>
-/// <param name="Commit">As storage tells it.</param>
 /// <param name="Database">Its name at that time.</param>
 internal sealed record HistoryEntry(CommittedTransaction Commit, string Database)
 {
-    /// <summary>The transactions that it is an undo of.</summary>
+    /// <summary>The XIDs of the transactions that this one undoes.</summary>
     public List<ulong> Undone { get; } = [.. Commit.Undoes.Where(Mark.IsXid)];
 
-    /// <summary>It is listed for a table or a database only because some of its changes are not known.</summary>
+    /// <summary>The transaction matches the table or database filter only because some of its changes are not known.</summary>
     public bool MayNotMatch { get; init; }
 
     public List<TableRows> Tables { get; } = [];
@@ -27,9 +26,7 @@ internal sealed record HistoryEntry(CommittedTransaction Commit, string Database
 
     public long Rows => Tables.Sum(table => table.Inserted + table.Updated + table.Deleted);
 
-    /// <summary>
-    /// False for one that changed only catalogs or indexes, or too few rows. One that may have removed rows which nobody counted is listed.
-    /// </summary>
+    /// <summary>False if only catalogs, indexes or too few rows changed. True if uncounted rows may have been removed.</summary>
     public bool IsWorthListing(ulong minRows) => Commit.Partial || Dropped.Count + Truncated.Count + DroppedDatabases.Count > 0
         || ((ulong)Rows >= minRows && Tables.Count + Rewritten.Count + Commit.Undoes.Count > 0);
 }

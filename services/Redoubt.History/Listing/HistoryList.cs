@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>The transactions that a request means, newest first. Storage filters by files, and only what passes is named.</summary>
+/// <summary>Lists the transactions that match a request, newest first. Storage filters by files, and only matches are named.</summary>
 internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, HistoryReach reach)
 {
     private const uint FirstPage = 128, LongestPage = 8192;
@@ -16,10 +16,9 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     private readonly CommitNamer _namer = new(copies, (PgVersion)reach.PgVersion);
     private readonly long? _since = request.Since is { } since ? TransactionTime.Of(since) : null;
 
-    /// <summary>The window has moved past transactions before they were listed.</summary>
+    /// <summary>The history window has moved past transactions before they were listed.</summary>
     public bool IsCutShort => WhyCutShort is not null;
 
-    /// <summary>What storage said then.</summary>
     public string? WhyCutShort { get; private set; }
 
     /// <inheritdoc cref="TableSearch.Parents"/>
@@ -70,16 +69,20 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
         }
     }
 
-    /// <summary>What these wrote before the history begins is not known, so they may have changed any table.</summary>
+    /// <summary>The transactions that began before the history. Their first writes are not known, so they may match any table.</summary>
     private IAsyncEnumerable<HistoryEntry> PartialAsync(ListTransactionsRequest filter, CancellationToken cancellation)
     {
         var partial = new ListTransactionsRequest(filter) { OnlyPartial = true, MinRows = long.MaxValue };
-        partial.Databases.AddRange(filter.Databases.Count > 0 ? [UnknownDatabase] : []);
+        if (filter.Databases.Count > 0)
+        {
+            partial.Databases.Add(UnknownDatabase);
+        }
+
         return ListAsync(partial, reach.Oldest, reach.End, cancellation)
             .Where(entry => entry.Commit.Partial).Select(entry => entry with { MayNotMatch = true });
     }
 
-    /// <summary>The window may move on while it is read. What has left it is not listed.</summary>
+    /// <summary>Ends the list early if the history window moves past it while it is read.</summary>
     private async IAsyncEnumerable<HistoryEntry> WhileKept(IAsyncEnumerable<HistoryEntry> all)
     {
         await using var entries = all.GetAsyncEnumerator();
@@ -120,7 +123,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
         }
 
         return found.Count > 0 ? found
-            : throw new HistoryException($"The history has no database '{SqlNames.Printable(name)}'; check the name, or leave it out.");
+            : throw new HistoryException($"The history has no database '{SqlNames.Printable(name)}'", "check the name, or leave it out.");
     }
 
     private async IAsyncEnumerable<HistoryEntry> OfTableAsync(
@@ -133,7 +136,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
             oid => oid, oid => new TableSearch(copies, _namer.ReaderOf(oid), name) { Parents = Parents, IsPart = request.MatchesPart });
         var heads = new PriorityQueue<IAsyncEnumerator<HistoryEntry>, ulong>();
 
-        // A database without commits has no entries, and only tells whether the name is a mistake.
+        // A database without commits has no entries. It is searched only to find out whether the name exists at all.
         foreach (uint oid in databases.OrderByDescending(reach.LastCommits.ContainsKey)
             .Where(oid => reach.LastCommits.ContainsKey(oid) || !searches.Values.Any(search => search.HasFound)))
         {
@@ -143,8 +146,9 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
 
         if (!IsCutShort && _since is null && !searches.Values.Any(search => search.HasFound))
         {
-            throw new HistoryException($"The history has no table {SqlNames.Printable(table)}: it was dropped earlier, or has another "
-                + "name; one with capitals needs double quotes.")
+            throw new HistoryException(
+                $"The history has no table {SqlNames.Printable(table)}: it was dropped earlier, or has another name",
+                "one with capitals needs double quotes.")
             {
                 IsTooOld = true,
             };

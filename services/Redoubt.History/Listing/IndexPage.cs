@@ -8,7 +8,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     private const int PageHeaderLength = 24, TupleHeaderLength = 8, Opaque = 8192 - 16;
     private const int Leaf = 1, Deleted = 4, HalfDead = 16, AltTid = 0x2000, CountMask = 0x0FFF, TidLength = 6;
 
-    /// <summary>Of the metapage: <c>btm_fastroot</c>, which is 0 in an empty index.</summary>
+    /// <summary>On the metapage: <c>btm_fastroot</c>, which is 0 in an empty index.</summary>
     public uint Root => UInt32(PageHeaderLength + 16);
 
     /// <summary>Its right sibling; 0: there is none.</summary>
@@ -19,7 +19,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     /// <summary><c>P_IGNORE</c>: its keys have gone to the right.</summary>
     public bool IsRemoved => (UInt16(Opaque + 12) & (Deleted | HalfDead)) != 0;
 
-    /// <summary>The high key comes before it.</summary>
+    /// <summary>The index of the first data item. A page with a right sibling has its high key before that.</summary>
     private int First => Next == 0 ? 0 : 1;
 
     private int Count => (UInt16(12) - PageHeaderLength) / 4;
@@ -27,7 +27,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     /// <summary>Whether its right sibling may have a key too.</summary>
     public bool Continues(IndexKey key) => Next != 0 && Compare(0, key, isPivot: true) <= 0;
 
-    /// <summary>Of an inner page: the leftmost child that may have a key. The first tuple stands for minus infinity.</summary>
+    /// <summary>On an inner page: the leftmost child that may have the key. The first tuple stands for minus infinity.</summary>
     public uint ChildFor(IndexKey key)
     {
         int item = First;
@@ -39,7 +39,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
         return BlockAt(Offset(item));
     }
 
-    /// <summary>Of a leaf: adds the heap blocks of the tuples with a key, those in posting lists too.</summary>
+    /// <summary>On a leaf: adds the heap blocks of the tuples with the key, including those in posting lists.</summary>
     public void AddBlocks(IndexKey key, HashSet<uint> blocks)
     {
         for (int item = First; item < Count; item++)
@@ -63,7 +63,8 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
             // An index stores a name as a C string, after which an OID is aligned.
             int length = page.Span[at..].IndexOf((byte)0);
             order = page.Span.Slice(at, length).SequenceCompareTo(key.Name);
-            (at, columns) = (at + ((length + 4) & ~3), columns - 1);
+            at += (length + 4) & ~3;
+            columns--;
         }
 
         for (int i = 0; i < key.Oids.Length && order == 0; i++)

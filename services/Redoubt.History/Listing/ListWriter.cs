@@ -32,7 +32,8 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
             await _json.FlushAsync(cancellation);
         }
 
-        string text = asJson ? isLast ? "\n" : "" : Lines(entries);
+        string jsonEnd = isLast ? "\n" : "";
+        string text = asJson ? jsonEnd : Lines(entries);
         _hasBegun = true;
         await output.WriteAsync(Encoding.UTF8.GetBytes(text), cancellation);
         await output.FlushAsync(cancellation);
@@ -49,7 +50,6 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
         SqlNames.Printable(string.Join("; ", Changes(entry))),
     ];
 
-    /// <summary>What a transaction did, in phrases.</summary>
     public static IEnumerable<string> Changes(HistoryEntry entry) =>
     [
         .. entry.Undone.Take(1).Select(xid => $"undo of {xid}{(entry.Undone.Count > 1 ? $" and {entry.Undone.Count - 1} more" : "")}"),
@@ -87,10 +87,8 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
         _json.WriteString("lsn", new Lsn(commit.End).ToString());
         _json.WriteString("database", entry.Database);
         _json.WriteNumber("rows", entry.Rows);
-        _json.WriteStartArray("tables");
-        foreach (var table in entry.Tables)
+        _json.WriteObjects("tables", entry.Tables, table =>
         {
-            _json.WriteStartObject();
             _json.WriteString("name", table.Name);
             _json.WriteNumber("inserted", table.Inserted);
             _json.WriteNumber("updated", table.Updated);
@@ -99,21 +97,15 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
             {
                 _json.WriteString("partitionOf", parent);
             }
-
-            _json.WriteEndObject();
-        }
-
-        _json.WriteEndArray();
-        WriteNames("dropped", entry.Dropped);
-        WriteNames("truncated", entry.Truncated);
-        WriteNames("rewritten", entry.Rewritten);
-        WriteNames("droppedDatabases", entry.DroppedDatabases);
+        });
+        _json.WriteStrings("dropped", entry.Dropped);
+        _json.WriteStrings("truncated", entry.Truncated);
+        _json.WriteStrings("rewritten", entry.Rewritten);
+        _json.WriteStrings("droppedDatabases", entry.DroppedDatabases);
         if (entry.Undone is [var undone, ..])
         {
             _json.WriteNumber("undoes", undone);
-            _json.WriteStartArray("undoesAll");
-            entry.Undone.ForEach(_json.WriteNumberValue);
-            _json.WriteEndArray();
+            _json.WriteArray("undoesAll", entry.Undone, _json.WriteNumberValue);
         }
 
         if (commit.Partial)
@@ -122,12 +114,5 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
         }
 
         _json.WriteEndObject();
-    }
-
-    private void WriteNames(string member, List<string> names)
-    {
-        _json.WriteStartArray(member);
-        names.ForEach(name => _json.WriteStringValue(name));
-        _json.WriteEndArray();
     }
 }

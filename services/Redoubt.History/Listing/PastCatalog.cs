@@ -4,9 +4,8 @@ using static Redoubt.Processes.SplitMix;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>The names of one database's tables, except temporary ones, and of all databases in a past state.</summary>
-/// <param name="databases">The rows of <c>pg_database</c>.</param>
-/// <param name="database">OID of the one whose tables these are.</param>
+/// <summary>A past state's names: those of one database's tables, except temporary ones, and those of all databases.</summary>
+/// <param name="database">The OID of the database that has the tables.</param>
 /// <param name="tables">Empty if that database does not exist.</param>
 internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint database, List<PastTable> tables)
 {
@@ -30,17 +29,16 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
 
     private uint Encoding => databases.TryGetValue(database, out var row) ? row.UInt32(EncodingAt) : 0;
 
-    /// <summary>Null: there is no such database.</summary>
     public string? DatabaseName(uint oid) => databases.TryGetValue(oid, out var row) ? SqlNames.Decode(row.Name, encoding: 0) : null;
 
-    /// <summary>A database has the mark DATCONNLIMIT_INVALID_DB (catalog/pg_database.h).</summary>
+    /// <summary>Whether a database has the mark DATCONNLIMIT_INVALID_DB (catalog/pg_database.h).</summary>
     public bool IsBeingDropped(uint oid) => databases.TryGetValue(oid, out var row) && unchecked((int)row.UInt32(ConnectionLimitAt)) == -2;
 
     public PastTable? WithOid(uint oid) => _byOid.GetValueOrDefault(oid);
 
     public PastTable? WithFile(RelFileLocator file) => _byFile[file].FirstOrDefault();
 
-    /// <summary>A table, the one whose partition it is, and so on.</summary>
+    /// <summary>The table, then the table that it is a partition of, and so on up to the root.</summary>
     public IEnumerable<PastTable> Lineage(PastTable table)
     {
         for (var next = table; next is not null; next = WithOid(next.Parent))
@@ -53,12 +51,12 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
     public IEnumerable<PastTable> Ancestors(PastTable table) =>
         table.Inherits.Select(WithOid).OfType<PastTable>().SelectMany(parent => Ancestors(parent).Prepend(parent));
 
-    /// <summary>As in SQL, with its schema.</summary>
+    /// <summary>The table's name as in SQL, with its schema.</summary>
     public string NameOf(PastTable table) =>
         (table.Schema is { } schema ? SqlIdentifier.QuoteIfNeeded(SqlNames.Decode(schema.Name, Encoding)) + "." : "")
         + SqlIdentifier.QuoteIfNeeded(SqlNames.Decode(table.Row.Name, Encoding));
 
-    /// <summary>Whether a table has a name. Without a schema, it may be in any.</summary>
+    /// <summary>Whether the table has this name. A name without a schema matches in any schema.</summary>
     public bool IsNamed(PastTable table, (string? Schema, string Name) name) => SqlNames.Decode(table.Row.Name, Encoding) == name.Name
         && (name.Schema is null || (table.Schema is { } schema && SqlNames.Decode(schema.Name, Encoding) == name.Schema));
 }

@@ -30,7 +30,8 @@ internal sealed class PastFiles(HistoryCopies copies)
             return;
         }
 
-        (_lsn, _hasMoved) = (lsn, false);
+        _lsn = lsn;
+        _hasMoved = false;
         PageKey[] keys = [.. _commitLog.Keys.Take(PagesPerCall)];
         _commitLog.Clear();
         var pages = await FetchAsync([.. _files.Keys], [.. _sizes.Keys], keys, cancellation);
@@ -60,11 +61,11 @@ internal sealed class PastFiles(HistoryCopies copies)
         return Enumerable.Range(1, bytes.IsEmpty ? 0 : (int)Word(1)).ToDictionary(i => Word(2 * i), i => Word((2 * i) + 1));
     }
 
-    /// <summary>The visible rows of a catalog by their first column. A key whose version cannot be told is left out.</summary>
+    /// <summary>The visible rows of a catalog, by their first column. A key whose version cannot be determined is left out.</summary>
     public async Task<Dictionary<uint, HeapRow>> RowsAsync(RelFileLocator file, CancellationToken cancellation) =>
         Visible(await AliveAsync(file, blocks: null, cancellation));
 
-    /// <summary>The same of rows among which are all live versions of each key.</summary>
+    /// <summary>Chooses the visible version of each key. The rows must include all live versions of each key.</summary>
     public static Dictionary<uint, HeapRow> Visible(HeapRow[] alive)
     {
         var visible = new Dictionary<uint, HeapRow>(alive.Length);
@@ -81,10 +82,9 @@ internal sealed class PastFiles(HistoryCopies copies)
         return visible;
     }
 
-    /// <summary>The size of a catalog from which rows were read.</summary>
+    /// <summary>The size in blocks of a catalog from which rows were read.</summary>
     public uint BlocksOf(RelFileLocator file) => _sizes[file];
 
-    /// <summary>One page of a catalog or of its index.</summary>
     public async Task<ReadOnlyMemory<byte>> PageAsync(RelFileLocator file, uint block, CancellationToken cancellation)
     {
         var key = new PageKey(file, Fork.Main, block);
@@ -122,9 +122,17 @@ internal sealed class PastFiles(HistoryCopies copies)
         return Array.FindAll(rows, row => HasCommitted(row.Inserter) && !HasCommitted(row.Deleter));
     }
 
-    /// <summary>Two bits for each XID (access/clog.h).</summary>
-    private bool HasCommitted(uint xid) => xid < FirstNormalXid ? xid != 0
-        : ((_commitLog[PageKey.Slru(Fork.SlruXact, xid / XidsPerPage)].Span[(int)(xid % XidsPerPage / 4)] >> (int)(xid % 4 * 2)) & 3) == 1;
+    /// <summary>The commit log has two bits for each XID, and 1 means committed (access/clog.h).</summary>
+    private bool HasCommitted(uint xid)
+    {
+        if (xid < FirstNormalXid)
+        {
+            return xid != 0;
+        }
+
+        byte fourXids = _commitLog[PageKey.Slru(Fork.SlruXact, xid / XidsPerPage)].Span[(int)(xid % XidsPerPage / 4)];
+        return ((fourXids >> (int)(xid % 4 * 2)) & 3) == 1;
+    }
 
     private ReadOnlyMemory<byte>? Cached(PageKey key)
     {
@@ -152,7 +160,7 @@ internal sealed class PastFiles(HistoryCopies copies)
         versions.Add((own == 0 || own > _lsn ? _lsn : own, _lsn, page));
     }
 
-    /// <summary>A call names the pages of one shard, which some copy holds.</summary>
+    /// <summary>Each call asks for the pages of only one shard, so that a single copy has them all.</summary>
     private async Task<List<(PageKey Key, ReadOnlyMemory<byte> Bytes)>> PagesAsync(
         IEnumerable<PageKey> keys, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.History.Listing;
 
-/// <summary>Names as a catalog stores them, and as SQL writes them, without a server.</summary>
+/// <summary>Converts names between their stored form and SQL, without a server.</summary>
 internal static partial class SqlNames
 {
     private const int LongestName = 63;
@@ -20,21 +20,19 @@ internal static partial class SqlNames
             : string.Concat(name.ToArray().Select(b => b < 0x80 ? $"{(char)b}" : $"\\x{b:x2}"));
     }
 
-    /// <summary>A name as a database stores it.</summary>
     public static byte[] Encode(string name, uint encoding) => ServerEncoding.Of(encoding).GetBytes(name);
 
-    /// <summary>For a terminal, which must not take a name for a command.</summary>
+    /// <summary>Escapes the characters that a terminal would interpret.</summary>
     public static string Printable(string text) => string.Concat(text.Select(
         c => char.IsControl(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format ? $"\\u{(int)c:x4}" : $"{c}"));
 
     /// <summary>Reads <c>table</c> or <c>schema.table</c>.</summary>
-    /// <exception cref="HistoryException">It is neither.</exception>
     public static (string? Schema, string Name) Parse(string text) => Qualified().Match(text).Groups["part"].Captures switch
     {
         [var name] => (null, Unquote(name.Value)),
         [var schema, var name] => (Unquote(schema.Value), Unquote(name.Value)),
         _ => throw new HistoryException(
-            $"'{Printable(text)}' is not a table's name; write it as in SQL, such as orders or sales.\"Orders\"."),
+            $"'{Printable(text)}' is not a table's name", "write it as in SQL, such as orders or sales.\"Orders\"."),
     };
 
     private static string Unquote(string part)

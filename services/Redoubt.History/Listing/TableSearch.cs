@@ -6,24 +6,23 @@ using Redoubt.Wal;
 namespace Redoubt.History.Listing;
 
 /// <summary>
-/// Finds the files that a name stood for in one database, going back in time. A table that had the name is followed to its earlier names,
-/// and has the partitions and children of each time.
+/// Finds the files that a table name stood for in one database, going back in time. A table that had the name is followed to its earlier
+/// names, and includes the partitions and children that it had at each time.
 /// </summary>
 internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (string? Schema, string Name) name)
 {
-    /// <summary>A lookup in the indexes costs about as much as so many blocks of <c>pg_class</c>, and one more for each table.</summary>
+    /// <summary>An index lookup costs about as much as reading this many blocks of <c>pg_class</c>, plus one for each table.</summary>
     private const int LookupBlocks = 16;
 
     private readonly HashSet<uint> _followed = [];
     private readonly bool _isEscaped = $"{name.Schema}{name.Name}".Contains('\\', StringComparison.Ordinal);
 
-    /// <summary>True once a table of the name was seen.</summary>
     public bool HasFound => _followed.Count > 0;
 
-    /// <summary>Those of the name that have children, with their schemas. An entry names only the child.</summary>
+    /// <summary>Collects the qualified names of the matching tables that have children. A history entry names only the child.</summary>
     public required ISet<string> Parents { get; init; }
 
-    /// <summary>The name is any part of the names to find, so no index helps.</summary>
+    /// <summary>The name matches as a substring, so no index helps.</summary>
     public bool IsPart { get; init; }
 
     /// <summary>Ranges of commits, newest first, each with the files that such tables have before and after those commits.</summary>
@@ -32,7 +31,7 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
     {
         var changes = await copies.AskAsync((to, with) => to.ListCatalogChangesAsync(request, with), cancellation);
 
-        // Period i lies before change i, and is read at its last LSN. No period of a pair that is pending has been given yet.
+        // Period i lies before change i, and is read at its last LSN. The stack has the ranges of periods that are still to be returned.
         int count = changes.Ends.Count;
         var pending = new Stack<(int First, int Last, PastCatalog? AtFirst, PastCatalog? AtLast)>();
         for (int first = 0, last = 0; last <= count; last++)
@@ -45,7 +44,7 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
             }
         }
 
-        // This read tells the size of pg_class.
+        // This read sets reader.ClassBlocks.
         await reader.ReadAsync(request.UpTo, new TableKeys([], []), cancellation);
         HashSet<RelFileLocator> later = [];
         while (pending.TryPop(out var periods))

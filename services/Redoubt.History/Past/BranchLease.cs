@@ -11,7 +11,7 @@ internal sealed class BranchLease : IAsyncDisposable
     private const int MostVolumes = 3;
     private static readonly TimeSpan Term = TimeSpan.FromMinutes(2), RenewalPeriod = TimeSpan.FromSeconds(20);
 
-    /// <summary>For a point before the horizon storage applies WAL first, and nothing can be renewed meanwhile.</summary>
+    /// <summary>For a point before the horizon, storage first applies WAL, and the lease cannot be renewed meanwhile.</summary>
     private static readonly TimeSpan ReplayTerm = TimeSpan.FromMinutes(30);
 
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(5);
@@ -23,7 +23,9 @@ internal sealed class BranchLease : IAsyncDisposable
 
     private BranchLease(StorageClient storage, string root, Branch branch)
     {
-        (_storage, _root, Branch) = (storage, root, branch);
+        _storage = storage;
+        _root = root;
+        Branch = branch;
         _renewing = RenewAsync(_end.Token);
     }
 
@@ -37,7 +39,9 @@ internal sealed class BranchLease : IAsyncDisposable
         for (int volumes = 1; ; volumes++)
         {
             string id = Guid.NewGuid().ToString("D");
-            (request.Volume, request.Name, request.Owner) = (id, TemporaryBranch.NameOf(id), TemporaryBranch.Owner);
+            request.Volume = id;
+            request.Name = TemporaryBranch.NameOf(id);
+            request.Owner = TemporaryBranch.Owner;
             request.ExpiresUnixMs = After(term);
             try
             {
@@ -45,7 +49,7 @@ internal sealed class BranchLease : IAsyncDisposable
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Aborted && volumes < MostVolumes)
             {
-                // Storage has given this volume id up.
+                // Storage has abandoned this volume ID, so the next attempt uses a new one.
             }
             catch (Exception e) when (e is OperationCanceledException || (e is RpcException failed && !StorageClient.IsRefusal(failed)))
             {
@@ -90,15 +94,19 @@ internal sealed class BranchLease : IAsyncDisposable
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException)
         {
-            // It expires.
+            // The branch will expire by itself.
         }
     }
 
     private async Task RenewAsync(CancellationToken end)
     {
         using var timer = new PeriodicTimer(RenewalPeriod);
-        for (bool isLong = Branch.ExpiresUnixMs > After(Term); isLong || await timer.WaitForNextTickAsync(end); isLong = false)
+
+        // A lease with the long term of a replay is shortened at once.
+        bool isDue = Branch.ExpiresUnixMs > After(Term);
+        while (isDue || await timer.WaitForNextTickAsync(end))
         {
+            isDue = false;
             try
             {
                 var request = new UpdateBranchRequest { Root = _root, Volume = Branch.Volume, ExpiresUnixMs = After(Term) };
@@ -106,7 +114,7 @@ internal sealed class BranchLease : IAsyncDisposable
             }
             catch (RpcException)
             {
-                // The next may succeed. If the branch expires, its server ends and the command fails.
+                // The next renewal may succeed. If the branch expires, its server ends and the command fails.
             }
         }
     }

@@ -8,9 +8,8 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Past;
 
-/// <summary>Finds a database of the live cluster. Superusers and databases can be renamed, so it also tries the past's names.</summary>
+/// <summary>Finds a database of the live cluster. Superusers and databases can be renamed, so it also tries their past names.</summary>
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
-/// <param name="past">The states that the command has opened.</param>
 internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServers past, HistoryRequest request)
 {
     /// <summary>A sleeping primary has to start first.</summary>
@@ -19,10 +18,11 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     /// <summary>A temporary branch of the present stands in for the cluster.</summary>
     public bool IsRehearsal { get; init; }
 
+    /// <summary>Finds a database under its present name. It wakes a sleeping primary.</summary>
     /// <exception cref="HistoryException">It is gone or closed, or the cluster cannot be reached or takes no writes.</exception>
     public Task<Database> FindAsync(uint oid, CancellationToken cancellation) => FindAsync(oid, avoided: null, cancellation);
 
-    /// <summary>Any database but one, from which that one can be created or renamed.</summary>
+    /// <summary>Any database except the named one, from which the named one can be created or renamed.</summary>
     /// <exception cref="HistoryException">The cluster cannot be reached or takes no writes.</exception>
     public Task<Database> BesideAsync(string name, CancellationToken cancellation) => FindAsync(oid: null, name, cancellation);
 
@@ -43,8 +43,12 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             await using (session)
             {
                 var database = entered with { Name = await NameAsync(session, oid, known.Find(d => d.Oid == oid).Name, cancellation) };
-                await (request.Writes ? Database.RequireUnfencedAsync(session, database.Name, cancellation) : Task.CompletedTask);
-                await RequireWritableAsync(database, cancellation);
+                if (request.Writes)
+                {
+                    await Database.RequireUnfencedAsync(session, database.Name, cancellation);
+                    await RequireWritableAsync(database, cancellation);
+                }
+
                 return database with { IsWritten = request.Writes };
             }
         }
@@ -52,8 +56,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         {
             string reason = e is PostgresException refused ? refused.MessageText : e.Message;
             throw new HistoryException(
-                $"The cluster does not take a superuser's connection at {live.LiveHost}:{live.LivePort} ({reason.TrimEnd('.')}); "
-                + $"see {request.Advice("status")}.", e);
+                $"The cluster does not take a superuser's connection at {live.LiveHost}:{live.LivePort} ({reason.TrimEnd('.')})",
+                $"see {request.Advice("status")}.", e);
         }
     }
 
@@ -61,20 +65,21 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     {
         string[] users = [.. past.Opened.Select(server => server.Superuser).Prepend(live.LiveUser ?? "postgres").Distinct()];
         var standIn = IsRehearsal ? await past.PresentAsync().WaitAsync(cancellation) : null;
-        for (int u = 0, d = 0; ;)
+        int user = 0, name = 0;
+        while (true)
         {
-            var database = standIn?.Database(databases[d]) ?? new Database(ConnectionString(users[u]), bin, databases[d]);
+            var database = standIn?.Database(databases[name]) ?? new Database(ConnectionString(users[user]), bin, databases[name]);
             try
             {
                 return (database, await database.OpenAsync(cancellation));
             }
-            catch (PostgresException e) when (e.SqlState is "28000" or "28P01" or "42501" && u + 1 < users.Length)
+            catch (PostgresException e) when (e.SqlState is "28000" or "28P01" or "42501" && user + 1 < users.Length)
             {
-                u++;
+                user++; // this role cannot log in
             }
-            catch (PostgresException e) when (e.SqlState is "3D000" or "55000" && d + 1 < databases.Length)
+            catch (PostgresException e) when (e.SqlState is "3D000" or "55000" && name + 1 < databases.Length)
             {
-                d++;
+                name++; // this database is missing or closed
             }
         }
     }
@@ -83,7 +88,8 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     {
         if (await session.ScalarAsync<bool>("SELECT pg_is_in_recovery()", cancellation))
         {
-            throw new HistoryException("This is a standby cluster, which takes no writes; run the command on the cluster that it follows.");
+            throw new HistoryException(
+                "This is a standby cluster, which takes no writes", "run the command on the cluster that it follows.");
         }
 
         if (oid is null)
@@ -106,7 +112,7 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
         {
             [{ IsOpen: true } open] => open.Name,
             [var closed] => throw new HistoryException(
-                $"Database {UserText.Quote(closed.Name)} takes no connections; allow them with ALTER DATABASE … ALLOW_CONNECTIONS true."),
+                $"Database {UserText.Quote(closed.Name)} takes no connections", "allow them with ALTER DATABASE … ALLOW_CONNECTIONS true."),
             _ => throw HistoryException.WithRemedies(
                 $"Database {(earlier is null ? $"with OID {number}" : UserText.Quote(earlier))} has been dropped since."),
         };
@@ -115,11 +121,6 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     /// <summary>An import and a cutover lock a database with a default that our own sessions override.</summary>
     private async Task RequireWritableAsync(Database database, CancellationToken cancellation)
     {
-        if (!request.Writes)
-        {
-            return;
-        }
-
         var settings = new NpgsqlConnectionStringBuilder(database.ConnectionString)
         {
             Database = database.Name,
@@ -132,8 +133,9 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
             + "FROM pg_settings WHERE name = 'default_transaction_read_only'";
         if (await session.ScalarAsync<bool>(IsLocked, cancellation))
         {
-            throw new HistoryException($"Database {UserText.Quote(database.Name)} is read-only, as during an import; "
-                + "finish that, or turn default_transaction_read_only off.");
+            throw new HistoryException(
+                $"Database {UserText.Quote(database.Name)} is read-only, as during an import",
+                "finish that, or turn default_transaction_read_only off.");
         }
     }
 

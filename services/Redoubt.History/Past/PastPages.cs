@@ -12,13 +12,13 @@ namespace Redoubt.History.Past;
 /// </summary>
 internal sealed class PastPages(StorageClient storage, string root, string volume) : IAsyncDisposable
 {
-    /// <summary>Each takes the space of the WAL since its start.</summary>
+    /// <summary>Each branch takes the space of the WAL since its start.</summary>
     private const int MostKept = 3;
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly List<State> _states = [];
 
-    /// <exception cref="PastGoneException">No branch can be made there.</exception>
+    /// <exception cref="PastGoneException">No branch can be created at that LSN.</exception>
     public async Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation)
     {
         using var turn = await _turn.EnterAsync(cancellation);
@@ -31,7 +31,7 @@ internal sealed class PastPages(StorageClient storage, string root, string volum
         }
         catch (PastGoneException)
         {
-            // It starts later.
+            // That branch starts after the LSN, so another one is needed.
         }
 
         return await (await AddAsync(request.Lsn, cancellation)).ReadAsync(request, cancellation);
@@ -55,8 +55,9 @@ internal sealed class PastPages(StorageClient storage, string root, string volum
 
     private async Task<State> AddAsync(ulong lsn, CancellationToken cancellation)
     {
-        if (_states is [var oldest, ..] && _states.Count == MostKept)
+        if (_states.Count == MostKept)
         {
+            var oldest = _states[0];
             _states.RemoveAt(0);
             await oldest.Lease.DisposeAsync();
         }

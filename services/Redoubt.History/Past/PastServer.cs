@@ -14,7 +14,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     private IReadOnlyList<(uint Oid, string Name)> _databases = [];
     private Task? _disposed;
 
-    /// <summary>It has every record that ends at or below.</summary>
+    /// <summary>The state has every WAL record that ends at or below this LSN.</summary>
     public ulong Lsn => branch.Branch.Lsn;
 
     /// <summary>The volume whose state it is: the cluster's or a branch's.</summary>
@@ -26,10 +26,9 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     /// <summary>The <c>xmin</c> of each script of a branch that has run in that state.</summary>
     public IReadOnlyList<uint> Scripts { get; private set; } = [];
 
-    /// <summary>The superuser's name in that state.</summary>
     public string Superuser => new NpgsqlConnectionStringBuilder(server.ConnectionString).Username!;
 
-    /// <summary>One that takes connections, for the shared catalogs.</summary>
+    /// <summary>A database that takes connections, for reading the shared catalogs.</summary>
     public Database AnyDatabase => Database(new NpgsqlConnectionStringBuilder(server.ConnectionString).Database!);
 
     public Database Database(string name) => new(server.ConnectionString, bin, name);
@@ -56,7 +55,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
             "SELECT dbid::int8, gid FROM pg_prepared_xact()", row => (Oid: (uint)row.GetInt64(0), Gid: row.GetString(1)), cancellation);
         HadPreparedTransactions = prepared.Count > 0;
 
-        // One of them may have locked the row of a closed database, so those in open databases end first.
+        // A prepared transaction may have locked the row of a closed database, so those in open databases end first.
         await RollBackAsync(isOpen: true);
         if (databases.Exists(database => !database.IsOpen))
         {

@@ -11,8 +11,7 @@ namespace Redoubt.History.Past;
 
 /// <summary>Opens states of the cluster and of its branches. Disposing ends those that are still open.</summary>
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
-/// <param name="start">Starts PostgreSQL on a temporary branch.</param>
-/// <param name="source">The branch whose states are meant; null: the cluster's.</param>
+/// <param name="source">The branch whose states are opened; null: the cluster.</param>
 internal sealed class PastServers(
     StorageClient storage, string root, string bin, Func<Branch, CancellationToken, Task<IBranchServer>> start, HistoryRequest request,
     Branch? source)
@@ -23,7 +22,7 @@ internal sealed class PastServers(
     private readonly Lock _gate = new();
     private Task<PastServer>? _present;
 
-    /// <summary>All that were opened, also those that have ended.</summary>
+    /// <summary>All servers that were opened, including those that have ended.</summary>
     public IEnumerable<PastServer> Opened => _opened;
 
     /// <summary>For reading catalogs without a server.</summary>
@@ -46,13 +45,17 @@ internal sealed class PastServers(
 
         var server = await StartAsync(branch, cancellation);
         bool couldUnmask = source is not null && request.Verb != HistoryVerb.Diff && point != new HistoryPoint();
-        return couldUnmask && (await PresentAsync().WaitAsync(cancellation)).Scripts.Except(server.Scripts).Any()
-            ? throw new HistoryException($"That point lies before the script of branch '{source!.Name}' ran, so its rows may be unmasked; "
-                + $"choose a later one from {request.Advice("history")}.")
-            : server;
+        if (couldUnmask && (await PresentAsync().WaitAsync(cancellation)).Scripts.Except(server.Scripts).Any())
+        {
+            throw new HistoryException(
+                $"That point lies before the script of branch '{source!.Name}' ran, so its rows may be unmasked",
+                $"choose a later one from {request.Advice("history")}.");
+        }
+
+        return server;
     }
 
-    /// <summary>The state at the first call. Nobody has to wait for it: disposing gives it up.</summary>
+    /// <summary>Opens the present state once, at the first call. Nobody has to await it: disposing cancels it.</summary>
     public Task<PastServer> PresentAsync()
     {
         lock (_gate)
@@ -61,11 +64,10 @@ internal sealed class PastServers(
         }
     }
 
-    /// <summary>Opens two at once.</summary>
     public Task<(PastServer, PastServer)> OpenBothAsync(HistoryPoint a, HistoryPoint b, CancellationToken cancellation) =>
         BothAsync(token => OpenAsync(a, token), token => OpenAsync(b, token), cancellation);
 
-    /// <summary>The branch as it began, and as it is. Its own compute is not touched.</summary>
+    /// <summary>Opens the branch as it began, and as it is now. Its own compute is not touched.</summary>
     public async Task<(PastServer Origin, PastServer Now)> OpenBranchAsync(CancellationToken cancellation)
     {
         try
@@ -89,7 +91,7 @@ internal sealed class PastServers(
         await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()).Append(Pages.DisposeAsync().AsTask()));
     }
 
-    /// <summary>The first failure ends the other, and is the one that is thrown.</summary>
+    /// <summary>The first failure cancels the other task, and is the one that is thrown.</summary>
     private static async Task<(PastServer, PastServer)> BothAsync(
         Func<CancellationToken, Task<PastServer>> a, Func<CancellationToken, Task<PastServer>> b, CancellationToken cancellation)
     {
@@ -116,7 +118,7 @@ internal sealed class PastServers(
     {
         if (!StorageClient.IsRefusal(e))
         {
-            return new HistoryException($"Storage does not answer ({e.Reason()}); see {request.Advice("status")}.", e);
+            return new HistoryException($"Storage does not answer ({e.Reason()})", $"see {request.Advice("status")}.", e);
         }
 
         string words = e.Status.Detail.TrimEnd('.');
@@ -135,7 +137,7 @@ internal sealed class PastServers(
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.NotFound && point.Time is not null)
             {
-                // Then the text is a time.
+                // No snapshot has that name, so the text is read as a time.
             }
         }
 
@@ -152,7 +154,7 @@ internal sealed class PastServers(
         return (point.Lsn is null ? null : await Pages.TakeAsync(wanted.Lsn, cancellation)) ?? await TakeAsync(wanted, cancellation);
     }
 
-    /// <summary>A sibling at the same LSN. The branch's own pin keeps that state of the parent, also of one that is deleted.</summary>
+    /// <summary>Creates a sibling at the branch's first LSN. The branch's own pin keeps that state, even of a deleted parent.</summary>
     private async Task<BranchLease> LeaseOriginAsync(Branch branch, CancellationToken cancellation)
     {
         BranchLease origin;
@@ -174,8 +176,8 @@ internal sealed class PastServers(
         throw Gone(null);
 
         HistoryException Gone(Exception? cause) => new(
-            $"Branch '{branch.Name}' began at a point that was replayed from WAL which storage no longer has; compare dumps of "
-            + "pg_dump instead.", cause);
+            $"Branch '{branch.Name}' began at a point that was replayed from WAL which storage no longer has",
+            "compare dumps of pg_dump instead.", cause);
     }
 
     private Task<BranchLease> TakeAsync(CreateBranchRequest wanted, CancellationToken cancellation)

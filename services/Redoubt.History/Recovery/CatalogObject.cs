@@ -4,8 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>A row of a system catalog, as <c>pg_depend</c> names it. A past state and the live database agree on OIDs.</summary>
-/// <param name="Catalog">The OID of the catalog.</param>
+/// <summary>A row of a system catalog, as <c>pg_depend</c> identifies it. A past state and the live database share OIDs.</summary>
 /// <param name="Column">The <c>attnum</c> if it is a column.</param>
 internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column = 0)
 {
@@ -15,7 +14,7 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
     /// <summary>For <c>$1::oid, $2::oid, $3</c>.</summary>
     public object[] Arguments => [(long)Catalog, (long)Oid, Column];
 
-    /// <summary>A column's relation; otherwise itself.</summary>
+    /// <summary>The relation if this is a column; otherwise the object itself.</summary>
     public CatalogObject Whole => this with { Column = 0 };
 
     /// <summary>For <c>unnest($1::oid[], $2::oid[], $3::int4[])</c>.</summary>
@@ -25,11 +24,10 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
         TableCatalog.Oids(items.Select(item => (uint)item.Column)),
     ];
 
-    /// <summary>From the first three columns.</summary>
+    /// <summary>Reads the catalog, the OID and the column number from the first three columns.</summary>
     public static CatalogObject ReadColumn(NpgsqlDataReader row) => Read(row) with { Column = row.GetInt32(2) };
 
-    /// <summary>From the first two columns.</summary>
-    public static CatalogObject Read(NpgsqlDataReader row) => new(row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1));
+    public static CatalogObject Read(NpgsqlDataReader row) => new(row.Oid(0), row.Oid(1));
 
     /// <summary>Its kind and name, such as <c>view public.open_orders</c>; null if that state lacks it.</summary>
     public Task<string?> DescribeAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.ScalarAsync<string>(
@@ -40,7 +38,7 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
         cancellation, Arguments);
 
     /// <summary>The OID of the live object that has the name which this one has in the past state; null without one.</summary>
-    /// <remarks>Within a transaction it must exist.</remarks>
+    /// <remarks>Inside a transaction the object must exist, because a failed lookup aborts the transaction.</remarks>
     public async Task<uint?> FindByNameAsync(Sessions sessions, CancellationToken cancellation)
     {
         var address = await sessions.Past.RowsAsync(
@@ -57,7 +55,7 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
         }
     }
 
-    /// <summary>Within a transaction, whether the live database has an object of its name.</summary>
+    /// <summary>Whether the live database has an object of the same name. Call it inside a transaction.</summary>
     public async Task<bool> HasNamesakeAsync(Sessions sessions, CancellationToken cancellation)
     {
         await sessions.Live.ExecuteAsync("SAVEPOINT lookup", cancellation);

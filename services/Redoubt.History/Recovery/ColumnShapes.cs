@@ -7,12 +7,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery;
 
 /// <summary>
-/// Describes columns' types down to base types, whatever the types between are called. COPY would round a value to fit another shape, or
-/// put it into another attribute, without an error.
+/// Describes the "shape" of a column: its type, resolved down to base types. Into another shape, COPY would round a value or put it into
+/// another attribute, without an error.
 /// </summary>
 internal static partial class ColumnShapes
 {
-    /// <summary>The types within each column of the tables $1.</summary>
+    /// <summary>The types nested in each column of the tables $1.</summary>
     public const string Within = """
         WITH RECURSIVE within (name, position, path, type, modifier) AS (
           SELECT attname::text, ARRAY[]::int2[], '' COLLATE "C", atttypid, atttypmod FROM pg_attribute
@@ -38,16 +38,16 @@ internal static partial class ColumnShapes
 
     private static readonly string[] Integers = ["smallint", "integer", "bigint"];
 
-    /// <summary>By the column's name. One of an empty composite type is absent.</summary>
+    /// <summary>The shapes by column name. A column of an empty composite type is absent.</summary>
     public static async Task<Dictionary<string, string>> ReadAsync(
         NpgsqlConnection connection, uint table, CancellationToken cancellation) =>
         (await connection.RowsAsync(Shapes, row => (row.GetString(0), row.GetString(1)), cancellation, TableCatalog.Oids([table])))
             .ToDictionary();
 
-    /// <summary>Every value of the earlier shape is the same value in the later one.</summary>
+    /// <summary>Whether every value of the earlier shape is the same value in the later one.</summary>
     public static bool Fits(string earlier, string later) =>
         earlier == later
-        || (Array.IndexOf(Integers, earlier) is >= 0 and var size && Array.IndexOf(Integers, later) > size)
+        || (Integers.Contains(earlier) && Array.IndexOf(Integers, later) > Array.IndexOf(Integers, earlier))
         || Length(earlier) <= Length(later);
 
     private static int? Length(string shape) => Text().Match(shape) switch

@@ -4,23 +4,18 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>The entries of a dump that make up a plan, and those that its tables need and the live database lacks.</summary>
-internal sealed class Definition
+/// <summary>The dump entries that a recovery runs: those of its plan, and those that its tables need and the live database lacks.</summary>
+internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictionary<int, CatalogObject> columns)
 {
-    /// <summary>Objects without rows. A missing table or view is for the user to bring back.</summary>
+    /// <summary>Kinds of objects without rows, which are recreated automatically. The user must recover a missing table or view.</summary>
     private static readonly string[] Recreatable =
     [
         "AGGREGATE", "CAST", "COLLATION", "DOMAIN", "EXTENSION", "FUNCTION", "OPERATOR", "OPERATOR CLASS", "OPERATOR FAMILY", "SEQUENCE",
         "TEXT SEARCH CONFIGURATION", "TEXT SEARCH DICTIONARY", "TYPE",
     ];
 
-    private readonly RecoveryPlan _plan;
-    private readonly Dictionary<int, DumpEntry> _archive;
-    private readonly Dictionary<int, CatalogObject> _columns;
+    private readonly Dictionary<int, DumpEntry> _archive = dump.ToDictionary(entry => entry.Number);
     private readonly HashSet<int> _chosen = [], _optional = [];
-
-    private Definition(RecoveryPlan plan, List<DumpEntry> archive, Dictionary<int, CatalogObject> columns) =>
-        (_plan, _archive, _columns) = (plan, archive.ToDictionary(entry => entry.Number), columns);
 
     /// <summary>In the order of a restore.</summary>
     public List<DumpEntry> Entries { get; } = [];
@@ -31,7 +26,7 @@ internal sealed class Definition
     /// <summary>The parts that a copy does not get.</summary>
     public List<DumpEntry> Omitted { get; } = [];
 
-    /// <summary>Those of the entries that the live database lacks.</summary>
+    /// <summary>The schemas of the entries that the live database lacks.</summary>
     public List<CatalogObject> Schemas { get; } = [];
 
     /// <summary>Dumps the past state again until its names are those of the live database.</summary>
@@ -63,7 +58,7 @@ internal sealed class Definition
             if (family.Members.FirstOrDefault(table => !own.Exists(entry => entry.Id.Oid == table.Oid)) is { } absent)
             {
                 throw new HistoryException(
-                    $"Table {absent.Display} belongs to an extension; create the extension, and recover the rows with --replace.");
+                    $"Table {absent.Display} belongs to an extension", "create the extension, and recover the rows with --replace.");
             }
 
             var others = archive.Except(own).Where(entry => entry.Kind != "TABLE" && definition.IsPlanned(entry)).ToList();
@@ -92,10 +87,9 @@ internal sealed class Definition
         }
     }
 
-    /// <summary>It has no catalog if the entry only adds to others.</summary>
-    public CatalogObject ItemOf(DumpEntry entry) => _columns.GetValueOrDefault(entry.Number, entry.Item());
+    /// <summary>The entry's object. Its catalog is 0 if the entry only adds to others, as a grant does.</summary>
+    public CatalogObject ItemOf(DumpEntry entry) => columns.GetValueOrDefault(entry.Number, entry.Item());
 
-    /// <summary>The tables do not need it.</summary>
     public bool IsOptional(DumpEntry entry) => _optional.Contains(entry.Number);
 
     /// <summary>The optional entry that would be wrong without this one, as a view is without its grants.</summary>
@@ -106,7 +100,7 @@ internal sealed class Definition
     public IEnumerable<DumpEntry> Needs(DumpEntry entry, string kind) =>
         entry.Needs.Select(id => _archive.GetValueOrDefault(id)).OfType<DumpEntry>().Where(need => need.Kind == kind);
 
-    private bool IsPlanned(DumpEntry entry) => _plan.IsDatabase ? entry.Id.Catalog != 0 : _plan.Objects.ContainsKey(ItemOf(entry));
+    private bool IsPlanned(DumpEntry entry) => plan.IsDatabase ? entry.Id.Catalog != 0 : plan.Objects.ContainsKey(ItemOf(entry));
 
     /// <returns>Whether an object of the past state was renamed.</returns>
     private async Task<bool> ChooseAsync(Sessions sessions, List<DumpEntry> own, bool isRequired, CancellationToken cancellation)
@@ -151,7 +145,7 @@ internal sealed class Definition
 
     private void Complete(List<DumpEntry> archive) => Entries.AddRange(archive.Where(entry => entry.Kind switch
     {
-        _ when _plan.IsDatabase || _chosen.Contains(entry.Number) => true,
+        _ when plan.IsDatabase || _chosen.Contains(entry.Number) => true,
         "SHELL TYPE" => archive.Exists(
             type => (type.Kind, type.Schema, type.Tag) == ("TYPE", entry.Schema, entry.Tag) && _chosen.Contains(type.Number)),
         "SEQUENCE OWNED BY" when Recreated.Exists(other => other.Number == entry.Needs[0] && !IsPlanned(other)) => false,
@@ -161,7 +155,7 @@ internal sealed class Definition
     /// <summary>A dump has no entry that creates <c>public</c>, so schemas come from the catalog.</summary>
     private async Task FindSchemasAsync(Sessions sessions, CancellationToken cancellation)
     {
-        if (_plan.IsDatabase)
+        if (plan.IsDatabase)
         {
             return;
         }
@@ -173,7 +167,7 @@ internal sealed class Definition
             """,
             CatalogObject.Read, cancellation,
             CatalogObject.ArgumentsOf([.. Entries.Where(entry => !IsOptional(entry)).Select(entry => entry.Item())]));
-        foreach (var schema in schemas.Union(_plan.Schema is { } recovered ? [recovered] : []))
+        foreach (var schema in schemas.Union(plan.Schema is { } recovered ? [recovered] : []))
         {
             if (await schema.FindByNameAsync(sessions, cancellation) is null)
             {

@@ -2,7 +2,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Finds what a <c>DROP … CASCADE</c> took: what depended on the dropped objects, and the live database lacks.</summary>
+/// <summary>Finds what a <c>DROP … CASCADE</c> removed: dependents of the dropped objects that the live database lacks.</summary>
 internal static class Dependents
 {
     /// <summary>
@@ -34,15 +34,13 @@ internal static class Dependents
         ORDER BY 2, 3
         """;
 
-    /// <summary>The objects, and all that a drop of them takes.</summary>
     public static Task<List<Dependent>> ReadAsync(
         Sessions sessions, IReadOnlyCollection<CatalogObject> dropped, CancellationToken cancellation) => sessions.Past.RowsAsync(
         Closure,
-        row => new Dependent(
-            CatalogObject.ReadColumn(row), row.GetString(3), row.GetFieldValue<uint>(4), row.GetFieldValue<uint>(5), row.GetBoolean(6)),
+        row => new Dependent(CatalogObject.ReadColumn(row), row.GetString(3), row.Oid(4), row.Oid(5), row.GetBoolean(6)),
         cancellation, CatalogObject.ArgumentsOf(dropped));
 
-    /// <summary>Those that the live database has neither under their names nor under others.</summary>
+    /// <summary>The objects that the live database lacks, both by name and by OID.</summary>
     public static async Task<List<Dependent>> MissingAsync(Sessions sessions, IEnumerable<Dependent> all, CancellationToken cancellation)
     {
         List<Dependent> missing = [];
@@ -58,7 +56,7 @@ internal static class Dependents
         return missing;
     }
 
-    /// <summary>Gives each its statements, for the user to run. Call it before the past state is changed.</summary>
+    /// <summary>Gives each missing object its SQL, for the user to run. Call it before the past state is changed.</summary>
     public static async Task<List<Leftover>> ScriptAsync(
         Sessions sessions, Family family, List<Dependent> missing, CancellationToken cancellation)
     {
@@ -91,7 +89,7 @@ internal static class Dependents
             FROM pg_constraint
             WHERE confrelid = ANY ($1::oid[]) AND conrelid <> ALL ($1::oid[]) AND conparentid = 0 GROUP BY 1 ORDER BY 2
             """,
-            row => ((long)row.GetFieldValue<uint>(0), row.GetString(1), row.GetString(2), row.GetBoolean(3)), cancellation, family.Oids);
+            row => ((long)row.Oid(0), row.GetString(1), row.GetString(2), row.GetBoolean(3)), cancellation, family.Oids);
         const string Files = """
             SELECT string_agg(pg_relation_filenode(oid)::text, ' ' ORDER BY oid)
             FROM (SELECT $1::oid UNION SELECT relid::oid FROM pg_partition_tree($1::oid)) tree (oid)

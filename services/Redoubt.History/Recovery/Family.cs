@@ -4,8 +4,8 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>A table with its partitions or inheritance children: all that a query of it reads. Or the union of several.</summary>
-/// <param name="Members">With the table, which is the first.</param>
+/// <summary>A table with its partitions or inheritance children, or the union of several such families.</summary>
+/// <param name="Members">The root table comes first.</param>
 internal sealed record Family(IReadOnlyList<Table> Members)
 {
     /// <summary>The catalog and OID of each object that is a part of the tables $1.</summary>
@@ -22,10 +22,9 @@ internal sealed record Family(IReadOnlyList<Table> Members)
         UNION SELECT tableoid, oid FROM pg_statistic_ext WHERE stxrelid = ANY ($1::oid[])
         """;
 
-    /// <summary>The members, as an argument.</summary>
     public string Oids => TableCatalog.Oids(Members.Select(table => table.Oid));
 
-    /// <summary>The table, unless it is a union.</summary>
+    /// <summary>The top table. It has no meaning in a union.</summary>
     public Table Root => Members[0];
 
     public static Family Union(IEnumerable<Family> families) =>
@@ -58,8 +57,8 @@ internal sealed record Family(IReadOnlyList<Table> Members)
     public async Task<List<uint>> RelatedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
     [
         .. Members.Select(table => table.Oid),
-        .. await connection.RowsAsync(
+        .. await connection.OidsAsync(
             $"SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND (classid, objid) IN ({Parts})",
-            row => row.GetFieldValue<uint>(0), cancellation, Oids),
+            cancellation, Oids),
     ];
 }

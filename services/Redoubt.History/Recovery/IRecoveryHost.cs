@@ -3,10 +3,10 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>What a recovery needs of the cluster, beside the two databases.</summary>
+/// <summary>What a recovery needs from the cluster, besides the past and the live database.</summary>
 internal interface IRecoveryHost
 {
-    /// <summary>Of the past state, for <see cref="Mark.From"/>.</summary>
+    /// <summary>The past state's LSN, for <see cref="Mark.From"/>.</summary>
     ulong SourceLsn { get; }
 
     /// <summary>The command that recovers these tables from the same point and database.</summary>
@@ -22,8 +22,8 @@ internal interface IRecoveryHost
     Task<bool> WasGoneBeforeAsync(uint table, uint xmin, CancellationToken cancellation);
 
     /// <summary>
-    /// The database's last state in which a sequence has a file, and the file that it has next, which is null if it is dropped. The state
-    /// lasts until the next call. Null if the history does not tell.
+    /// The database's last state in which a sequence has this file, and the sequence's next file (null if it is dropped). The state is
+    /// valid until the next call. The result is null if the history does not have it.
     /// </summary>
     Task<(Database State, FileId? Next)?> LastStateAsync(uint sequence, FileId file, CancellationToken cancellation);
 }

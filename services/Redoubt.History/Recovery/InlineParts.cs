@@ -4,9 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>
-/// A dump has columns, defaults and checks within <c>CREATE TABLE</c>. Those that a present table has lost get entries of their own here.
-/// </summary>
+/// <summary>Adds dump entries for a table's lost columns, defaults and checks, which pg_dump has only in CREATE TABLE.</summary>
 internal static class InlineParts
 {
     /// <summary>Kinds of entries. Rows can be loaded without a generated column.</summary>
@@ -53,7 +51,6 @@ internal static class InlineParts
         item.Catalog is CatalogObject.Defaults or CatalogObject.Constraints
             ? await past.ScalarAsync<string>(OfClause, cancellation, item.Arguments) : null;
 
-    /// <summary>Adds the entries to a dump.</summary>
     /// <returns>The object of each column's entry, by its number.</returns>
     public static async Task<Dictionary<int, CatalogObject>> AddAsync(
         Sessions sessions, RecoveryPlan plan, List<DumpEntry> archive, CancellationToken cancellation)

@@ -7,9 +7,6 @@ namespace Redoubt.History.Recovery;
 /// <summary>Renames a table and its parts in the past state to names that are free in the live database.</summary>
 internal static class NewNames
 {
-    /// <summary>NAMEDATALEN - 1 (pg_config_manual.h).</summary>
-    private const int LongestBytes = 63;
-
     private const string Holders = """
         SELECT o.tableoid, o.oid FROM (
             SELECT tableoid, oid, relnamespace, relname, 'r' FROM pg_class
@@ -25,7 +22,7 @@ internal static class NewNames
           JOIN pg_namespace n ON n.oid = schema WHERE (o.tableoid, o.oid) IN ({Family.Parts}) ORDER BY o.oid
         """;
 
-    /// <summary>The live relation or type that has a name.</summary>
+    /// <summary>Describes the live relation or type that has this name; null if the name is free.</summary>
     public static async Task<string?> HolderAsync(Sessions sessions, string schema, string name, CancellationToken cancellation) =>
         await sessions.Live.RowsAsync(Holders, CatalogObject.Read, cancellation, schema, name, "r") is [var holder, ..]
             ? await holder.DescribeAsync(sessions.Live, cancellation) : null;
@@ -53,9 +50,13 @@ internal static class NewNames
         foreach (var part in parts.OrderBy(part => family.Has(part.Object.Oid)).ThenBy(part => part.Object.Oid != root.Oid))
         {
             bool isRoot = part.Object == new CatalogObject(CatalogObject.Relations, root.Oid);
-            string wanted = isRoot ? name
-                : name == root.Name ? part.Name
-                : part.Name.StartsWith(root.Name, StringComparison.Ordinal) ? name + part.Name[root.Name.Length..] : $"{name}_{part.Name}";
+            string wanted = part.Name switch
+            {
+                _ when isRoot => name,
+                var old when name == root.Name => old,
+                var old when old.StartsWith(root.Name, StringComparison.Ordinal) => name + old[root.Name.Length..],
+                var old => $"{name}_{old}",
+            };
             string free = wanted == part.Name || isRoot ? wanted : Fit(wanted, "");
             for (int number = 1; !isRoot && await IsTakenAsync(free); number++)
             {
@@ -90,6 +91,6 @@ internal static class NewNames
     private static string Fit(string name, string suffix)
     {
         int bytes = suffix.Length;
-        return string.Concat(name.EnumerateRunes().TakeWhile(rune => (bytes += rune.Utf8SequenceLength) <= LongestBytes)) + suffix;
+        return string.Concat(name.EnumerateRunes().TakeWhile(rune => (bytes += rune.Utf8SequenceLength) <= SqlText.MaxNameBytes)) + suffix;
     }
 }

@@ -8,7 +8,7 @@ internal static class Privileges
 {
     private const string Grantee = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END";
 
-    /// <summary>Gives it PostgreSQL's built-in privileges, which the grants of a dump start from.</summary>
+    /// <summary>Resets an object to PostgreSQL's built-in privileges, which the grants of a dump start from.</summary>
     public static async Task ResetAsync(NpgsqlConnection live, CatalogObject item, CancellationToken cancellation)
     {
         if (Source(item.Catalog) is { } source
@@ -21,7 +21,7 @@ internal static class Privileges
         }
     }
 
-    /// <summary>Gives it the privileges and the comment that it has in the past state.</summary>
+    /// <summary>Gives a live object the privileges and the comment that it has in the past state.</summary>
     public static async Task CopyAsync(Sessions sessions, CatalogObject past, uint liveOid, CancellationToken cancellation)
     {
         string source = Source(past.Catalog)!;
@@ -73,7 +73,7 @@ internal static class Privileges
     private static string Grant(string name) =>
         $"format('GRANT %s ON %s TO %s%s', privilege_type, {name}, {Grantee}, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)";
 
-    /// <summary>The name in a grant, the privileges and the built-in ones of the object $1; null if that catalog has none.</summary>
+    /// <summary>A subquery for the object $1: its name in a grant, its ACL and its built-in ACL. Null if the catalog has no ACLs.</summary>
     private static string? Source(uint catalog) => catalog switch
     {
         CatalogObject.Relations => "CASE relkind WHEN 'S' THEN 'SEQUENCE ' ELSE 'TABLE ' END || oid::regclass, relacl, "

@@ -1,6 +1,6 @@
 namespace Redoubt.History.Recovery;
 
-/// <summary>One table of a <see cref="RecoveryReport"/>.</summary>
+/// <summary>One table that a recovery has created or refilled.</summary>
 /// <param name="Source">The table in the past state.</param>
 /// <param name="Table">The live table that has the rows.</param>
 /// <param name="Rows">With those of partitions and inheritance children.</param>

@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Writes a <see cref="RecoveryReport"/> for people, or as JSON.</summary>
+/// <summary>Writes a <see cref="RecoveryReport"/> as text or as JSON.</summary>
 internal static class RecoveryOutput
 {
     /// <summary>Definitions are indented, and keep their line breaks. Other control characters are escaped.</summary>
@@ -79,10 +79,10 @@ internal static class RecoveryOutput
                 WriteTables(json, report);
             }
 
-            Write(json, "recreated", report.Recreated);
-            Write(json, "leftOut", report.LeftOut);
-            Write(json, "dependents", report.Dependents);
-            Write(json, "notes", [.. report.Notes.Prepend(report.WayBack).OfType<string>().Distinct()]);
+            json.WriteStrings("recreated", report.Recreated);
+            json.WriteObjects("leftOut", report.LeftOut, item => Write(json, item));
+            json.WriteObjects("dependents", report.Dependents, item => Write(json, item));
+            json.WriteStrings("notes", report.Notes.Prepend(report.WayBack).OfType<string>().Distinct());
             json.WriteEndObject();
         }
 
@@ -105,15 +105,7 @@ internal static class RecoveryOutput
         }
 
         json.WriteNumber("rows", report.Rows);
-        json.WriteStartArray("tables");
-        foreach (var table in report.Tables)
-        {
-            json.WriteStartObject();
-            Write(json, table);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
+        json.WriteObjects("tables", report.Tables, table => Write(json, table));
     }
 
     private static void Write(Utf8JsonWriter json, RecoveredTable table)
@@ -127,29 +119,13 @@ internal static class RecoveryOutput
         }
     }
 
-    private static void Write(Utf8JsonWriter json, string name, List<string> texts)
+    private static void Write(Utf8JsonWriter json, Leftover item)
     {
-        json.WriteStartArray(name);
-        texts.ForEach(json.WriteStringValue);
-        json.WriteEndArray();
-    }
-
-    private static void Write(Utf8JsonWriter json, string name, List<Leftover> items)
-    {
-        json.WriteStartArray(name);
-        foreach (var item in items)
+        json.WriteString("object", item.Name);
+        json.WriteString("sql", item.Sql);
+        if (item.Reason is not null)
         {
-            json.WriteStartObject();
-            json.WriteString("object", item.Name);
-            json.WriteString("sql", item.Sql);
-            if (item.Reason is not null)
-            {
-                json.WriteString("reason", item.Reason);
-            }
-
-            json.WriteEndObject();
+            json.WriteString("reason", item.Reason);
         }
-
-        json.WriteEndArray();
     }
 }

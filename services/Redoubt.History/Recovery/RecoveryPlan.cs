@@ -6,7 +6,7 @@ namespace Redoubt.History.Recovery;
 /// <summary>What one recovery brings from the past state into the live database.</summary>
 internal sealed class RecoveryPlan
 {
-    /// <summary>What is created must not affect other tables.</summary>
+    /// <summary>The recovery creates a copy, which must not affect other tables.</summary>
     public bool IsCopy { get; init; }
 
     /// <summary>The live database is empty, and gets everything.</summary>
@@ -21,19 +21,19 @@ internal sealed class RecoveryPlan
     /// <summary>Past tables, each with the live one that gets its rows.</summary>
     public List<(Family Family, Relation Present)> Replaced { get; } = [];
 
-    /// <summary>Those of the replaced tables that nobody has named. They only get columns back, and their rows must be unchanged.</summary>
+    /// <summary>Replaced tables that the user has not named. They only get columns back, and their rows must be unchanged.</summary>
     public HashSet<uint> Unchanged { get; } = [];
 
     /// <summary>Dropped columns of the replaced tables.</summary>
     public HashSet<CatalogObject> Columns { get; } = [];
 
-    /// <summary>The other missing objects. Each is created or named, and none keeps the rows from coming back.</summary>
+    /// <summary>The other missing objects. Each is created or else reported, and none keeps the rows from coming back.</summary>
     public Dictionary<CatalogObject, Dependent> Objects { get; } = [];
 
     /// <summary>Why an object is not created.</summary>
     public Dictionary<CatalogObject, string> Blocked { get; } = [];
 
-    /// <summary>Past sequences whose live namesakes are advanced, beside those of the tables.</summary>
+    /// <summary>Past sequences, besides those of the tables, whose live counterparts of the same name are advanced.</summary>
     public List<uint> Sequences { get; } = [];
 
     public Family AllCreated => Family.Union(Created.Select(table => table.Family));
@@ -42,13 +42,13 @@ internal sealed class RecoveryPlan
 
     public Family AllTables => Family.Union([AllCreated, AllReplaced]);
 
-    /// <summary>Adds tables under their own names. A partition beside its parent counts once.</summary>
+    /// <summary>Adds tables to create under their own names. A partition that is named with its parent counts once.</summary>
     public async Task CreateAsync(Sessions sessions, IEnumerable<uint> tables, CancellationToken cancellation) => Created.AddRange(
         (await Family.OutermostAsync(sessions.Past, tables, cancellation))
             .Select(family => (family, family.Root.Schema, family.Root.Name)));
 
-    /// <summary>Adds present tables. A partition beside its present parent counts once.</summary>
-    /// <exception cref="HistoryException">One was not within that parent then, so it would lose its rows.</exception>
+    /// <summary>Adds present tables to refill. A partition that is named with its present parent counts once.</summary>
+    /// <exception cref="HistoryException">A partition was not in that parent then, so it would lose its rows.</exception>
     public async Task ReplaceAsync(Sessions sessions, List<(Relation Source, Relation Present)> tables, CancellationToken cancellation)
     {
         foreach (var now in await Family.OutermostAsync(sessions.Live, tables.Select(table => table.Present.Oid), cancellation))
@@ -58,7 +58,7 @@ internal sealed class RecoveryPlan
             if (tables.Find(table => now.Has(table.Present.Oid) && !then.Has(table.Source.Oid)).Present is { } newer)
             {
                 throw new HistoryException(
-                    $"Table {newer.Display} was no part of {present.Display} at that point; detach it, or recover one after the other.");
+                    $"Table {newer.Display} was no part of {present.Display} at that point", "detach it, or recover one after the other.");
             }
 
             Replaced.Add((then, present));

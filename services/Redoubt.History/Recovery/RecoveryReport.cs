@@ -7,7 +7,7 @@ internal sealed class RecoveryReport
 {
     public RecoveryScope Scope { get; init; }
 
-    /// <summary>The name at that point of the one table, the schema or the database; empty for several tables.</summary>
+    /// <summary>The past name of the recovered table, schema or database; empty for several tables.</summary>
     public string Source { get; set; } = "";
 
     /// <summary>The live schema or database.</summary>
@@ -18,22 +18,21 @@ internal sealed class RecoveryReport
 
     public long Rows => Tables.Sum(table => table.Rows);
 
-    /// <summary>How to reach the state before <c>--replace</c>.</summary>
+    /// <summary>The sentence that says how to return to the state before <c>--replace</c>.</summary>
     public string? WayBack { get; set; }
 
     /// <summary>Other objects that were missing.</summary>
     public List<string> Recreated { get; } = [];
 
-    /// <summary>Parts of the definitions.</summary>
+    /// <summary>Parts of the definitions that were not created.</summary>
     public List<Leftover> LeftOut { get; } = [];
 
     /// <summary>Other objects that depended on them and are still gone, in an order in which they can be created.</summary>
     public List<Leftover> Dependents { get; } = [];
 
-    /// <summary>Sentences.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>The result forgets the rows and all else that is added from now on.</summary>
+    /// <summary>Returns an action that rolls the report back to its present contents, and clears its tables.</summary>
     public Action Mark()
     {
         var (recreated, leftOut, dependents, notes) = (Recreated.Count, LeftOut.Count, Dependents.Count, Notes.Count);
@@ -50,7 +49,8 @@ internal sealed class RecoveryReport
     /// <summary>Changes every text that has names of the database.</summary>
     public void Convert(Func<string, string> convert)
     {
-        (Source, Target) = (convert(Source), convert(Target));
+        Source = convert(Source);
+        Target = convert(Target);
         Replace(Tables, table => table with { Source = convert(table.Source), Table = convert(table.Table) });
         Replace(Recreated, convert);
         Replace(Notes, convert);

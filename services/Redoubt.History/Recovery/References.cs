@@ -3,10 +3,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>What a definition names. It means the same in the live database only if those names still do.</summary>
+/// <summary>Finds the objects that a definition names. It fits the live database only if they have kept their names.</summary>
 internal static class References
 {
-    /// <summary>With those of its internal parts, such as a view's rule, and the wholes of what it names, such as an extension.</summary>
+    /// <summary>Includes the references of internal parts, such as a view's rule, and their owners, such as an extension.</summary>
     private const string Query = """
         WITH RECURSIVE named (catalog, oid, sub) AS (
           SELECT refclassid, refobjid, refobjsubid FROM pg_depend WHERE (classid, objid, objsubid) IN (
@@ -21,7 +21,7 @@ internal static class References
     public static Task<List<CatalogObject>> ReadAsync(NpgsqlConnection past, CatalogObject item, CancellationToken cancellation) =>
         past.RowsAsync(Query, CatalogObject.ReadColumn, cancellation, item.Arguments);
 
-    /// <summary>Says which of them has another name in the live database; null if none has.</summary>
+    /// <summary>Describes the first of these objects that has another name in the live database; null if none has.</summary>
     public static async Task<string?> RenamedAsync(Sessions sessions, IEnumerable<CatalogObject> named, CancellationToken cancellation)
     {
         foreach (var item in named.Where(item => item.Catalog is CatalogObject.Relations or CatalogObject.Types or CatalogObject.Functions))

@@ -45,7 +45,7 @@ internal static class Renames
         return true;
     }
 
-    /// <summary>Renames an object of the past state. It stays in its schema if that is null.</summary>
+    /// <summary>Renames an object of the past state, and moves it to a schema unless that is null.</summary>
     public static async Task MoveAsync(Sessions sessions, CatalogObject item, string? schema, string name, CancellationToken cancellation)
     {
         await AlterAsync($"RENAME TO {Unused()}");
@@ -63,7 +63,7 @@ internal static class Renames
             cancellation, (long)item.Catalog, (long)item.Oid, action);
     }
 
-    /// <summary>Follows the roles that objects name, and takes a dropped one out of their grants and policies.</summary>
+    /// <summary>Follows renames of the roles that the objects use. A dropped role is removed from their grants and policies.</summary>
     /// <returns>Whether the past state has changed.</returns>
     /// <exception cref="HistoryException">An owner has been dropped: any other one would give the object other rights.</exception>
     public static async Task<bool> FollowRolesAsync(
@@ -87,7 +87,7 @@ internal static class Renames
             if (now is null && owns is not null)
             {
                 throw new HistoryException(
-                    $"Role {role}, which owned {owns}, no longer exists; run CREATE ROLE {role}, and recover again.");
+                    $"Role {role}, which owned {owns}, no longer exists", $"run CREATE ROLE {role}, and recover again.");
             }
 
             if (now is null)

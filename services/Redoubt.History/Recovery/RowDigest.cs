@@ -21,8 +21,8 @@ internal readonly record struct RowDigest(long Rows, Int128 Sum)
         WHERE t.oid = $1::oid ORDER BY number
         """;
 
-    /// <summary>Reads some columns of the rows of several tables.</summary>
-    /// <param name="connection">With its own search path, on which the text of some values depends.</param>
+    /// <summary>Computes the digest of some columns over the rows of several tables.</summary>
+    /// <param name="connection">Uses its own search path, on which the text of some values depends.</param>
     /// <param name="columns">In the same order on both sides.</param>
     /// <param name="sources">Each is what follows FROM.</param>
     public static async Task<RowDigest> ReadAsync(
@@ -54,7 +54,7 @@ internal readonly record struct RowDigest(long Rows, Int128 Sum)
     private static async Task<string> StoredAsync(NpgsqlConnection connection, string value, uint type, CancellationToken cancellation)
     {
         var parts = await connection.RowsAsync(
-            Inner, row => (Kind: row.GetString(0), Name: row.GetString(1), Type: row.GetFieldValue<uint>(2)), cancellation, (long)type);
+            Inner, row => (Kind: row.GetString(0), Name: row.GetString(1), Type: row.Oid(2)), cancellation, (long)type);
         switch (parts)
         {
             case []:

@@ -29,8 +29,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
 
     private IEnumerable<string> Sources => From.Where(table => table.HasRows).Select(table => $"ONLY {table.Sql} {Filter}");
 
-    /// <summary>Follows renamed columns if it is the same table.</summary>
-    /// <exception cref="HistoryException">A column cannot take its old values.</exception>
+    /// <summary>Pairs the columns of two tables. It follows renamed columns if they are the same table.</summary>
     public static async Task<RowLoad> PlanAsync(Sessions sessions, Table source, Table target, CancellationToken cancellation)
     {
         var then = await ColumnShapes.ReadAsync(sessions.Past, source.Oid, cancellation);
@@ -43,7 +42,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
                 ?? target.Columns.FirstOrDefault(other => other.Name == old.Name && !(isSame && source.Column(other.Number) is not null));
             if (column is null && old.Generated == 0)
             {
-                throw HistoryException.WithRemedies($"Table {target.Display} no longer has the column {old.Sql}; add it again.");
+                throw HistoryException.WithRemedies($"Table {target.Display} no longer has the column {old.Sql}", "add it again.");
             }
 
             if (column is { Generated: 's' })
@@ -57,9 +56,14 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
             }
 
             string before = then.GetValueOrDefault(old.Name, ""), after = now.GetValueOrDefault(column.Name, "");
-            columns.Add(ColumnShapes.Fits(before, after) ? (old, column) : throw HistoryException.WithRemedies(
-                $"The type of column {column.Sql} of {target.Display} has changed from ({before}) to ({after}), which could change its "
-                + "values."));
+            if (!ColumnShapes.Fits(before, after))
+            {
+                throw HistoryException.WithRemedies(
+                    $"The type of column {column.Sql} of {target.Display} has changed from ({before}) to ({after}), which could change "
+                    + "its values.");
+            }
+
+            columns.Add((old, column));
         }
 
         return new RowLoad(source, target, columns)
@@ -69,7 +73,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         };
     }
 
-    /// <summary>For the live relation of the same name; null if there is none that has its columns.</summary>
+    /// <summary>Plans a load into the live relation of the same name; null if there is none with the source's columns.</summary>
     public static async Task<RowLoad?> ToNamesakeAsync(Sessions sessions, Table source, CancellationToken cancellation)
     {
         var found = await Relation.FindAsync(sessions.Live, source.Schema, source.Name, cancellation);
@@ -96,10 +100,8 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
 
     /// <summary>Adds the rows to the empty target, compares both sides, and returns their number.</summary>
     /// <param name="sessions">The live one is in its transaction.</param>
-    /// <param name="schema">In which the functions that constraints and generated columns call may look for names.</param>
+    /// <param name="schema">The schema in which the functions of constraints and generated columns may look for names.</param>
     /// <param name="freeze">The transaction has created the target, so no vacuum has to write its pages again.</param>
-    /// <param name="report">Gets notes.</param>
-    /// <exception cref="HistoryException">The target's rows differ.</exception>
     public async Task<long> RunAsync(Sessions sessions, string schema, bool freeze, RecoveryReport report, CancellationToken cancellation)
     {
         await sessions.Live.ExecuteAsync(
@@ -131,7 +133,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         return digests[0] == digests[1];
     }
 
-    /// <summary>Only adds the rows, and returns their number.</summary>
+    /// <summary>Adds the rows without comparing them, and returns their number.</summary>
     public async Task<long> CopyAsync(Sessions sessions, bool freeze, CancellationToken cancellation)
     {
         long rows = 0;
@@ -156,7 +158,8 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         Stream source = reader.BaseStream, target = writer.BaseStream;
         byte[] buffer = new byte[1 << 16];
         long rows = 0;
-        for (int length; (length = await source.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation)) > 0;)
+        int length;
+        while ((length = await source.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation)) > 0)
         {
             rows += buffer.AsSpan(0, length).Count((byte)'\n');
             await target.WriteAsync(buffer.AsMemory(0, length), cancellation);

@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Dumps the definitions of the past state, and tells how to restore an entry.</summary>
+/// <summary>Dumps the definitions of the past state, and builds the SQL that restores an entry.</summary>
 internal static class SchemaArchive
 {
     /// <summary>
@@ -20,7 +20,7 @@ internal static class SchemaArchive
         """;
 
     /// <summary>The definitions of the past state, in the order of a restore.</summary>
-    /// <param name="tables">Other tables may be missing.</param>
+    /// <param name="tables">The tables that must be in the dump. Others may be missing.</param>
     public static async Task<List<DumpEntry>> DumpAsync(Sessions sessions, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         var past = sessions.PastDatabase;
@@ -33,15 +33,15 @@ internal static class SchemaArchive
         return await DumpArchive.DumpAsync(past, ["--no-subscriptions", "--filter=-"], filter, sessions.IsBytes, cancellation);
     }
 
-    /// <summary>It has no catalog if the entry only adds to others, as comments and grants do.</summary>
+    /// <summary>The entry's object. Its catalog is 0 if the entry only adds to others, as comments and grants do.</summary>
     public static CatalogObject Item(this DumpEntry entry) => new(entry.Id.Catalog, entry.Id.Oid);
 
-    /// <summary>Its definition, and the change of its owner.</summary>
+    /// <summary>The entry's definition, and the statement that sets its owner.</summary>
     public static List<string> Creation(this DumpEntry entry) => Owned(entry) is { } name
         ? [.. ScriptText.SplitDump(entry.Definition), $"ALTER {name} OWNER TO {SqlText.Name(entry.Owner)}"]
         : [.. ScriptText.SplitDump(entry.Definition)];
 
-    /// <summary>For a person to run, with the comments and grants that the dump has for it.</summary>
+    /// <summary>The entry's SQL for a person to run, with its comments and grants.</summary>
     public static string Script(this DumpEntry entry, IEnumerable<DumpEntry> archive) => string.Join(
         '\n',
         archive.Where(other => other is { Needs: [var first, ..] } && first == entry.Number && other.Id.Catalog == 0).Prepend(entry)
@@ -51,7 +51,7 @@ internal static class SchemaArchive
     public static bool Completes(this DumpEntry rule, DumpEntry view) =>
         (rule.Kind, view.Kind) == ("RULE", "VIEW") && rule.Schema == view.Schema && rule.Tag == $"{view.Tag} _RETURN";
 
-    /// <summary>It only adds to one of the entries with these numbers.</summary>
+    /// <summary>Whether the entry only adds to one of the entries with these numbers, as a comment or a grant does.</summary>
     public static bool AddsTo(this DumpEntry entry, IReadOnlySet<int> numbers) => entry.Id.Catalog == 0
         && (entry.Kind.EndsWith(" ATTACH", StringComparison.Ordinal) ? entry.Needs : entry.Needs.Take(1)).Any(numbers.Contains);
 

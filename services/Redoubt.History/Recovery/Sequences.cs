@@ -5,10 +5,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Keeps sequences from handing out the values of recovered rows. None is ever set back.</summary>
+/// <summary>Advances sequences so that they do not hand out the values of recovered rows. No sequence is ever set back.</summary>
 internal static class Sequences
 {
-    /// <summary>Each file of a sequence takes a server's start.</summary>
+    /// <summary>Following a sequence through one more file costs a server start.</summary>
     private const int MostFiles = 10;
 
     private const string SetValue = "SELECT setval($1::oid, $2, $3)";
@@ -24,7 +24,7 @@ internal static class Sequences
         WHERE (a.attrelid, a.attnum) = (t, number) AND (own.attrelid, own.attname) = ($1::oid, a.attname)
         """;
 
-    /// <summary>Advances, in the past state, the plan's sequences that have been dropped to where they were when that happened.</summary>
+    /// <summary>In the past state, advances each of the plan's dropped sequences to the position that it had when it was dropped.</summary>
     public static async Task CatchUpAsync(
         Sessions sessions, RecoveryPlan plan, IRecoveryHost host, RecoveryReport report, CancellationToken cancellation)
     {
@@ -42,7 +42,7 @@ internal static class Sequences
             followed[sequence.Oid] = ((await StateAsync(sessions.Past, sequence.Oid, cancellation))!, sequence.File);
         }
 
-        // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give one another file, and may set it back. All take each step together,
+        // ALTER SEQUENCE and TRUNCATE … RESTART IDENTITY give a sequence a new file, and may set it back. All take each step together,
         // because those that one transaction has changed share a state.
         for (int count = 0; count < MostFiles; count++)
         {
@@ -94,7 +94,7 @@ internal static class Sequences
                 await AdvanceAsync(sessions, source, target, report, cancellation);
             }
 
-            // The past does not tell where a newer or an unlogged sequence must be, but the rows do.
+            // The past state has no position for a newer or an unlogged sequence, so the rows decide.
             var known = await TableCatalog.ReadAsync(sessions.Past, then[old.Number], cancellation);
             foreach (uint target in known.Values.Any(sequence => !sequence.IsUnlogged) ? [] : now[column.Number])
             {
@@ -103,7 +103,6 @@ internal static class Sequences
         }
     }
 
-    /// <summary>Advances the live sequences that have the names of past ones.</summary>
     public static async Task AdvanceNamesakesAsync(
         Sessions sessions, IEnumerable<uint> sequences, RecoveryReport report, CancellationToken cancellation)
     {
@@ -163,7 +162,7 @@ internal static class Sequences
         }
     }
 
-    /// <summary>The furthest position at the end of one file, and the next file. Null if the history does not tell.</summary>
+    /// <summary>The furthest position at the end of one file, and the next file. Null if the history does not have them.</summary>
     private static async Task<(State, FileId?)?> FollowAsync(
         IRecoveryHost host, uint oid, State furthest, FileId file, CancellationToken cancellation)
     {
@@ -183,7 +182,7 @@ internal static class Sequences
     }
 
     private static async Task<ILookup<int, uint>> ReadAsync(NpgsqlConnection connection, Table table, CancellationToken cancellation) =>
-        (await connection.RowsAsync(OfColumns, row => (row.GetInt32(0), row.GetFieldValue<uint>(1)), cancellation, (long)table.Oid))
+        (await connection.RowsAsync(OfColumns, row => (row.GetInt32(0), row.Oid(1)), cancellation, (long)table.Oid))
             .ToLookup(use => use.Item1, use => use.Item2);
 
     private static async Task<State?> StateAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>

@@ -6,23 +6,20 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery;
 
 /// <summary>
-/// The two sessions of a recovery. A SQL_ASCII database may have any bytes in its names and definitions, so there a character of a string
-/// stands for one byte.
+/// The two sessions of a recovery: one in the past state, and one in the live database. A SQL_ASCII database may have any bytes in its
+/// names and definitions, so there each character of a string stands for one byte.
 /// </summary>
-internal sealed class Sessions : IAsyncDisposable
+internal sealed class Sessions(Database pastDatabase, NpgsqlConnection past, NpgsqlConnection live, bool isBytes) : IAsyncDisposable
 {
-    private Sessions(Database pastDatabase, NpgsqlConnection past, NpgsqlConnection live, bool isBytes) =>
-        (PastDatabase, Past, Live, IsBytes) = (pastDatabase, past, live, isBytes);
+    public Database PastDatabase => pastDatabase;
 
-    public Database PastDatabase { get; }
+    /// <summary>Its state is thrown away afterwards, so it may be changed.</summary>
+    public NpgsqlConnection Past => past;
 
-    /// <summary>In a state that is thrown away afterwards, so it may be changed.</summary>
-    public NpgsqlConnection Past { get; }
+    public NpgsqlConnection Live => live;
 
-    public NpgsqlConnection Live { get; }
-
-    /// <summary>Strings are bytes.</summary>
-    public bool IsBytes { get; }
+    /// <summary>Each character of a string stands for one byte.</summary>
+    public bool IsBytes => isBytes;
 
     public static async Task<Sessions> OpenAsync(Database past, Database live, CancellationToken cancellation)
     {
@@ -46,10 +43,10 @@ internal sealed class Sessions : IAsyncDisposable
         }
     }
 
-    /// <summary>A user's text as these sessions take it.</summary>
+    /// <summary>Converts a user's text for these sessions.</summary>
     public string FromUser(string text) => IsBytes ? Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)) : text;
 
-    /// <summary>Their text as a user reads it.</summary>
+    /// <summary>Converts these sessions' text for a user.</summary>
     public string ToUser(string text) => IsBytes ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(text)) : text;
 
     /// <summary>Rolls back what the live session has not committed.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Runs statements that hold a user's names and definitions.</summary>
+/// <summary>Runs SQL statements that contain a user's names and definitions.</summary>
 internal static class Statements
 {
     /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>
@@ -18,16 +18,11 @@ internal static class Statements
         }
     }
 
-    /// <summary>Runs the statements that a query returns, and tells whether there were any.</summary>
-    public static async Task<bool> ApplyResultsAsync(
-        this NpgsqlConnection connection, string query, CancellationToken cancellation, params object[] arguments)
-    {
-        var statements = await connection.TextsAsync(query, cancellation, arguments);
-        await connection.ApplyAsync(statements, cancellation);
-        return statements.Count > 0;
-    }
+    public static async Task ApplyResultsAsync(
+        this NpgsqlConnection connection, string query, CancellationToken cancellation, params object[] arguments) =>
+        await connection.ApplyAsync(await connection.TextsAsync(query, cancellation, arguments), cancellation);
 
-    /// <summary>Within a transaction, runs all or none. The result is the server's refusal, or null.</summary>
+    /// <summary>Inside a transaction, runs all statements or none. It returns the server's error, or null.</summary>
     public static async Task<PostgresException?> TryAsync(
         this NpgsqlConnection connection, IEnumerable<string> statements, CancellationToken cancellation)
     {

@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>Cuts, in the past state, the ties to parents and shared sequences that a table's definition must not have.</summary>
+/// <summary>In the past state, removes a table's links to parents and shared sequences that its dumped definition must not have.</summary>
 internal static class Ties
 {
     private const string Parents = """
@@ -11,7 +11,6 @@ internal static class Ties
         WHERE inhrelid = ANY ($1::oid[]) AND inhparent <> ALL ($1::oid[])
         """;
 
-    /// <summary>They would prevent the detach.</summary>
     private const string DropForeignKeys = """
         SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM pg_constraint
         WHERE confrelid IN (SELECT relid::oid FROM pg_partition_ancestors($1::oid)) AND conparentid = 0 AND conrelid <> ALL ($2::oid[])
@@ -26,15 +25,13 @@ internal static class Ties
         WHERE adrelid = ANY ($1::oid[]) AND attgenerated = '' AND s.oid <> ALL ($2::oid[]) AND (s.tableoid, s.oid) NOT IN ({Family.Parts})
         """;
 
-    /// <summary>
-    /// A partition is always detached, and attached again after its indexes are built. An inheritance child keeps a parent that exists.
-    /// </summary>
+    /// <summary>Detaches partitions, to attach them after their indexes are built. An inheritance child keeps a live parent.</summary>
     /// <returns>The partitions, each with the statement that attaches it to its live parent.</returns>
     public static async Task<List<(string Partition, string Sql)>> CutParentsAsync(
         Sessions sessions, Family family, bool isCopy, RecoveryReport report, CancellationToken cancellation)
     {
         var links = await sessions.Past.RowsAsync(
-            Parents, row => (row.GetString(0), row.GetFieldValue<uint>(1), row.GetValue(2) as string), cancellation, family.Oids);
+            Parents, row => (row.GetString(0), row.Oid(1), row.GetValue(2) as string), cancellation, family.Oids);
         List<(string, string)> attach = [];
         foreach (var (child, oid, bound) in links)
         {
@@ -84,16 +81,16 @@ internal static class Ties
         }
     }
 
-    /// <summary>A serial column's sequence that was saved from the drop with <c>OWNED BY NONE</c> is used, and not created again.</summary>
+    /// <summary>Reuses a serial column's sequence that <c>OWNED BY NONE</c> saved from the drop, instead of creating it again.</summary>
     public static async Task CutSurvivingSequencesAsync(Sessions sessions, Family family, CancellationToken cancellation)
     {
         var owned = (await family.PartsAsync(sessions.Past, cancellation)).Where(part => part.Catalog == CatalogObject.Relations);
-        var survivors = await sessions.Live.RowsAsync(
+        var survivors = await sessions.Live.OidsAsync(
             """
             SELECT seqrelid FROM pg_sequence WHERE seqrelid = ANY ($1::oid[])
               AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = seqrelid AND refclassid = classid)
             """,
-            row => row.GetFieldValue<uint>(0), cancellation, TableCatalog.Oids(owned.Select(part => part.Oid)));
+            cancellation, TableCatalog.Oids(owned.Select(part => part.Oid)));
         await sessions.Past.ApplyResultsAsync(
             "SELECT format('ALTER SEQUENCE %s OWNED BY NONE', s::regclass) FROM unnest($1::oid[]) s", cancellation,
             TableCatalog.Oids(survivors));

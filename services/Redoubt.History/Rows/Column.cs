@@ -4,13 +4,11 @@ namespace Redoubt.History.Rows;
 /// <param name="Number">Its <c>attnum</c>, which identifies it across states.</param>
 /// <param name="Name">Not quoted.</param>
 /// <param name="Type">As SQL, with its modifier, and with its schema unless that is <c>pg_catalog</c>.</param>
-/// <param name="TypeOid">Of the type or domain.</param>
 internal sealed record Column(int Number, string Name, string Type, uint TypeOid)
 {
-    /// <summary>catalog/pg_type.dat.</summary>
+    /// <summary>Type OIDs, from catalog/pg_type.dat.</summary>
     private const uint Text = 25, Xml = 142, XmlArray = 143, Varchar = 1043;
 
-    /// <summary>For SQL.</summary>
     public string Sql => SqlText.Name(Name);
 
     /// <summary>Its <c>atttypmod</c>.</summary>
@@ -36,7 +34,7 @@ internal sealed record Column(int Number, string Name, string Type, uint TypeOid
     /// <summary>What else decides the text of stored bytes: each enum label and each composite's attributes, at any depth.</summary>
     public IReadOnlySet<string> TypeFacts { get; init; } = new HashSet<string>();
 
-    /// <summary>What follows it in an expression that gives its text. The output function of xml drops or rewrites a declaration.</summary>
+    /// <summary>The cast that gives a value's exact text. The output function of xml drops or rewrites a declaration.</summary>
     public string TextCast => TypeOid switch
     {
         Xml => "::pg_catalog.text",
@@ -47,9 +45,9 @@ internal sealed record Column(int Number, string Name, string Type, uint TypeOid
     /// <summary>A domain or a composite holds XML, for which there is no such cast.</summary>
     public bool HasNestedXml => TypeFacts.Contains("xml");
 
-    /// <summary>A change between the two types that needs no rewrite keeps each value's text.</summary>
+    /// <summary>Whether a change between the two types that needs no rewrite keeps each value's text.</summary>
     public bool HoldsAlike(Column other) => TypeOid == other.TypeOid || (TypeOid, other.TypeOid) is (Text or Varchar, Text or Varchar);
 
-    /// <summary>Every value that it stores has the same text in the later state. A new enum label changes none.</summary>
+    /// <summary>Whether every stored value has the same text in the later state. A new enum label changes none.</summary>
     public bool ReadsAs(Column later) => TypeOid == later.TypeOid && TypeFacts.IsSubsetOf(later.TypeFacts);
 }

@@ -9,7 +9,7 @@ namespace Redoubt.History.Rows;
 /// A column whose values may have another meaning than they had. <c>ALTER TYPE … USING</c> can keep the type and change every value,
 /// and no state shows the expression.
 /// </summary>
-/// <param name="Table">The present one that was asked about. A partition of it may have shown the rewrite.</param>
+/// <param name="Table">The present table that was asked about. The rewrite may have been found in one of its partitions.</param>
 internal sealed record Conversion(Table Table, Column Column)
 {
     /// <summary>The table and number of each column that the tables $1 or their ancestors reference.</summary>
@@ -28,14 +28,14 @@ internal sealed record Conversion(Table Table, Column Column)
         WHERE a.attrelid = $1::oid AND a.attnum > 0 AND a.xmin <> s.xmin AND pg_relation_filenode(a.attrelid) <> a.attrelid
         """;
 
-    /// <summary>Completes "because".</summary>
+    /// <summary>A clause that follows "because".</summary>
     public string Reason => $"column {Column.Sql} of {Table.Display} has changed since and the table was rewritten, as by "
         + "ALTER TYPE ... USING, so the old values may not fit";
 
     /// <summary>Compares a table and its partitions or children in two states.</summary>
     /// <param name="past">The earlier state, with the family of <see cref="Inheritance.FamilyAsync"/>.</param>
     /// <param name="live">The later one. Its table may be a successor of the same name.</param>
-    /// <param name="named">A transaction whose own conversion is the mistake that the user takes back.</param>
+    /// <param name="named">The XID of a transaction whose conversion is allowed, because it is the mistake to take back.</param>
     /// <param name="only">The past names of the columns that matter; null for all.</param>
     public static async Task<Conversion?> FindAsync(
         (NpgsqlConnection State, IReadOnlyList<Table> Family) past, (NpgsqlConnection State, IReadOnlyList<Table> Family) live,
@@ -43,7 +43,7 @@ internal sealed record Conversion(Table Table, Column Column)
     {
         var pairs = past.Family.Join(live.Family, table => table.Oid, table => table.Oid, (old, table) => (old, table)).ToList();
 
-        // Only a file shows a rewrite. If no partition is left of that time, any altered column counts.
+        // Only a new file shows a rewrite. If none of the past partitions is left, any altered column counts.
         bool hasFile = pairs.Exists(pair => pair.old.File is not null);
         foreach (var (old, table) in pairs)
         {
@@ -68,18 +68,17 @@ internal sealed record Conversion(Table Table, Column Column)
             : null;
     }
 
-    /// <summary>Compares the family of one table that both states may have.</summary>
     public static async Task<Conversion?> FindAsync(
         NpgsqlConnection past, NpgsqlConnection live, uint table, string[]? only, CancellationToken cancellation) => await FindAsync(
         (past, await Inheritance.FamilyAsync(past, table, cancellation)), (live, await Inheritance.FamilyAsync(live, table, cancellation)),
         named: null, only, cancellation);
 
-    /// <summary>Looks at the keys that past tables reference. After a conversion there, the old rows would get other parents.</summary>
+    /// <summary>Checks the keys that past tables reference. After a conversion there, the old rows would get other parents.</summary>
     /// <param name="restored">Tables that get their old keys back too.</param>
     public static async Task<Conversion?> OfReferencedKeysAsync(
         NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, HashSet<uint> restored, CancellationToken cancellation)
     {
-        // A foreign key that is newer than the rows tells what their values have meant too.
+        // A foreign key that is newer than the rows also shows what their values meant.
         var keys = (await KeysAsync(past)).Concat(await KeysAsync(live)).Where(key => !restored.Contains(key.Table)).ToHashSet();
         if (keys.Count == 0)
         {
@@ -97,7 +96,7 @@ internal sealed record Conversion(Table Table, Column Column)
 
         return null;
 
-        static (uint Table, int Column) Key(NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetInt32(1));
+        static (uint Table, int Column) Key(NpgsqlDataReader row) => (row.Oid(0), row.GetInt32(1));
 
         Task<List<(uint Table, int Column)>> KeysAsync(NpgsqlConnection state) =>
             state.RowsAsync(Referenced, Key, cancellation, Oids(tables));

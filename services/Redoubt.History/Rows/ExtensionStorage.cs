@@ -32,17 +32,16 @@ internal static class ExtensionStorage
         """;
 
     /// <summary>Refuses tables of which a query shows other rows than their own files hold. Give children and partitions too.</summary>
-    /// <exception cref="HistoryException">There is one.</exception>
     public static async Task RefuseElsewhereAsync(NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         if (await ElsewhereAsync(connection, tables, cancellation) is [var table, ..])
         {
             throw HistoryException.WithRemedies(
-                $"An extension keeps rows of {table} outside that table; copy them from a branch, with COPY (SELECT ...).");
+                $"An extension keeps rows of {table} outside that table", "copy them from a branch, with COPY (SELECT ...).");
         }
     }
 
-    /// <summary>The names of those tables of which a query shows other rows than their own files hold.</summary>
+    /// <summary>The names of the tables of which a query shows other rows than their own files hold.</summary>
     public static async Task<List<string>> ElsewhereAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation) =>
         (await PlansAsync(connection, tables, cancellation)).ConvertAll(found => found.Table);
@@ -55,8 +54,7 @@ internal static class ExtensionStorage
             return null;
         }
 
-        var all = await connection.RowsAsync(
-            "SELECT oid FROM pg_class WHERE relkind = 'r' AND relpersistence <> 't'", row => row.GetFieldValue<uint>(0), cancellation);
+        var all = await connection.OidsAsync("SELECT oid FROM pg_class WHERE relkind = 'r' AND relpersistence <> 't'", cancellation);
         var plans = await PlansAsync(connection, (await ListedAsync(connection, all, cancellation)).Keys, cancellation);
         return plans.Find(owner => tables.Any(table => table.Display != owner.Table && Reads(owner.Plan, table))).Table;
     }
@@ -101,8 +99,7 @@ internal static class ExtensionStorage
         Dictionary<uint, string> listed = [];
         foreach (var (extension, query) in await connection.RowsAsync(Catalogs, row => (row.GetString(0), row.GetString(1)), cancellation))
         {
-            foreach (uint table in await connection.RowsAsync(
-                query, row => row.GetFieldValue<uint>(0), cancellation, TableCatalog.Oids(tables)))
+            foreach (uint table in await connection.OidsAsync(query, cancellation, TableCatalog.Oids(tables)))
             {
                 listed[table] = extension;
             }

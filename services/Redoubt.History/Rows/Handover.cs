@@ -5,11 +5,11 @@ using static Redoubt.History.Rows.TableCatalog;
 namespace Redoubt.History.Rows;
 
 /// <summary>
-/// A name or a foreign key that old rows rely on, and that now denotes another table or column. A migration that builds a replacement
-/// beside the original ends so. No state shows how it has converted the values, so the old rows cannot be carried over.
+/// A name or a foreign key that old rows rely on, and that now refers to another table or column. This is how a migration ends that builds
+/// a replacement beside the original. No state shows how it converted the values, so the old rows cannot be carried over.
 /// </summary>
-/// <param name="Reason">Completes "because".</param>
-/// <param name="Then">What it denoted. The column is an <c>attnum</c>, or 0 for the table's own name.</param>
+/// <param name="Reason">A clause that follows "because".</param>
+/// <param name="Then">What it referred to. The column is an <c>attnum</c>, or 0 for the table's own name.</param>
 internal sealed record Handover(string Reason, (uint Table, int Column) Then, (uint Table, int Column) Now)
 {
     /// <summary>The tables $1 with their ancestors and all their columns, and the keys that they reference.</summary>
@@ -42,7 +42,7 @@ internal sealed record Handover(string Reason, (uint Table, int Column) Then, (u
         FROM unnest($1::text[]) name JOIN pg_class c ON c.oid = to_regclass(name)
         """;
 
-    /// <summary>Finds those of past tables. A name that is now free, as after a plain rename, has not been handed over.</summary>
+    /// <summary>Finds the handovers of past tables. A name that is now free, as after a plain rename, has not been handed over.</summary>
     public static async Task<List<Handover>> FindAsync(
         NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, CancellationToken cancellation)
     {
@@ -62,5 +62,5 @@ internal sealed record Handover(string Reason, (uint Table, int Column) Then, (u
     }
 
     private static (string Name, (uint Table, int Column) Target, string Reason) Read(NpgsqlDataReader row) =>
-        (row.GetString(0), (row.GetFieldValue<uint>(1), row.GetInt32(2)), row.GetString(3));
+        (row.GetString(0), (row.Oid(1), row.GetInt32(2)), row.GetString(3));
 }

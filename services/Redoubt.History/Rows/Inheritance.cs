@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Rows;
 
-/// <summary>A table's relatives, by partitioning or inheritance. DDL on a parent changes them all.</summary>
+/// <summary>Finds a table's parents and children, by partitioning or inheritance. DDL on a parent changes them all.</summary>
 internal static class Inheritance
 {
     private const string Descendants = """
@@ -29,14 +29,14 @@ internal static class Inheritance
     /// <summary>A table, and then its partitions and children at any depth. Empty if it does not exist.</summary>
     public static async Task<List<Table>> FamilyAsync(NpgsqlConnection state, uint root, CancellationToken cancellation)
     {
-        var oids = await state.RowsAsync(Descendants, row => row.GetFieldValue<uint>(0), cancellation, (long)root);
+        var oids = await state.OidsAsync(Descendants, cancellation, (long)root);
         var tables = await TableCatalog.ReadAsync(state, oids, cancellation);
         return [.. tables.Values.OrderBy(table => table.Oid != root).ThenBy(table => table.Oid)];
     }
 
     /// <summary>The parents of the tables at any height, without the tables themselves.</summary>
     public static Task<List<uint>> AncestorsAsync(NpgsqlConnection state, IEnumerable<uint> tables, CancellationToken cancellation) =>
-        state.RowsAsync(Ancestors, row => row.GetFieldValue<uint>(0), cancellation, TableCatalog.Oids(tables));
+        state.OidsAsync(Ancestors, cancellation, TableCatalog.Oids(tables));
 
     /// <summary>A subquery for FROM, with a column's values in all tables that share it. The table itself may have no row left.</summary>
     public static async Task<string> RowsSharingAsync(NpgsqlConnection state, Table table, Column column, CancellationToken cancellation) =>

@@ -42,11 +42,11 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
             [var name] => (null, name),
             [var schema, var name] => (schema, name),
             _ => throw new HistoryException(
-                $"{UserText.Quote(text)} is not a table's name; write it as in SQL, such as orders or sales.\"Order Lines\"."),
+                $"{UserText.Quote(text)} is not a table's name", "write it as in SQL, such as orders or sales.\"Order Lines\"."),
         };
     }
 
-    /// <summary>What a user's name means. Without a schema, the first in the database's search path, or else the only one.</summary>
+    /// <summary>Resolves a user's name. Without a schema, it is the first match in the search path, or else the only match.</summary>
     public static async Task<Relation?> ResolveAsync(NpgsqlConnection connection, string text, CancellationToken cancellation)
     {
         var (schema, name) = await ParseAsync(connection, text, cancellation);
@@ -59,7 +59,7 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
         var path = await connection.TextsAsync(SearchPath, cancellation);
         return path.SelectMany(element => found.Where(relation => relation.Schema == element)).FirstOrDefault()
             ?? (found.Count <= 1 ? found.FirstOrDefault() : throw new HistoryException(
-                $"The name {text} can mean {string.Join(" or ", found.Select(relation => relation.Display))}; give it with its schema."));
+                $"The name {text} can mean {string.Join(" or ", found.Select(relation => relation.Display))}", "give it with its schema."));
     }
 
     public static async Task<Relation?> FindAsync(
@@ -69,7 +69,7 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
     public static async Task<Relation?> FindAsync(NpgsqlConnection connection, uint oid, CancellationToken cancellation) =>
         (await ReadAsync(connection, "c.oid = $1::oid", cancellation, (long)oid)).FirstOrDefault();
 
-    /// <summary>The live relation that has its name, or else the same one under another name.</summary>
+    /// <summary>The live relation of the same name, or else the same relation under another name.</summary>
     public async Task<Relation?> SuccessorAsync(NpgsqlConnection live, CancellationToken cancellation) =>
         await FindAsync(live, Schema, Name, cancellation) ?? await FindAsync(live, Oid, cancellation);
 
@@ -79,6 +79,6 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
         SELECT c.oid, nspname::text, relname::text, (pg_identify_object(c.tableoid, c.oid, 0)).type, format('%I.%I', nspname, relname)
         FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relpersistence <> 't' AND {condition} ORDER BY nspname
         """,
-        row => new Relation(row.GetFieldValue<uint>(0), row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(4)),
+        row => new Relation(row.Oid(0), row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(4)),
         cancellation, arguments);
 }

@@ -9,7 +9,7 @@ namespace Redoubt.History.Rows;
 /// what ADD COLUMN gave the old rows, which the catalog forgets in any rewrite.
 /// </summary>
 /// <param name="Table">The later one, with each <see cref="Column.Missing"/> that is known.</param>
-/// <param name="Unknown">Numbers of the added or altered columns whose values in the old rows cannot be told.</param>
+/// <param name="Unknown">The numbers of the added or altered columns whose values in the old rows are not known.</param>
 internal sealed record Rewrite(Table Table, IReadOnlySet<int> Unknown)
 {
     /// <summary>It scans the table only if that has a new file and an added or altered column.</summary>

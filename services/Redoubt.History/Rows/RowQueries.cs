@@ -4,7 +4,7 @@ using Redoubt.History.Changes;
 
 namespace Redoubt.History.Rows;
 
-/// <summary>The statements of <see cref="RowReader"/>. Each has one parameter: a <c>tid[]</c>.</summary>
+/// <summary>Builds the queries of <see cref="RowReader"/>. Each has one parameter, a <c>tid[]</c>.</summary>
 internal static class RowQueries
 {
     /// <summary>For <see cref="Ranges"/>: every block that a table can have.</summary>
@@ -45,7 +45,7 @@ internal static class RowQueries
             + " ORDER BY 1, 2";
     }
 
-    /// <summary>The server itself tries the way back: from UTF-8, and from the text of nested XML.</summary>
+    /// <summary>Computes <see cref="Row.Inexact"/>: the server tries a round trip through UTF-8 and nested XML's text.</summary>
     private static string Inexact(IEnumerable<Column> columns, string[] values, bool isUtf8)
     {
         string text = $"ROW({string.Join(", ", values)})::text";

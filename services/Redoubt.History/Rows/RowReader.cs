@@ -12,20 +12,18 @@ namespace Redoubt.History.Rows;
 /// Reads the rows that differ between two states of a database, one table at a time. It first compares tuple IDs and <c>xmin</c> in the
 /// changed blocks, and then reads only the versions that one state lacks. Both servers sort those, and it merges the two streams.
 /// </summary>
-internal sealed class RowReader : IAsyncDisposable
+internal sealed class RowReader(NpgsqlConnection earlierSession, NpgsqlConnection laterSession) : IAsyncDisposable
 {
     private const string Session = """
         SET enable_seqscan = off; SET enable_tidscan = on; SET enable_sort = on; SET max_parallel_workers_per_gather = 0;
         SET temp_file_limit = -1; SET work_mem = '16MB'
         """;
 
-    private RowReader(NpgsqlConnection before, NpgsqlConnection after) => (Before, After) = (before, after);
-
     /// <summary>The earlier state's session, which is free while no rows are being read.</summary>
-    public NpgsqlConnection Before { get; }
+    public NpgsqlConnection Before => earlierSession;
 
     /// <summary>The later state's session, which is free while no rows are being read.</summary>
-    public NpgsqlConnection After { get; }
+    public NpgsqlConnection After => laterSession;
 
     /// <summary>Neither state descends from the other, as across an in-place restore, so equal tuple IDs prove nothing.</summary>
     public bool AreUnrelated { get; set; }
@@ -48,23 +46,32 @@ internal sealed class RowReader : IAsyncDisposable
         }
     }
 
-    /// <summary>All that <see cref="TableCatalog"/> finds in either state.</summary>
-    public async Task<List<TablePair>> TablesAsync(CancellationToken cancellation)
+    /// <summary>Runs the same query in both states concurrently.</summary>
+    public async Task<(T Before, T After)> BothAsync<T>(Func<NpgsqlConnection, Task<T>> read)
     {
-        var both = await Task.WhenAll(TableCatalog.ReadAsync(Before, cancellation), TableCatalog.ReadAsync(After, cancellation));
-        return TablePair.Of(both[0], both[1]);
+        var both = await Task.WhenAll(read(Before), read(After));
+        return (both[0], both[1]);
     }
 
-    /// <summary>Those that have one of some files in the later state.</summary>
+    public async Task<List<TablePair>> TablesAsync(CancellationToken cancellation)
+    {
+        var (before, after) = await BothAsync(state => TableCatalog.ReadAsync(state, cancellation));
+        return TablePair.Of(before, after);
+    }
+
     public async Task<List<TablePair>> TablesAsync(IReadOnlyCollection<FileId> files, CancellationToken cancellation)
     {
-        var oids = await After.RowsAsync(
+        var oids = await After.OidsAsync(
             "SELECT r::oid FROM unnest($1::text::oid[], $2::text::oid[]) f (s, n), pg_filenode_relation(s, n) r WHERE r::oid >= 16384",
-            row => row.GetFieldValue<uint>(0), cancellation,
-            TableCatalog.Oids(files.Select(file => file.Tablespace)), TableCatalog.Oids(files.Select(file => file.Number)));
-        var both = await Task.WhenAll(
-            TableCatalog.ReadAsync(Before, oids, cancellation), TableCatalog.ReadAsync(After, oids, cancellation));
-        return TablePair.Of(both[0], both[1]);
+            cancellation, TableCatalog.Oids(files.Select(file => file.Tablespace)), TableCatalog.Oids(files.Select(file => file.Number)));
+        return await PairAsync(oids, cancellation);
+    }
+
+    /// <summary>The tables with these OIDs that either state has, which may be catalogs.</summary>
+    public async Task<List<TablePair>> PairAsync(IEnumerable<uint> oids, CancellationToken cancellation)
+    {
+        var (before, after) = await BothAsync(state => TableCatalog.ReadAsync(state, oids, cancellation));
+        return TablePair.Of(before, after);
     }
 
     /// <summary>The rows of the table itself, without partitions or children, in the order of their keys' texts.</summary>
@@ -92,7 +99,12 @@ internal sealed class RowReader : IAsyncDisposable
         bool[] has = await Task.WhenAll(before.MoveNextAsync().AsTask(), after.MoveNextAsync().AsTask());
         while (has[0] || has[1])
         {
-            int order = !has[0] ? 1 : !has[1] ? -1 : string.CompareOrdinal(before.Current.Key, after.Current.Key);
+            int order = has switch
+            {
+                [false, _] => 1,
+                [_, false] => -1,
+                _ => string.CompareOrdinal(before.Current.Key, after.Current.Key),
+            };
             if (order != 0 || pair.UnknownColumns.Count > 0 || Differ(before.Current.Row, after.Current.Row, byVersion))
             {
                 yield return new RowChange(order <= 0 ? before.Current.Row : null, order >= 0 ? after.Current.Row : null);
@@ -124,9 +136,8 @@ internal sealed class RowReader : IAsyncDisposable
             when (e.SqlState is PostgresErrorCodes.CharacterNotInRepertoire or PostgresErrorCodes.UntranslatableCharacter)
         {
             throw new HistoryException(
-                $"Table {table.Display} has a value that cannot be converted to UTF-8 ({e.MessageText}); "
-                + "use \"recover table\" or a branch to read it.",
-                e);
+                $"Table {table.Display} has a value that cannot be converted to UTF-8 ({e.MessageText})",
+                "use \"recover table\" or a branch to read it.", e);
         }
     }
 
@@ -144,7 +155,12 @@ internal sealed class RowReader : IAsyncDisposable
         {
             var old = hasBefore ? before.GetFieldValue<NpgsqlTid>(0) : default;
             var now = hasAfter ? after.GetFieldValue<NpgsqlTid>(0) : default;
-            int order = !hasBefore ? 1 : !hasAfter ? -1 : Position(old).CompareTo(Position(now));
+            int order = (hasBefore, hasAfter) switch
+            {
+                (false, _) => 1,
+                (_, false) => -1,
+                _ => Position(old).CompareTo(Position(now)),
+            };
             bool differs = order != 0 || before.GetFieldValue<uint>(1) != after.GetFieldValue<uint>(1);
             if (differs && order <= 0)
             {
@@ -190,13 +206,11 @@ internal sealed class RowReader : IAsyncDisposable
             string?[] values = new string?[pair.Columns.Count];
             for (int i = 0; i < values.Length; i++)
             {
-                values[i] = reader.IsDBNull(i + 4) ? null : reader.GetString(i + 4);
+                values[i] = reader.Text(i + 4);
             }
 
-            var row = new Row(reader.GetString(1), uint.Parse(reader.GetString(2), CultureInfo.InvariantCulture), values)
-            {
-                Inexact = reader.IsDBNull(3) ? null : reader.GetString(3),
-            };
+            uint xmin = uint.Parse(reader.GetString(2), CultureInfo.InvariantCulture);
+            var row = new Row(reader.GetString(1), xmin, values) { Inexact = reader.Text(3) };
             yield return (reader.GetString(0), row);
         }
     }

@@ -3,21 +3,21 @@ using Redoubt.Postgres;
 namespace Redoubt.History.Rows;
 
 /// <summary>
-/// Names and values for scripts. The results have no line break and no other ASCII control character, so they may also stand in a
-/// <c>--</c> comment, and they mean the same whatever <c>standard_conforming_strings</c> is.
+/// Quotes names and values for scripts. The results have no line break and no other ASCII control character, so they may also stand in a
+/// <c>--</c> comment. They mean the same whatever <c>standard_conforming_strings</c> is.
 /// </summary>
 internal static class SqlText
 {
-    /// <summary>A quoted identifier.</summary>
+    /// <summary>NAMEDATALEN - 1 (pg_config_manual.h).</summary>
+    public const int MaxNameBytes = 63;
+
     public static string Name(string name) => Quote.PrintableName(name);
 
-    /// <summary>A qualified name.</summary>
     public static string Name(string schema, string name) => $"{Name(schema)}.{Name(name)}";
 
     /// <summary>A constant of unknown type, or <c>NULL</c>.</summary>
     public static string Literal(string? text) => text is null ? "NULL" : Quote.PrintableLiteral(text);
 
-    /// <summary>A line of a script that does nothing.</summary>
     public static string Comment(string text) => "-- " + string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
 
     /// <summary>An expression for the text that a <see cref="Row"/> has for a value, or NULL. It compares bytewise.</summary>

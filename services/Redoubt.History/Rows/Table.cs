@@ -8,7 +8,6 @@ namespace Redoubt.History.Rows;
 /// <param name="Kind"><c>relkind</c>: <c>r</c>, <c>p</c> (partitioned), <c>m</c>, <c>f</c> or <c>S</c>.</param>
 internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
 {
-    /// <summary>With its schema, for SQL.</summary>
     public string Sql => SqlText.Name(Schema, Name);
 
     /// <summary>With its schema, quoted only where SQL needs it. Control characters are not escaped.</summary>
@@ -17,7 +16,7 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
     /// <summary>Null for a partitioned or foreign table.</summary>
     public FileId? File { get; init; }
 
-    /// <summary>It leaves no WAL, and is empty in a past state.</summary>
+    /// <summary>An unlogged table writes no WAL, so it is empty in a past state.</summary>
     public bool IsUnlogged { get; init; }
 
     /// <summary>False for a materialized view <c>WITH NO DATA</c>.</summary>
@@ -29,7 +28,6 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
     /// <summary>The tables that it is a partition of or inherits from, directly.</summary>
     public IReadOnlyList<uint> Parents { get; init; } = [];
 
-    /// <summary>The extension that it belongs to.</summary>
     public string? Extension { get; init; }
 
     /// <summary>By number, with virtual columns and without dropped ones.</summary>
@@ -38,9 +36,8 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
     /// <summary>Column numbers of the primary key, or else of a unique index on NOT NULL columns. Empty without either.</summary>
     public IReadOnlyList<int> Key { get; init; } = [];
 
-    /// <summary>Its own file holds rows that a past state has.</summary>
+    /// <summary>The table's own file holds rows that a past state has.</summary>
     public bool HasRows => Kind is 'r' or 'm' && !IsUnlogged && IsPopulated;
 
-    /// <summary>The column with that <c>attnum</c>.</summary>
     public Column? Column(int number) => Columns.FirstOrDefault(column => column.Number == number);
 }

@@ -65,7 +65,7 @@ internal static class TableCatalog
           FROM used JOIN pg_type t ON t.oid = type AND typrelid <> 0
         """;
 
-    /// <summary>By OID: all that users and extensions have created, but for temporary ones.</summary>
+    /// <summary>By OID: all tables that users and extensions have created, except temporary ones.</summary>
     public static Task<Dictionary<uint, Table>> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         QueryAsync(connection, "", cancellation);
 
@@ -96,41 +96,37 @@ internal static class TableCatalog
 
     private static async Task<Dictionary<uint, Table>> QueryAsync(NpgsqlConnection connection, string oids, CancellationToken cancellation)
     {
-        var facts = (await connection.RowsAsync(TypeFacts, row => (Type: Oid(row, 0), Fact: row.GetString(1)), cancellation, oids))
+        var facts = (await connection.RowsAsync(TypeFacts, row => (Type: row.Oid(0), Fact: row.GetString(1)), cancellation, oids))
             .GroupBy(row => row.Type, row => row.Fact).ToDictionary(type => type.Key, type => type.ToHashSet(StringComparer.Ordinal));
-        var columns = (await connection.RowsAsync(Columns, row => (Table: Oid(row, 0), Column: ColumnOf(row, facts)), cancellation, oids))
+        var columns = (await connection.RowsAsync(Columns, row => (Table: row.Oid(0), Column: ColumnOf(row, facts)), cancellation, oids))
             .ToLookup(row => row.Table, row => row.Column);
         return (await connection.RowsAsync(Tables, row => TableOf(row, columns), cancellation, oids)).ToDictionary(table => table.Oid);
     }
 
     private static Table TableOf(NpgsqlDataReader row, ILookup<uint, Column> columns) =>
-        new(Oid(row, 0), row.GetString(1), row.GetString(2), row.GetString(3)[0])
+        new(row.Oid(0), row.GetString(1), row.GetString(2), row.GetString(3)[0])
         {
             Display = row.GetString(4),
-            File = row.IsDBNull(6) ? null : new FileId(Oid(row, 5), Oid(row, 6)),
+            File = row.IsDBNull(6) ? null : new FileId(row.Oid(5), row.Oid(6)),
             IsUnlogged = row.GetBoolean(7),
             IsPopulated = row.GetBoolean(8),
-            Root = Oid(row, 9),
+            Root = row.Oid(9),
             Parents = [.. row.GetFieldValue<long[]>(10).Select(parent => (uint)parent)],
-            Extension = Text(row, 11),
+            Extension = row.Text(11),
             Key = row.GetFieldValue<int[]>(12),
-            Columns = [.. columns[Oid(row, 0)]],
+            Columns = [.. columns[row.Oid(0)]],
         };
 
     private static Column ColumnOf(NpgsqlDataReader row, Dictionary<uint, HashSet<string>> facts) =>
-        new(row.GetInt32(1), row.GetString(2), row.GetString(3), Oid(row, 4))
+        new(row.GetInt32(1), row.GetString(2), row.GetString(3), row.Oid(4))
         {
             TypeModifier = row.GetInt32(5),
             IsNumeric = row.GetBoolean(6),
             IsNotNull = row.GetBoolean(7),
             Generated = row.GetString(8).FirstOrDefault(),
             Identity = row.GetString(9).FirstOrDefault(),
-            Default = Text(row, 10),
-            Missing = Text(row, 11),
-            TypeFacts = facts.GetValueOrDefault(Oid(row, 4)) ?? [],
+            Default = row.Text(10),
+            Missing = row.Text(11),
+            TypeFacts = facts.GetValueOrDefault(row.Oid(4)) ?? [],
         };
-
-    private static uint Oid(NpgsqlDataReader row, int column) => row.GetFieldValue<uint>(column);
-
-    private static string? Text(NpgsqlDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
 }

@@ -12,7 +12,8 @@ internal sealed class TablePair
     /// <param name="after">Null: it exists no more.</param>
     public TablePair(Table? before, Table? after)
     {
-        (Before, After) = (before, after);
+        Before = before;
+        After = after;
         Table = after ?? before ?? throw new ArgumentException("A table exists in at least one state.", nameof(after));
         Column[] columns = [.. Table.Columns.Where(column => column.Generated != 'v')];
         var earlier = (before ?? Table).Columns.ToDictionary(column => column.Number);
@@ -28,10 +29,10 @@ internal sealed class TablePair
 
     public Table? After { get; }
 
-    /// <summary>The later one, if it exists.</summary>
+    /// <summary>The later version if it exists, or else the earlier one.</summary>
     public Table Table { get; }
 
-    /// <summary>Those of <see cref="Table"/> that are not virtual. A <see cref="Row"/> has a value for each.</summary>
+    /// <summary>The columns of <see cref="Table"/> that are not virtual. A <see cref="Row"/> has a value for each.</summary>
     public IReadOnlyList<Column> Columns { get; }
 
     /// <summary>For each of <see cref="Columns"/>, the same column in the earlier state; null if it was added.</summary>

@@ -5,11 +5,11 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// The steps that drop, add and convert columns of tables and composite types, which are matched by name. Each has a condition, because
-/// a parent's step also changes its children. A conversion only makes room for the later values: the script writes
-/// each of them, and first proves that the table has no other rows.
+/// Plans the steps that drop, add and convert columns of tables and composite types, matched by name. Each step has a condition, because a
+/// parent's step also changes its children. A conversion only prepares the column: the script writes each later value, and first proves
+/// that the table has no other rows.
 /// </summary>
-/// <param name="Drops">They come first.</param>
+/// <param name="Drops">These run first.</param>
 /// <param name="Changes">By the OID of the table or type in the later state.</param>
 internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes)
 {
@@ -27,8 +27,6 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
         ORDER BY c.oid, attnum
         """;
 
-    /// <param name="copy">A session in the copy.</param>
-    /// <param name="later">A session in the later state.</param>
     /// <param name="tables">The later tables, which may know a <see cref="Column.Missing"/> that the catalog has forgotten.</param>
     public static async Task<ColumnSteps> PlanAsync(
         NpgsqlConnection copy, NpgsqlConnection later, IReadOnlyDictionary<uint, Table> tables, CancellationToken cancellation)
@@ -86,13 +84,12 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
 
     private static ((uint Oid, string Name, bool IsType) Table, Definition? Column) Read(NpgsqlDataReader row) =>
     (
-        (row.GetFieldValue<uint>(0), row.GetString(1), row.GetBoolean(2)),
+        (row.Oid(0), row.GetString(1), row.GetBoolean(2)),
         row.IsDBNull(3) ? null : new Definition(
-            row.GetString(3), row.GetString(4), row.GetString(5), row.GetBoolean(6), row.GetString(7),
-            row.IsDBNull(8) ? null : row.GetString(8))
+            row.GetString(3), row.GetString(4), row.GetString(5), row.GetBoolean(6), row.GetString(7), row.Text(8))
     );
 
-    /// <summary><c>Filling</c> is the clause that generates it, or empty.</summary>
+    /// <summary><c>Filling</c> is the column's GENERATED clause, or empty.</summary>
     private sealed record Definition(string Name, string Type, string Collation, bool NamesCollation, string Filling, string? Default)
     {
         public string Sql => SqlText.Name(Name);

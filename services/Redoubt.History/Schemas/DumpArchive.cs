@@ -12,8 +12,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// A database's schema as <c>pg_dump</c> sees it. The custom format (pg_backup_archiver.c) has each object's statements, OID and owner
-/// in fields of their own, so no name or function body can be mistaken for the start of another object.
+/// Reads a database's schema with <c>pg_dump</c>. The custom format (pg_backup_archiver.c) has each object's statements, OID and owner in
+/// separate fields, so no name or function body can be mistaken for the start of another object.
 /// </summary>
 internal static partial class DumpArchive
 {
@@ -49,7 +49,9 @@ internal static partial class DumpArchive
         string encoding = asBytes ? "SQL_ASCII" : "UTF8";
         var start = database.Client(
             "pg_dump", ["--schema-only", "--format=custom", "--compress=0", $"--encoding={encoding}", "--no-password", .. arguments]);
-        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
+        start.RedirectStandardInput = true;
+        start.RedirectStandardOutput = true;
+        start.RedirectStandardError = true;
         start.Environment["PGCLIENTENCODING"] = encoding;
         using var process = Process.Start(start)!;
         using var archive = new MemoryStream();
@@ -63,7 +65,7 @@ internal static partial class DumpArchive
             }
             catch (IOException)
             {
-                // It has ended, and its errors say why.
+                // pg_dump has exited, and its errors say why.
             }
 
             await process.StandardOutput.BaseStream.CopyToAsync(archive, cancellation);
@@ -90,12 +92,12 @@ internal static partial class DumpArchive
     private static DumpEntry WithoutMaskedRole(DumpEntry entry) =>
         entry.Kind == "ACL" ? entry with { Definition = GrantToMaskedRole().Replace(entry.Definition, "") } : entry;
 
-    /// <summary>A dump leaves an extension's version open.</summary>
+    /// <summary>Adds each extension's version, which a dump leaves out.</summary>
     private static async Task<List<DumpEntry>> WithVersionsAsync(List<DumpEntry> entries, Database database, CancellationToken cancellation)
     {
         await using var session = await database.OpenAsync(cancellation);
         var versions = (await session.RowsAsync(
-            "SELECT oid, extversion FROM pg_extension", row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation))
+            "SELECT oid, extversion FROM pg_extension", row => (row.Oid(0), row.GetString(1)), cancellation))
             .ToDictionary();
         return entries.ConvertAll(entry => entry.Kind == "EXTENSION"
             ? entry with { Definition = $"{entry.Definition.TrimEnd().TrimEnd(';')} VERSION {Quote.Literal(versions[entry.Id.Oid])};\n" }
@@ -107,7 +109,8 @@ internal static partial class DumpArchive
         // After the magic: major, minor, revision, the sizes of an integer and an offset, the format, the compression.
         if (reader.ReadBytes(12) is not [(byte)'P', (byte)'G', (byte)'D', (byte)'M', (byte)'P', Major, Minor, _, 4, var offsetSize, 1, _])
         {
-            throw new HistoryException("This pg_dump writes an archive format that Redoubt does not know; use a newer release of Redoubt.");
+            throw new HistoryException(
+                "This pg_dump writes an archive format that Redoubt does not know", "use a newer release of Redoubt.");
         }
 
         int Number() => reader.ReadBoolean() ? -reader.ReadInt32() : reader.ReadInt32();
@@ -144,7 +147,9 @@ internal static partial class DumpArchive
             if (kind is not ("ENCODING" or "STDSTRINGS" or "SEARCHPATH" or "DATABASE" or "DATABASE PROPERTIES")
                 && !(kind is "ACL" or "COMMENT" or "SECURITY LABEL" && tag.StartsWith("DATABASE ", StringComparison.Ordinal)))
             {
-                entries.Add(entry with { Repeat = repeats[entry.Key] = repeats.GetValueOrDefault(entry.Key, -1) + 1 });
+                int repeat = repeats.GetValueOrDefault(entry.Key, -1) + 1;
+                repeats[entry.Key] = repeat;
+                entries.Add(entry with { Repeat = repeat });
             }
         }
 

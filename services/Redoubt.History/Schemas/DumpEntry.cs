@@ -6,7 +6,6 @@ namespace Redoubt.History.Schemas;
 /// <param name="Kind">Such as <c>TABLE</c> or <c>FK CONSTRAINT</c>.</param>
 /// <param name="Schema">Not quoted; empty if it has none.</param>
 /// <param name="Tag">Its name, which for a part of a table begins with the table's.</param>
-/// <param name="Definition">The statements that create it.</param>
 /// <param name="Drop">The statement that drops it, or empty.</param>
 /// <param name="Owner">Not quoted, or empty.</param>
 internal sealed record DumpEntry(string Kind, string Schema, string Tag, string Definition, string Drop, string Owner)
@@ -26,13 +25,12 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     /// <summary>When it is restored.</summary>
     public int Section { get; init; }
 
-    /// <summary>Empty for the database's own.</summary>
+    /// <summary>Empty for the database's default tablespace.</summary>
     public string Tablespace { get; init; } = "";
 
-    /// <summary>A table's; otherwise empty.</summary>
+    /// <summary>A table's access method; otherwise empty.</summary>
     public string AccessMethod { get; init; } = "";
 
-    /// <summary>A restore creates it after the rows.</summary>
     public bool FollowsRows => Section == AfterRows;
 
     /// <summary>Its tablespace and access method, which are not in <see cref="Definition"/>.</summary>
@@ -45,17 +43,15 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     public (string, string, string, string, int) Key =>
         (Kind, Schema, Tag, Kind switch { "DEFAULT ACL" => Owner, "INDEX" => "", _ => Drop }, Repeat);
 
-    /// <summary>For people.</summary>
     public string Name => Schema.Length == 0 || Kind is "ACL" or "COMMENT" or "DEFAULT ACL" or "SECURITY LABEL"
         ? Tag + (Schema.Length == 0 ? "" : $" in {Schema}")
         : $"{Schema}.{Tag}";
 
-    /// <summary>For messages.</summary>
     public string Subject => $"{Kind.ToLowerInvariant()} {Name}";
 
     /// <summary>An identity column's sequence, which <c>ALTER TABLE</c> creates.</summary>
     public bool IsIdentity => Kind == "SEQUENCE" && Definition.StartsWith("ALTER ", StringComparison.Ordinal);
 
-    /// <summary>Without what follows it, such as <c>CLUSTER ON</c> or <c>DISABLE TRIGGER</c>.</summary>
+    /// <summary>The definition without the statements that follow it, such as <c>CLUSTER ON</c> or <c>DISABLE TRIGGER</c>.</summary>
     public string FirstStatement => ScriptText.SplitDump(Definition).FirstOrDefault() ?? "";
 }

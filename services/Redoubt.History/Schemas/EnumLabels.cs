@@ -6,7 +6,7 @@ namespace Redoubt.History.Schemas;
 
 /// <summary>The steps that add and rename labels of the enums that both states have. They use the types' earlier names.</summary>
 /// <param name="Additions">They come first and change no value, because they may have to be committed before the rest.</param>
-/// <param name="Renames">Also of a new label whose text was still taken.</param>
+/// <param name="Renames">Includes the rename of a new label whose text was still taken when it was added.</param>
 /// <param name="Added">The later texts of the new labels.</param>
 internal sealed record EnumLabels(List<Step> Additions, List<Step> Renames, List<string> Added)
 {
@@ -17,12 +17,12 @@ internal sealed record EnumLabels(List<Step> Additions, List<Step> Renames, List
     public static async Task<EnumLabels> PlanAsync(NpgsqlConnection before, NpgsqlConnection after, CancellationToken cancellation)
     {
         async Task<ILookup<uint, (uint Oid, string Text)>> ReadAsync(NpgsqlConnection session) => (await session.RowsAsync(
-            Labels, row => (Type: row.GetFieldValue<uint>(0), Label: (row.GetFieldValue<uint>(1), row.GetString(2))), cancellation))
+            Labels, row => (Type: row.Oid(0), Label: (row.Oid(1), row.GetString(2))), cancellation))
             .ToLookup(row => row.Type, row => row.Label);
 
         var (earlier, later) = (await ReadAsync(before), await ReadAsync(after));
         var plan = new EnumLabels([], [], []);
-        foreach (var (oid, type) in await before.RowsAsync(Types, row => (row.GetFieldValue<uint>(0), row.GetString(1)), cancellation))
+        foreach (var (oid, type) in await before.RowsAsync(Types, row => (row.Oid(0), row.GetString(1)), cancellation))
         {
             Step Alter(string clause) => new($"type {type}", $"ALTER TYPE {type} {clause}");
             var names = earlier[oid].ToDictionary();

@@ -6,7 +6,7 @@ namespace Redoubt.History.Schemas;
 /// <summary>The query of <see cref="Fingerprints"/>. Each fact is a row of a catalog's OID, an OID, a column number and a text.</summary>
 internal static class FingerprintQuery
 {
-    /// <summary>Begins the name of the checksum of what a <c>DROP</c> takes along without <c>CASCADE</c>.</summary>
+    /// <summary>The prefix of an entry for the parts that a <c>DROP</c> removes without <c>CASCADE</c>.</summary>
     public const string PartOf = "a part of ";
 
     /// <summary>Selects <c>name</c>, <c>sum</c> and the object's address, whose <c>class</c> is 0 for parts.</summary>

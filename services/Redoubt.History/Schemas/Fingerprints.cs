@@ -5,8 +5,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// A checksum of each object's definition, owner, grants and comment. It has names and no OIDs, so it holds in any database with that
-/// schema.
+/// A checksum of each object's definition, owner, grants and comment. The checksums use names, not OIDs, so they are the same in any
+/// database with that schema.
 /// </summary>
 internal sealed class Fingerprints
 {
@@ -19,16 +19,14 @@ internal sealed class Fingerprints
     public static async Task<Fingerprints> ReadAsync(NpgsqlConnection session, CancellationToken cancellation) => new(
         await session.RowsAsync(
             FingerprintQuery.Text,
-            row => new Print(row.GetString(0), row.GetString(1), (row.GetFieldValue<uint>(2), row.GetFieldValue<uint>(3)), row.GetInt32(4)),
+            row => new Print(row.GetString(0), row.GetString(1), (row.Oid(2), row.Oid(3)), row.GetInt32(4)),
             cancellation, 0));
 
-    /// <summary>A later state has each of the objects unchanged, and perhaps more.</summary>
+    /// <summary>Whether a later state has all these objects unchanged. It may have more.</summary>
     public bool AreKeptIn(Fingerprints later) => Objects.All(print => later._prints.GetValueOrDefault(print.Name)?.Sum == print.Sum);
 
-    /// <summary>
-    /// What a script to a later state may touch: all but the very same objects with the same checksums, and the parts of what it may drop.
-    /// </summary>
-    /// <param name="later">Of a state with the same OIDs.</param>
+    /// <summary>The objects that a script to a later state may touch: all that differ, and the parts of what it may drop.</summary>
+    /// <param name="later">Comes from a state with the same OIDs.</param>
     /// <param name="rebuilt">Objects that keep their OIDs there, and that the script may drop and create.</param>
     public List<string> Touched(Fingerprints later, IReadOnlySet<(uint, uint)> rebuilt)
     {
@@ -42,7 +40,7 @@ internal sealed class Fingerprints
         ];
     }
 
-    /// <summary>A query for one of some objects that a database does not have as this one does.</summary>
+    /// <summary>A query for the name of one of these objects whose checksum differs in the database that runs it.</summary>
     public string FirstOther(IReadOnlyList<string> names) =>
         $"SELECT max(name) FROM (VALUES\n      {string.Join(",\n      ", names.Select(name =>
             $"({SqlText.Literal(name)}, {SqlText.Literal(_prints.GetValueOrDefault(name)?.Sum)})"))}) e (name, sum)\n"

@@ -3,7 +3,7 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.History.Schemas;
 
-/// <summary>Each statement selects the four members of <see cref="Property"/>, for all that belongs to no extension or stream.</summary>
+/// <summary>The queries that read each kind of <see cref="Property"/>. They skip the objects of extensions and change streams.</summary>
 internal static class PropertyQueries
 {
     /// <summary>Partitions and inheritance.</summary>
@@ -19,7 +19,7 @@ internal static class PropertyQueries
         ORDER BY c.oid, inhseqno
         """;
 
-    /// <summary>What decides the rows that a table has. A past state does not know those of an unlogged table.</summary>
+    /// <summary>Properties that decide a table's rows. A past state does not have the rows of an unlogged table.</summary>
     public const string Contents = $"""
         {Scope}
         SELECT subject, 'is generated', NULL, format('%s DROP EXPRESSION', change_all) FROM columns WHERE attgenerated <> ''
@@ -32,7 +32,7 @@ internal static class PropertyQueries
           FROM pg_extension
         """;
 
-    /// <summary>What may refuse the rows of the other state, or depend on an object that is dropped.</summary>
+    /// <summary>Properties that may refuse the rows of the other state, or depend on an object that is dropped.</summary>
     public const string Constraints = $"""
         {Scope}
         SELECT subject, 'default ' || expression, format('%s SET DEFAULT %s', change, expression), change || ' DROP DEFAULT'
@@ -155,7 +155,7 @@ internal static class PropertyQueries
           FROM (VALUES (1, usual, defaclacl), (2, defaclacl, usual)) direction (i, old, new)) w (way)
         """;
 
-    /// <summary>They follow <see cref="Grants"/>, because a <c>REVOKE</c> on a table also takes its columns' grants.</summary>
+    /// <summary>These come after <see cref="Grants"/>, because a <c>REVOKE</c> on a table also removes its columns' grants.</summary>
     public const string ColumnGrants = $"""
         {Scope}, lists (target, part, owner, acl) AS (
           SELECT 'TABLE ' || name, format(' (%I)', attname), relowner, attacl FROM columns)

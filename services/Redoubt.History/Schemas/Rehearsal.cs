@@ -13,19 +13,17 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
 {
     private List<(Step Step, string Error)> _waiting = [];
 
-    /// <summary>In the copy.</summary>
     public NpgsqlConnection Session => session;
 
-    /// <summary>The error for a difference that no script can express.</summary>
     public static HistoryException Refusal(string subject, string? reason) => new(
-        $"The change of {subject} cannot be written as SQL{(reason is null ? "" : $" ({reason.TrimEnd('.')})")}; "
-        + "see it without \"-o sql\", or get the rows of another table with --table.");
+        $"The change of {subject} cannot be written as SQL{(reason is null ? "" : $" ({reason.TrimEnd('.')})")}",
+        "see it without \"-o sql\", or get the rows of another table with --table.");
 
-    /// <summary>The same for a difference that is left. A step that has not succeeded is probably its cause.</summary>
+    /// <summary>The error for a difference that remains. A step that has not succeeded is probably its cause.</summary>
     public HistoryException Refusal(string subject) =>
         Refusal(subject, _waiting is [var (step, error), ..] ? $"{step.Subject}: {error}" : null);
 
-    /// <summary>Runs the steps, and then those that wait for as long as one of them succeeds.</summary>
+    /// <summary>Runs the steps. Then it retries the waiting ones, for as long as any of them succeeds.</summary>
     public async Task RunAsync(IEnumerable<Step> steps, CancellationToken cancellation)
     {
         List<Step> round = [.. steps];
@@ -45,7 +43,7 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
         }
     }
 
-    /// <summary>Forgets the waiting steps that cannot tell whether they are still needed. The caller plans them anew.</summary>
+    /// <summary>Forgets the waiting steps that have no <see cref="Step.Needed"/> condition. The caller plans them again.</summary>
     public void Replan() => _waiting.RemoveAll(waiting => waiting.Step.Needed is null);
 
     /// <summary>Runs one statement as it is. Without an argument Npgsql would split it at the semicolons of a function's body.</summary>

@@ -5,8 +5,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// Gives each object of the copy the name and schema that its OID has in the later state. An object that is to be dropped steps aside if
-/// another takes its name. Afterwards equal names mean the same object.
+/// Gives each object of the rehearsal copy the name and schema that its OID has in the later state. An object that is to be dropped gets a
+/// temporary name if another takes its name. Afterwards equal names mean the same object.
 /// </summary>
 internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
 {
@@ -52,8 +52,7 @@ internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
     private Task<List<Named>> ReadAsync(NpgsqlConnection session) => session.RowsAsync(
         Objects,
         row => new Named(
-            row.GetString(0), (row.GetFieldValue<uint>(1), row.GetFieldValue<uint>(2), row.GetInt32(3)), row.GetFieldValue<uint>(4),
-            row.GetString(5), row.GetString(6)),
+            row.GetString(0), (row.Oid(1), row.Oid(2), row.GetInt32(3)), row.Oid(4), row.GetString(5), row.GetString(6)),
         cancellation);
 
     private async Task RenameAsync(List<Named> before, List<Named> after, Func<string, bool> chosen)
@@ -102,7 +101,7 @@ internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
         var (catalog, oid) = one.IsPart ? (Relations, one.Scope) : (one.Id.Catalog, one.Id.Oid);
         string? identity = await copy.Session.ScalarAsync<string>(
             $"SELECT (pg_identify_object({catalog}, {oid}, 0)).identity", cancellation);
-        string kind = one.Kind == "ATTRIBUTE" ? "TYPE" : one.IsPart ? "TABLE" : one.Kind;
+        string kind = one switch { { Kind: "ATTRIBUTE" } => "TYPE", { IsPart: true } => "TABLE", _ => one.Kind };
         return new Step($"{kind.ToLowerInvariant()} {identity}", $"ALTER {kind} {identity} {clause}");
     }
 
@@ -110,12 +109,12 @@ internal sealed class Renames(Rehearsal copy, CancellationToken cancellation)
     /// <param name="Id">As in <c>pg_depend</c>.</param>
     /// <param name="Scope">The OID of its schema, or of a part's table.</param>
     /// <param name="Name">Not quoted.</param>
-    /// <param name="Place">Its schema's name; of a schema, the owner's.</param>
+    /// <param name="Place">Its schema's name. For a schema, the owner's name.</param>
     private sealed record Named(string Kind, (uint Catalog, uint Oid, int Part) Id, uint Scope, string Name, string Place)
     {
         public bool IsPart => Kind is "COLUMN" or "ATTRIBUTE" or "CONSTRAINT";
 
-        /// <summary>Two objects with the same one may collide. Schemas do not count, because objects pass through them.</summary>
+        /// <summary>Two objects with the same slot may collide. Schemas do not count, because objects pass through them.</summary>
         public (string, uint, string) Slot => (Kind is "INDEX" or "TYPE" ? "TABLE" : Kind, IsPart ? Scope : 0, Name);
 
         public bool Differs(Named other) => (Scope, Name) != (other.Scope, other.Name);

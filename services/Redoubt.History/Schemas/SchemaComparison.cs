@@ -1,4 +1,3 @@
-using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.Postgres.Catalogs;
@@ -9,7 +8,7 @@ namespace Redoubt.History.Schemas;
 /// <summary>Finds the objects whose definitions differ between two states.</summary>
 internal static class SchemaComparison
 {
-    /// <summary>Those of the database, without statistics and large objects.</summary>
+    /// <summary>The files of the database's own catalogs, without statistics and large objects.</summary>
     private const string CatalogFiles = """
         SELECT coalesce(nullif(reltablespace, 0), dattablespace), pg_relation_filenode(c.oid)
         FROM pg_class c JOIN pg_database ON datname = current_database()
@@ -21,11 +20,9 @@ internal static class SchemaComparison
     /// <summary>False if no catalog has a changed block or a new file.</summary>
     public static async Task<bool> MayDifferAsync(RowReader reader, ChangedBlocks changed, CancellationToken cancellation)
     {
-        Task<List<FileId>> FilesAsync(NpgsqlConnection session) =>
-            session.RowsAsync(CatalogFiles, row => new FileId(row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1)), cancellation);
-
-        var files = await Task.WhenAll(FilesAsync(reader.Before), FilesAsync(reader.After));
-        return !files[0].SequenceEqual(files[1]) || files[1].Exists(file => changed.Of(file) is not { Count: 0 });
+        var (before, after) = await reader.BothAsync(
+            state => state.RowsAsync(CatalogFiles, row => new FileId(row.Oid(0), row.Oid(1)), cancellation));
+        return !before.SequenceEqual(after) || after.Exists(file => changed.Of(file) is not { Count: 0 });
     }
 
     /// <summary>The dropped objects, and then the others in the order of a restore.</summary>
@@ -49,11 +46,7 @@ internal static class SchemaComparison
         return
         [
             .. before.Where(left.Contains).Select(entry => Change("dropped", entry, null)),
-            .. after.Zip(earlier, (now, then) =>
-                then is null ? Change("created", null, now)
-                : then.Name != now.Name ? Change("renamed", then, now) with { EarlierName = then.Name }
-                : (then.Definition, then.Storage) != (now.Definition, now.Storage) || HasNewOwner(then, now) ? Change("changed", then, now)
-                : null).OfType<SchemaChange>(),
+            .. after.Zip(earlier, Difference).OfType<SchemaChange>(),
         ];
     }
 
@@ -70,17 +63,24 @@ internal static class SchemaComparison
     /// <summary>Without <c>pg_dump</c>: the objects whose catalog rows differ, without definitions.</summary>
     public static async Task<List<SchemaChange>> FromCatalogsAsync(RowReader reader, CancellationToken cancellation)
     {
-        var both = await Task.WhenAll(
-            CatalogDigest.ReadAsync(reader.Before, cancellation), CatalogDigest.ReadAsync(reader.After, cancellation));
+        var (before, after) = await reader.BothAsync(state => CatalogDigest.ReadAsync(state, cancellation));
         return
         [
-            .. from phrase in both[1].ChangesSince(both[0])
+            .. from phrase in after.ChangesSince(before)
                let end = phrase.LastIndexOf(" was ", StringComparison.Ordinal)
                let change = phrase[(end + " was ".Length)..]
                where change != "rewritten"
                select new SchemaChange(change, "object", phrase[..end]),
         ];
     }
+
+    private static SchemaChange? Difference(DumpEntry now, DumpEntry? then) => then switch
+    {
+        null => Change("created", null, now),
+        _ when then.Name != now.Name => Change("renamed", then, now) with { EarlierName = then.Name },
+        _ when (then.Definition, then.Storage) != (now.Definition, now.Storage) || HasNewOwner(then, now) => Change("changed", then, now),
+        _ => null,
+    };
 
     /// <summary>The owner of a part, such as an index or a grant, is that of its table.</summary>
     private static bool HasNewOwner(DumpEntry then, DumpEntry now) => then.Owner != now.Owner && now.Id.Catalog != 0 && !now.IsIdentity

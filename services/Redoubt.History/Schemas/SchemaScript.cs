@@ -6,11 +6,9 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// Turns a disposable copy of the earlier state into the later schema, and so finds the statements that do it: renames, drops, new objects
-/// and columns; then the caller's rows; then constraints, indexes, owners and grants. At the end both must dump alike, or it refuses.
+/// Finds the statements that turn the earlier schema into the later one, by running them on a disposable copy: renames, drops, new objects
+/// and columns; then the caller's rows; then constraints, indexes, owners and grants. It refuses unless both then dump alike.
 /// </summary>
-/// <param name="copy">The session in the copy, and the script.</param>
-/// <param name="later">A session in the later state.</param>
 /// <param name="earlier">The copy's dump before any step.</param>
 internal sealed class SchemaScript(
     Rehearsal copy, Database database, NpgsqlConnection later, List<DumpEntry> earlier, List<DumpEntry> wanted,
@@ -80,7 +78,6 @@ internal sealed class SchemaScript(
         await SetAsync(PropertyQueries.Links);
     }
 
-    /// <exception cref="HistoryException">The copy's schema still differs from the later one.</exception>
     public async Task AfterRowsAsync()
     {
         copy.Replan();
@@ -131,13 +128,16 @@ internal sealed class SchemaScript(
         }
     }
 
-    private static string DropOf(DumpEntry entry) =>
-        entry.IsIdentity ? entry.Definition[..entry.Definition.LastIndexOf(" ADD GENERATED ", StringComparison.Ordinal)] + " DROP IDENTITY"
-        : entry.Drop.StartsWith("ALTER TABLE ONLY ", StringComparison.Ordinal) ? $"ALTER TABLE {entry.Drop["ALTER TABLE ONLY ".Length..]}"
-        : entry.Drop;
+    private static string DropOf(DumpEntry entry) => entry.Drop switch
+    {
+        _ when entry.IsIdentity =>
+            entry.Definition[..entry.Definition.LastIndexOf(" ADD GENERATED ", StringComparison.Ordinal)] + " DROP IDENTITY",
+        var drop when drop.StartsWith("ALTER TABLE ONLY ", StringComparison.Ordinal) => $"ALTER TABLE {drop["ALTER TABLE ONLY ".Length..]}",
+        var drop => drop,
+    };
 
     /// <summary>
-    /// What has a new OID was dropped in between, perhaps because it stood in the way of another change. An index also gets one from
+    /// An object with a new OID was dropped in between, perhaps because it blocked another change. An index also gets a new OID from
     /// <c>REINDEX CONCURRENTLY</c>.
     /// </summary>
     private IEnumerable<Step> Drops(List<DumpEntry> present)

@@ -6,10 +6,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Schemas;
 
-/// <summary>What belongs to the whole cluster, and so is in no database's dump: a role, a tablespace, a database's own settings.</summary>
+/// <summary>A cluster-wide object, which no database's dump has: a role, a tablespace, or a database's own settings.</summary>
 /// <param name="Kind">In lower case.</param>
 /// <param name="Name">Not quoted.</param>
-/// <param name="Password">A digest of a role's, which is never shown.</param>
+/// <param name="Password">A digest of a role's password. It is never shown.</param>
 internal sealed record SharedObject(string Kind, uint Oid, string Name, string Definition, string Password)
 {
     /// <summary>Without <c>datallowconn</c>, which is true in every past state.</summary>
@@ -47,7 +47,6 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
         FROM objects
         """;
 
-    /// <param name="any">A database of the state.</param>
     /// <param name="forBranch">Leaves out the passwords that each branch has of its own: the superuser's and the application's.</param>
     public static async Task<List<SharedObject>> ReadAsync(Database any, bool forBranch, CancellationToken cancellation)
     {
@@ -57,11 +56,11 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
         await using var session = await any.OpenAsync(cancellation);
         return await session.RowsAsync(
             All,
-            row => new SharedObject(row.GetString(0), row.GetFieldValue<uint>(1), Text(row, 2), Text(row, 3), row.GetString(4)),
+            row => new SharedObject(row.GetString(0), row.Oid(1), Text(row, 2), Text(row, 3), row.GetString(4)),
             cancellation, forBranch, AppRole.Mark);
     }
 
-    /// <summary>Those that differ. A created or dropped database is left out, because the reports have a place for it.</summary>
+    /// <summary>The objects that differ. A created or dropped database is left out, because the reports list it elsewhere.</summary>
     /// <param name="database">The only database that counts; null: all do.</param>
     public static List<SchemaChange> Compare(List<SharedObject> before, List<SharedObject> after, string? database)
     {
@@ -82,7 +81,12 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
     private static SchemaChange Change(SharedObject? then, SharedObject? now)
     {
         var named = now ?? then!;
-        string change = then is null ? "created" : now is null ? "dropped" : then.Name != now.Name ? "renamed" : "changed";
+        string change = (then, now) switch
+        {
+            (null, _) => "created",
+            (_, null) => "dropped",
+            _ => then.Name != now.Name ? "renamed" : "changed",
+        };
         return new SchemaChange(change, named.Kind, named.Name)
         {
             EarlierName = change == "renamed" ? then!.Name : null,

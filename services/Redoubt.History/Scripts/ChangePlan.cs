@@ -2,15 +2,13 @@ using Npgsql;
 
 namespace Redoubt.History.Scripts;
 
-/// <summary>What a transaction does with staged rows once it has located them.</summary>
-/// <param name="Suspension">Of their triggers and rules.</param>
-/// <param name="ForeignKeys">In which they take part.</param>
+/// <summary>The tables with staged rows, and the triggers and constraints that a script must handle to write them.</summary>
+/// <param name="ForeignKeys">The keys that have one of the tables on either side.</param>
 internal sealed record ChangePlan(IReadOnlyList<TableChanges> Tables, Suspension Suspension, IReadOnlyList<ForeignKey> ForeignKeys)
 {
-    /// <summary>For after all writes.</summary>
     public IEnumerable<Check> Checks => Tables.SelectMany(table => ConstraintChecks.Of(table, ForeignKeys));
 
-    /// <summary>Reads it from the catalogs, once all rows are staged.</summary>
+    /// <summary>Reads the plan from the catalogs. Call it once all rows are staged.</summary>
     public static async Task<ChangePlan> ReadAsync(
         NpgsqlConnection connection, IEnumerable<TableChanges> staged, CancellationToken cancellation)
     {
@@ -22,6 +20,6 @@ internal sealed record ChangePlan(IReadOnlyList<TableChanges> Tables, Suspension
             await ForeignKey.ReadAsync(connection, oids, cancellation));
     }
 
-    /// <summary>Readers go on. Writers wait before they take their snapshots, so they find a row that was deleted and inserted.</summary>
+    /// <summary>Readers continue. Writers wait before taking their snapshots, so they find a deleted and reinserted row.</summary>
     public static string Lock(TableChanges table) => $"LOCK TABLE ONLY {table.Target.Table.Sql} IN EXCLUSIVE MODE";
 }

@@ -1,4 +1,3 @@
-using Npgsql;
 using Redoubt.History.Rows;
 using Redoubt.History.Servers;
 
@@ -10,10 +9,10 @@ namespace Redoubt.History.Scripts;
 /// </summary>
 internal static class ChangeScript
 {
-    /// <summary>Ends <see cref="TargetTable.OwnersPath"/>.</summary>
+    /// <summary>Restores the search path after <see cref="TargetTable.OwnersPath"/>.</summary>
     public const string ResetPath = "SET LOCAL search_path = pg_catalog, pg_temp";
 
-    /// <summary>What the statements need beside <see cref="Database.ExactText"/>.</summary>
+    /// <summary>The settings that the statements need besides <see cref="Database.ExactText"/>.</summary>
     public static IReadOnlyList<(string Name, string Value)> Settings { get; } =
     [
         ("session_replication_role", "replica"), ("event_triggers", "off"), ("lock_timeout", "30s"), ("enable_seqscan", "off"),
@@ -41,7 +40,6 @@ internal static class ChangeScript
         await output.WriteAsync(head.Length == 0 ? $"{changes.Analyze};\n" : "", cancellation);
     }
 
-    /// <summary>The block that locks, locates, writes and checks.</summary>
     /// <param name="guards">PL/pgSQL statements that run under the locks, before the others.</param>
     /// <param name="last">PL/pgSQL statements that run after all checks.</param>
     /// <param name="byValue">A row without a key that is not at its <c>tid</c> is searched for.</param>
@@ -65,7 +63,6 @@ internal static class ChangeScript
         return $"\nDO {DollarQuoted($"\n#variable_conflict use_column\nBEGIN{body}END\n")};\n";
     }
 
-    /// <summary>A statement that runs statements of PL/pgSQL.</summary>
     public static string Do(params IEnumerable<string> statements) =>
         $"DO {DollarQuoted($"\n#variable_conflict use_column\nBEGIN\n{string.Concat(statements.Select(sql => $"  {sql};\n"))}END\n")}";
 

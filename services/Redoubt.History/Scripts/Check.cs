@@ -1,8 +1,7 @@
 namespace Redoubt.History.Scripts;
 
-/// <summary>A test of staged rows.</summary>
+/// <summary>A condition that staged rows must not meet, with the reason to report.</summary>
 /// <param name="Condition">Holds for a staged row <c>s</c> that fails.</param>
-/// <param name="Reason">What is wrong with such a row.</param>
 internal sealed record Check(TableChanges Changes, string Condition, string Reason)
 {
     /// <summary>PL/pgSQL that raises an error if a row fails. With EXISTS, the planner would bet on an early match.</summary>

@@ -4,8 +4,8 @@ namespace Redoubt.History.Scripts;
 
 /// <summary>The operator of an index or a foreign key. A bare <c>=</c> could resolve to another one, as it does for citext.</summary>
 /// <param name="Operator">As SQL.</param>
-/// <param name="Left">The type that it takes; null for a polymorphic one.</param>
-/// <param name="Right">The same for its right side.</param>
+/// <param name="Left">The type of its left operand; null for a polymorphic one.</param>
+/// <param name="Right">The same for its right operand.</param>
 internal sealed record Comparison(string Operator, string? Left, string? Right)
 {
     /// <summary>Selects the three members for the <c>pg_operator</c> row <c>o</c>.</summary>
@@ -15,7 +15,6 @@ internal sealed record Comparison(string Operator, string? Left, string? Right)
         (SELECT format_type(oid, -1) FROM pg_type WHERE oid = o.oprright AND typtype <> 'p')
         """;
 
-    /// <summary>Reads <see cref="Columns"/>.</summary>
     public static Comparison Read(NpgsqlDataReader row, int first) => new(row.GetString(first), row.Text(first + 1), row.Text(first + 2));
 
     /// <summary>The condition; <paramref name="collation"/> is SQL, or null for that of the operands.</summary>

@@ -7,7 +7,6 @@ namespace Redoubt.History.Scripts;
 /// </summary>
 internal static class ConstraintChecks
 {
-    /// <summary>The checks of the staged rows of one table.</summary>
     public static IEnumerable<Check> Of(TableChanges changes, IEnumerable<ForeignKey> keys)
     {
         var table = changes.Target;
@@ -39,20 +38,18 @@ internal static class ConstraintChecks
         }
     }
 
-    /// <summary>For a table that was filled anew: each deferrable constraint, with a query that counts the rows violating it.</summary>
+    /// <summary>For a table that was refilled: each deferrable constraint, with a query that counts the rows violating it.</summary>
     public static IEnumerable<(string Name, string Count)> Whole(TargetTable table) =>
         from index in table.Indexes
         where index.IsDeferrable && table.Table.Kind == 'r'
         select (index.Name, $"SELECT count(*) FROM {table.Rows} s WHERE {Collides(table, index, "(SELECT s.*) r")}");
 
-    /// <summary>The <see cref="Check.Reason"/> of a row that refers to nothing.</summary>
     public static string LacksParent(ForeignKey key) =>
         $"{key.Parent.Table.Display} lacks the row that it refers to (foreign key {key.Name})";
 
-    /// <summary>The <see cref="Check.Reason"/> of a row whose key is needed.</summary>
     public static string HasChildren(ForeignKey key) => $"a row of {key.Child.Table.Display} refers to it (foreign key {key.Name})";
 
-    /// <summary>The row is in the table by now, and is found too if it collides with itself, which an empty range does not.</summary>
+    /// <summary>The row is already in the table, so it is found too if it collides with itself. An empty range does not.</summary>
     private static string Collides(TargetTable table, UniqueIndex index, string row)
     {
         string Match(Func<int, string> left) => string.Join(" AND ", index.Parts.Select((part, i) =>

@@ -4,9 +4,8 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
 
-/// <summary>An enforced foreign key, valid or not, as it was declared: not its copies on partitions.</summary>
+/// <summary>An enforced foreign key, valid or not, as it was declared. It builds the SQL that finds violations.</summary>
 /// <param name="Name">Quoted where SQL needs it.</param>
-/// <param name="Parent">The table that is referred to.</param>
 internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Parent, IReadOnlyList<ForeignKeyPart> Parts)
 {
     /// <summary>Equality in one deterministic collation is equality in any, so the child's own serves, as its index needs.</summary>
@@ -53,16 +52,16 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
     /// <summary>Its last column is a <c>PERIOD</c>.</summary>
     public bool HasPeriod { get; init; }
 
-    /// <summary>Those of the tables asked for that are <see cref="Child"/> or its partitions.</summary>
+    /// <summary>The requested tables that are <see cref="Child"/> or its partitions.</summary>
     public IReadOnlyList<uint> Children { get; init; } = [];
 
-    /// <summary>Those of the tables asked for that are <see cref="Parent"/> or its partitions.</summary>
+    /// <summary>The requested tables that are <see cref="Parent"/> or its partitions.</summary>
     public IReadOnlyList<uint> Parents { get; init; } = [];
 
     /// <summary>Counts the rows of the whole child that violate it.</summary>
     public string CountOrphans => $"SELECT count(*) FROM {Child.Rows} c WHERE {Violates(name => Child.Column(name).In("c"), probe: false)}";
 
-    /// <summary>Those in which the tables, or tables that they are partitions of, take part on either side.</summary>
+    /// <summary>Reads the keys that have one of the tables, or a table that it is a partition of, on either side.</summary>
     public static async Task<List<ForeignKey>> ReadAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {

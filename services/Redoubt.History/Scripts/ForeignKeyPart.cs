@@ -1,8 +1,6 @@
 namespace Redoubt.History.Scripts;
 
 /// <summary>One pair of columns of a foreign key.</summary>
-/// <param name="Child">Name of the column that refers.</param>
-/// <param name="Parent">Name of the column that is referred to.</param>
 /// <param name="Comparison">With the parent's value on its left.</param>
 /// <param name="ParentCollation">For a search of the parent; null if the columns have the same.</param>
 /// <param name="ChildCollation">For a search of the child; null if the columns have the same.</param>

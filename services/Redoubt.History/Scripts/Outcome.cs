@@ -3,8 +3,8 @@ using Redoubt.History.Rows;
 namespace Redoubt.History.Scripts;
 
 /// <summary>
-/// Proves that the writes have done what was staged. Each records the places that it wrote, and the rows there are read back. That finds
-/// a value which a type has cut or rounded, and a row which a trigger or an extension has changed, withheld or sent elsewhere.
+/// Proves that the writes have done what was staged. Each write records its tuple IDs, and those rows are read back. That finds a value
+/// which a type has cut or rounded, and a row which a trigger or an extension has changed, withheld or redirected.
 /// </summary>
 internal static class Outcome
 {
@@ -12,11 +12,11 @@ internal static class Outcome
 
     private const string Table = "pg_temp.redoubt_written";
 
-    /// <summary>A statement that writes the rows <c>t</c>, so that it records them.</summary>
+    /// <summary>Wraps a statement that writes the rows <c>t</c>, so that it records their tuple IDs.</summary>
     public static string Recorded(TableChanges changes, string write) =>
         $"WITH written AS ({write} RETURNING t.ctid)\n    INSERT INTO {Table} SELECT {changes.Number}, * FROM written";
 
-    /// <summary>PL/pgSQL that raises an error unless those places now hold the wanted rows. A deleted row's holds none.</summary>
+    /// <summary>PL/pgSQL that raises an error unless the recorded tuple IDs now hold the wanted rows, or none for a deleted row.</summary>
     public static string Guard(TableChanges changes)
     {
         string written = $"FROM {Table} w WHERE w.stage = {changes.Number}";

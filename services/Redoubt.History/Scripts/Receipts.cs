@@ -6,8 +6,9 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Scripts;
 
 /// <summary>
-/// A script cannot read the log's marks. So a transaction that brings deleted rows back also adds a row to <c>pg_shseclabel</c> that
-/// describes no object (docs/internals/history.md). No dump copies it, and it is no change of the schema.
+/// Lets a script see that deleted rows were already brought back, because it cannot read the log's marks. A transaction that brings rows
+/// back adds a "receipt": a row of <c>pg_shseclabel</c> that describes no object (docs/internals/history.md). No dump copies it, and it is
+/// not a schema change.
 /// </summary>
 internal static class Receipts
 {

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
 
-/// <summary>What logical replication makes of an update that is written as a delete and an insert.</summary>
+/// <summary>Warns or refuses when logical replication would publish an update as a delete and an insert.</summary>
 internal static class Subscribers
 {
     private const string Query = """
@@ -12,7 +12,7 @@ internal static class Subscribers
         WHERE g.relid = $1::text::oid OR g.relid IN (SELECT relid FROM pg_partition_ancestors($1::text::oid)) ORDER BY 1
         """;
 
-    /// <summary>Those of a table, and whether each has both inserts and deletes.</summary>
+    /// <summary>A table's publications, and whether each publishes both inserts and deletes.</summary>
     public static Task<List<(string Name, bool HasBoth)>> PublicationsAsync(
         NpgsqlConnection connection, TargetTable table, CancellationToken cancellation) =>
         connection.RowsAsync(Query, row => (row.GetString(0), row.GetBoolean(1)), cancellation, $"{table.Table.Oid}");
@@ -26,8 +26,13 @@ internal static class Subscribers
             foreach (var (name, hasBoth) in await PublicationsAsync(connection, table, cancellation))
             {
                 string fact = $"may get an update of {table.Table.Display} as a delete and an insert";
-                notes.Add(hasBoth ? $"Subscribers of {name} {fact}, which resets columns that only they have." : throw new HistoryException(
-                    $"Nothing was changed, because publication {name} {fact}, and lacks one of them; publish both for this command."));
+                if (!hasBoth)
+                {
+                    throw new HistoryException(
+                        $"Nothing was changed, because publication {name} {fact}, and lacks one of them", "publish both for this command.");
+                }
+
+                notes.Add($"Subscribers of {name} {fact}, which resets columns that only they have.");
             }
         }
 

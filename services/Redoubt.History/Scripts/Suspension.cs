@@ -6,11 +6,10 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Scripts;
 
 /// <summary>
-/// Makes writes do nothing but write, for the time of one transaction. <c>session_replication_role = replica</c> does most of that. This
-/// adds triggers and rules that are enabled ALWAYS or REPLICA, and a replica identity for published tables that lack one.
+/// Disables triggers and rules for one transaction. <c>session_replication_role = replica</c> does most of that. This class handles those
+/// that are enabled ALWAYS or REPLICA, and adds a replica identity to published tables that lack one.
 /// </summary>
 /// <param name="Begin">Statements for before the writes. Those for rules and identities make readers wait too.</param>
-/// <param name="End">Statements that restore the definitions.</param>
 internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<string> End)
 {
     private const string Query = """
@@ -50,10 +49,9 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>
-    /// A trigger or rule may rely on seeing every write, as that of an online schema change does. One that the past lacks has left no
-    /// rows there that could stand for its effect.
+    /// Refuses triggers and rules that are newer than the past state. One may rely on seeing every write, as that of an online schema
+    /// change does, and the past state has no rows that could stand for its effect.
     /// </summary>
-    /// <exception cref="HistoryException">One of the live tables has one that the past tables lack.</exception>
     public static async Task RefuseNewerAsync(
         NpgsqlConnection past, IEnumerable<uint> then, NpgsqlConnection live, IEnumerable<uint> now, CancellationToken cancellation)
     {
@@ -66,12 +64,12 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
         if (hooks.Find(hook => !oids.Contains(hook.Oid) && (hook.IsForced || !names.Contains(hook.NameAtRoot))).Name is { } name)
         {
             throw new HistoryException(
-                $"Nothing was changed, because {name} is new, and would miss the restored rows; wait until the tool that made it has "
-                + "ended, or disable it for this command if it need not see them.");
+                $"Nothing was changed, because {name} is new, and would miss the restored rows",
+                "wait until the tool that made it has ended, or disable it for this command if it need not see them.");
         }
     }
 
-    /// <summary>Reads what the tables need. Their partitions count only if they are given.</summary>
+    /// <summary>Reads the statements that the tables need. Their partitions count only if they are given.</summary>
     /// <param name="connection">A session of <see cref="Servers.Database.OpenAsync"/>.</param>
     /// <param name="written">The tables that statements name, or that rows are routed to.</param>
     /// <param name="updatedOrDeleted">Those of them in which rows are updated or deleted.</param>

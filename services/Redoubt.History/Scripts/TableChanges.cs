@@ -27,7 +27,8 @@ internal sealed class TableChanges
     /// <param name="isKeyed">The rows differ in the table's <see cref="Table.Key"/>, by which they are then found.</param>
     public TableChanges(TargetTable target, int number, bool isKeyed)
     {
-        (Target, Number) = (target, number);
+        Target = target;
+        Number = number;
         _kept =
         [
             .. target.Columns.Where(column => column.Column.Generated != 'v').Index()
@@ -48,10 +49,9 @@ internal sealed class TableChanges
 
     public int Number { get; }
 
-    /// <summary>The temporary table, with the members of <see cref="StagedRow"/>.</summary>
     public string Stage => $"pg_temp.redoubt_changes_{Number}";
 
-    /// <summary>An index finds its rows.</summary>
+    /// <summary>The rows are located through a unique index.</summary>
     public bool IsKeyed => _key is not null;
 
     public long Inserts { get; private set; }
@@ -62,10 +62,10 @@ internal sealed class TableChanges
 
     public long Count => Inserts + Updates + Deletes;
 
-    /// <summary>One row may be deleted and inserted again.</summary>
+    /// <summary>A row may be deleted and inserted again.</summary>
     public bool MayReplace => _replaces > 0 || (Inserts > 0 && Deletes > 0);
 
-    /// <summary>For a query: the row <c>t</c> that has the key of the staged row <c>s</c>, or else its place.</summary>
+    /// <summary>The FROM clause for the row <c>t</c> that has the key of the staged row <c>s</c>, or else its tuple ID.</summary>
     public string Lookup => $"FROM {Target.Rows} t WHERE " + string.Join(
         " AND ",
         _key?.Parts.Select(part => part.Comparison.Of(
@@ -77,7 +77,7 @@ internal sealed class TableChanges
         + $"      AND (s.version IS NULL OR s.version = t.xmin::text::int8) AND s.present = {Target.Texts("t")} LIMIT 1)\n"
         + "    WHERE s.present IS NOT NULL";
 
-    /// <summary>Without a key: gives each row that is not at its place an equal row of its own. It reads the table only then.</summary>
+    /// <summary>Without a key: finds an equal row for each row that is not at its tuple ID. Only then does it scan the table.</summary>
     public string LocateByValue => $"""
         SET LOCAL enable_nestloop = off;
           WITH lost AS MATERIALIZED (
@@ -97,7 +97,6 @@ internal sealed class TableChanges
     /// <summary>Fails for rows that were not located.</summary>
     public Check IsGone => new(this, "s.present IS NOT NULL AND s.tid IS NULL", "the row has been changed or deleted since");
 
-    /// <summary>The statement that creates <see cref="Stage"/>.</summary>
     public string Create(bool dropOnCommit) =>
         $"CREATE TEMPORARY TABLE {Stage} (n bigint, action text, tid tid, version bigint, present text[], wanted text[]"
         + (dropOnCommit ? ") ON COMMIT DROP" : ", origin bigint, origin_tid tid, is_chained bool)");
@@ -106,14 +105,20 @@ internal sealed class TableChanges
     /// <param name="present">The texts of the columns that are not virtual; null for an insert.</param>
     /// <param name="wanted">The same; null for a delete.</param>
     /// <param name="tid">Where the present row probably is.</param>
-    /// <param name="evenIfEqual">It is never null.</param>
+    /// <param name="evenIfEqual">An update that changes nothing is staged too, so the result is never null.</param>
     public StagedRow? Add(string?[]? present, string?[]? wanted, string? tid, bool evenIfEqual = false)
     {
         string?[]? from = Keep(present), to = Keep(wanted);
-        if (from is null || to is null)
+        if (from is null)
         {
-            _ = from is null ? Inserts++ : Deletes++;
-            return new StagedRow(Count, from is null ? "insert" : "delete", tid, from, to);
+            Inserts++;
+            return new StagedRow(Count, "insert", tid, from, to);
+        }
+
+        if (to is null)
+        {
+            Deletes++;
+            return new StagedRow(Count, "delete", tid, from, to);
         }
 
         if (!evenIfEqual && from.AsSpan().SequenceEqual(to))
@@ -132,7 +137,7 @@ internal sealed class TableChanges
         return new StagedRow(Count, "update", tid, from, to);
     }
 
-    /// <summary>For when rows are added that need not differ in the key.</summary>
+    /// <summary>Stops locating rows by key. Call it before adding rows that need not differ in the key.</summary>
     public void ForgetKey() => _key = null;
 
     /// <summary>Decides and counts as <see cref="Add"/> does, after SQL has changed <see cref="Stage"/>. No row may follow.</summary>
@@ -147,7 +152,10 @@ internal sealed class TableChanges
             $"SELECT action, count(*), ARRAY[{columns}]::bool[] FROM {Stage} GROUP BY action",
             row => (row.GetString(0), (Rows: row.GetInt64(1), Differs: row.GetFieldValue<bool[]>(2))), cancellation)).ToDictionary();
         long Of(string name) => actions.GetValueOrDefault(name).Rows;
-        (Inserts, Deletes, Updates, _replaces) = (Of("insert"), Of("delete"), Of("update") + Of("replace"), Of("replace"));
+        Inserts = Of("insert");
+        Deletes = Of("delete");
+        _replaces = Of("replace");
+        Updates = Of("update") + _replaces;
         _updated.Clear();
         _updated.UnionWith(Enumerable.Range(0, Target.Written.Count).Where(i => Of("update") > 0 && actions["update"].Differs[i]));
     }
@@ -174,7 +182,8 @@ internal sealed class TableChanges
             if (++count == BatchRows || sql.Length > BatchCharacters)
             {
                 yield return sql.ToString();
-                (count, sql.Length) = (0, 0);
+                count = 0;
+                sql.Length = 0;
             }
         }
 
@@ -214,8 +223,8 @@ internal sealed class TableChanges
     }
 
     /// <summary>The condition that a staged row gains or loses values in some columns; null if none can.</summary>
-    /// <param name="numbers">Of the columns; 0 is the whole row.</param>
-    /// <param name="gains">True: it has them afterwards. False: it had them.</param>
+    /// <param name="numbers">Column numbers; 0 is the whole row.</param>
+    /// <param name="gains">True: the row has the values afterwards. False: it had them before.</param>
     public string? Touches(IReadOnlyList<int> numbers, bool gains)
     {
         int[] inputs = Target.Inputs(numbers);
@@ -249,8 +258,12 @@ internal sealed class TableChanges
             : [.. _guarded.Where(i => Target.Written[i].Column.Identity == 'a')];
     }
 
-    private static string Array(string?[]? texts) =>
-        texts is null ? "NULL" : texts.Length == 0 ? "'{}'" : $"ARRAY[{string.Join(", ", texts.Select(SqlText.Literal))}]";
+    private static string Array(string?[]? texts) => texts switch
+    {
+        null => "NULL",
+        [] => "'{}'",
+        _ => $"ARRAY[{string.Join(", ", texts.Select(SqlText.Literal))}]",
+    };
 
     private string?[]? Keep(string?[]? texts) =>
         texts is null || texts.Length == _kept.Length ? texts : [.. _kept.Select(i => texts[i])];

@@ -4,9 +4,8 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
 
-/// <summary>A table as the database has it in which a script runs.</summary>
-/// <param name="Columns">All, by number.</param>
-/// <param name="Indexes">Those that forbid pairs of rows.</param>
+/// <summary>A table that a script writes, as it is defined in the database where the script runs.</summary>
+/// <param name="Columns">All columns, in the order of their numbers.</param>
 internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Columns, IReadOnlyList<UniqueIndex> Indexes)
 {
     /// <summary>The casts from text to name and "char" are exact, and those from bpchar are not.</summary>
@@ -30,8 +29,8 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
     public string Rows => Table.Kind == 'p' ? Table.Sql : $"ONLY {Table.Sql}";
 
     /// <summary>
-    /// What follows SELECT to let the functions in its constraints and expressions find unqualified names, as in its owner's sessions.
-    /// Until <see cref="ChangeScript.ResetPath"/>, statements must qualify the functions that they call, as a user's could match better.
+    /// A SELECT list that sets the owner's search path, so that the functions in the table's constraints find unqualified names. Until
+    /// <see cref="ChangeScript.ResetPath"/>, statements must qualify the functions that they call, as a user's could match better.
     /// </summary>
     public string OwnersPath => $"""
         {SetOwnersPath("relnamespace::regnamespace")}
@@ -82,7 +81,6 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
             .Where(i => numbers.Contains(Written[i].Column.Number) || numbers.Any(number => number == 0 || Column(number).IsGenerated)),
     ];
 
-    /// <summary>The texts of <see cref="Written"/> in the row <paramref name="alias"/>.</summary>
     public string Texts(string alias) => "ARRAY["
         + string.Join(',', Written.Select(column => $"\n      {SqlText.TextOf($"{alias}.{column.Column.Sql}{column.Column.TextCast}")}"))
         + "]::text[]";

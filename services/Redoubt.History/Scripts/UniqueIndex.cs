@@ -4,13 +4,13 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Scripts;
 
-/// <summary>An index that forbids pairs of rows: a unique index, or that of an exclusion constraint.</summary>
+/// <summary>A unique index, or the index of an exclusion constraint.</summary>
 /// <param name="Name">Quoted where SQL needs it.</param>
 /// <param name="IsExclusion">It belongs to an exclusion constraint, or to a key <c>WITHOUT OVERLAPS</c>.</param>
 /// <param name="IsDeferrable">A trigger checks it, which does not fire under <c>session_replication_role = replica</c>.</param>
 /// <param name="NullsCollide"><c>NULLS NOT DISTINCT</c>.</param>
 /// <param name="IsValid">Queries may use it.</param>
-/// <param name="Predicate">Of a partial index, as SQL.</param>
+/// <param name="Predicate">The condition of a partial index, as SQL.</param>
 /// <param name="Inputs">Numbers of the columns that it depends on; 0 is the whole row.</param>
 internal sealed record UniqueIndex(
     string Name, bool IsExclusion, bool IsDeferrable, bool NullsCollide, bool IsValid, string? Predicate, IReadOnlyList<int> Inputs)
@@ -35,7 +35,7 @@ internal sealed record UniqueIndex(
     /// <summary>Its key: a column's number or 0, the expression, a collation other than the column's, and the operator.</summary>
     public IReadOnlyList<(int Column, string Sql, string? Collation, Comparison Comparison)> Parts { get; init; } = [];
 
-    /// <summary>It says that all rows differ in some columns.</summary>
+    /// <summary>It is a valid unique index on plain columns of all rows.</summary>
     public bool IsPlain => !IsExclusion && IsValid && Predicate is null && Parts.All(part => part.Column != 0);
 
     /// <summary>By the OID of the table.</summary>

@@ -9,14 +9,13 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Servers;
 
 /// <summary>One database of the live cluster or of a past state, as a superuser reaches it.</summary>
-/// <param name="ConnectionString">Npgsql's, for the server.</param>
+/// <param name="ConnectionString">An Npgsql connection string for the server.</param>
 /// <param name="Bin">Folder with PostgreSQL's programs of that major version.</param>
 internal sealed record Database(string ConnectionString, string Bin, string Name)
 {
-    /// <summary>Of all sessions.</summary>
     public const string ApplicationName = "redoubt history";
 
-    /// <summary>With these a value has one text, which gives the same value back, and no policy hides a row.</summary>
+    /// <summary>With these settings a value has one text, which gives the same value back, and no policy hides a row.</summary>
     public static IReadOnlyList<(string Name, string Value)> ExactText { get; } =
     [
         ("search_path", "pg_catalog,pg_temp"), ("row_security", "off"), ("standard_conforming_strings", "on"),
@@ -25,7 +24,7 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         ("transform_null_equals", "off"),
     ];
 
-    /// <summary>The command writes to it. Each session then looks for the fence that it passes. A cutover ends older ones.</summary>
+    /// <summary>The command writes to it. Sessions bypass a cutover's fence, so each checks for one. A cutover ends older ones.</summary>
     public bool IsWritten { get; init; }
 
     /// <exception cref="HistoryException">A cutover has fenced that database of the session's server.</exception>
@@ -38,8 +37,8 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         if (await session.ScalarAsync<bool>(IsFenced, cancellation, name))
         {
             throw new HistoryException(
-                $"Database {UserText.Quote(name)} has moved to another server, which would not get this change; "
-                + "make it there, or first lift the fence with the statements that 'import status' prints.");
+                $"Database {UserText.Quote(name)} has moved to another server, which would not get this change",
+                "make it there, or first lift the fence with the statements that 'import status' prints.");
         }
     }
 
@@ -61,11 +60,14 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         return await connection.SetUpAsync(async () =>
         {
             await connection.OpenAsync(cancellation);
-            await (IsWritten ? RequireUnfencedAsync(connection, Name, cancellation) : Task.CompletedTask);
+            if (IsWritten)
+            {
+                await RequireUnfencedAsync(connection, Name, cancellation);
+            }
         });
     }
 
-    /// <summary>A program such as <c>pg_dump</c> that connects to it.</summary>
+    /// <summary>Prepares a client program, such as <c>pg_dump</c>, that connects to this database.</summary>
     public ProcessStartInfo Client(string program, IEnumerable<string> arguments)
     {
         var settings = new NpgsqlConnectionStringBuilder(ConnectionString);
@@ -90,7 +92,7 @@ internal sealed record Database(string ConnectionString, string Bin, string Name
         return start;
     }
 
-    /// <summary>Its name, and never the password.</summary>
+    /// <summary>Only the name, so that the password is never printed.</summary>
     public override string ToString() => Name;
 
     private static string Options(NpgsqlConnectionStringBuilder settings) =>

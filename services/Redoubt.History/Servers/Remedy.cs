@@ -10,27 +10,23 @@ namespace Redoubt.History.Servers;
 /// <param name="Effect">Completes a sentence whose subject is the command.</param>
 internal sealed record Remedy(HistoryRequest? Request, string Command, string Effect)
 {
-    /// <summary>A recovery under the objects' own names.</summary>
     /// <param name="point">A request to recover, with an XID, or with an LSN or a snapshot and the database.</param>
-    /// <param name="scope">The kind of the objects.</param>
     /// <param name="names">As they were at that point.</param>
-    /// <param name="replace">Present tables get their old rows.</param>
     public static Remedy Recover(HistoryRequest point, RecoveryScope scope, IReadOnlyList<string> names, bool replace = false) => Of(
         point with { Scope = scope, Names = names, Replace = replace },
         replace ? "brings the earlier rows back, in place of all present ones" : $"brings {(names.Count == 1 ? "it" : "them")} back");
 
-    /// <summary>A recovery under a new name.</summary>
     public static Remedy Copy(HistoryRequest point, RecoveryScope scope, string name, ulong lsn) =>
         Of(point with { Scope = scope, Names = [name], As = NameOf(point, lsn) }, $"gives a copy of the {Word(scope)} as it was");
 
-    /// <summary>The last resort. It needs nothing of the present.</summary>
+    /// <summary>A branch at that point. It is the last resort, because it needs nothing of the present.</summary>
     public static Remedy Branch(HistoryRequest point, ulong lsn) => new(
         null,
         point.Advice($"branch create {NameOf(point, lsn).Replace('_', '-')} --at {At(point, lsn)}"
             + (point.Branch is null ? "" : $" --from {point.Branch}")),
         "gives a branch with everything as it was");
 
-    /// <summary>A request to recover, with only what names the command line, the cluster and the branch.</summary>
+    /// <summary>An empty recovery request for the same program, cluster and branch.</summary>
     public static HistoryRequest Beside(HistoryRequest request) =>
         new(HistoryVerb.Recover) { Command = request.Command, ClusterArguments = request.ClusterArguments, Branch = request.Branch };
 

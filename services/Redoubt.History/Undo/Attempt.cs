@@ -11,7 +11,7 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal static class Attempt
 {
-    /// <summary>The rows that fail, by their numbers. Unless there are none, the caller must roll the writes back.</summary>
+    /// <summary>Returns the numbers of the rows that fail. If there are any, the caller must roll the writes back.</summary>
     /// <exception cref="HistoryException">A statement fails for another reason than its rows.</exception>
     public static async Task<List<(TableChanges Changes, long[] Rows, string Reason)>> RunAsync(
         NpgsqlConnection connection, ChangePlan plan, CancellationToken cancellation)
@@ -35,9 +35,10 @@ internal static class Attempt
             }
             catch (PostgresException e)
             {
-                throw new HistoryException(PlainText.Of(
-                    $"PostgreSQL refuses to write table {table.Target.Table.Display} ({e.MessageText}), so nothing was changed; "
-                    + "remove the cause and try again."), e);
+                string name = table.Target.Table.Display;
+                throw new HistoryException(
+                    PlainText.Of($"PostgreSQL refuses to write table {name} ({e.MessageText}), so nothing was changed"),
+                    "remove the cause and try again.", e);
             }
         }
 

@@ -5,8 +5,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Follows conflicts that cause each other within a table, as after <c>SET position = position + 1</c> or in a linked list. Attempts
-/// alone would find one link each. This follows the links whose texts are equal in one query, and leaves the others to the attempts.
+/// Finds chains of conflicts within a table, as after <c>SET position = position + 1</c> or in a linked list. Each attempt would find only
+/// one link. This class follows all links with equal texts in one query, and leaves the others to the attempts.
 /// </summary>
 internal static class Chains
 {

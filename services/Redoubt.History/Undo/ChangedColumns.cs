@@ -5,12 +5,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// <c>--changed-columns</c> for one table with a key. An update is carried over to a later version of its row if that differs only in
-/// other columns. Each version in between is read, and a row with too many writers for that is in conflict.
+/// Implements <c>--changed-columns</c> for one table with a key. An update is carried over to a later version of its row if that differs
+/// only in other columns. Each version in between is read, and a row with too many writers is in conflict.
 /// </summary>
 internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Stage stage)
 {
-    /// <summary>Each costs two servers.</summary>
+    /// <summary>Reading each writer starts two servers.</summary>
     public const int MostWriters = 20;
 
     private const string IsLostUpdate = "s.tid IS NULL AND s.present <> s.wanted";
@@ -47,9 +47,10 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
             WHERE r.version IS NULL AND s.tid IS NULL AND {Fits("w.wanted")}
               AND NOT EXISTS (SELECT FROM {_trail} o JOIN {_rows} x USING (n) WHERE o.newer = s.n AND o.version IS NULL)
             """;
-        for (bool more = stage.Parts.Count > 1; more;)
+        bool hasPairs = stage.Parts.Count > 1;
+        while (hasPairs)
         {
-            more = await stage.MergeAsync(pairs, cancellation) > 0;
+            hasPairs = await stage.MergeAsync(pairs, cancellation) > 0;
         }
     }
 

@@ -6,16 +6,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Carries a row from the time of the transaction to the table's present columns, as the DDL since then would have. Columns are followed
-/// by number and enum labels by OID. What DDL would have made of a value must be certain, or the undo is refused.
+/// Converts a row from the columns at the time of the transaction to the table's present columns. Columns are matched by number, and enum
+/// labels by OID. The undo is refused unless it is certain what the DDL since then would have made of a value.
 /// </summary>
 internal sealed class ColumnMap
 {
     private readonly List<Func<string?[], string?>> _columns = [];
-
-    private ColumnMap()
-    {
-    }
 
     /// <summary>Why rows cannot be carried over, as the end of a sentence; null if they can.</summary>
     public string? Obstacle { get; private set; }
@@ -23,10 +19,7 @@ internal sealed class ColumnMap
     /// <summary>The newer columns, each with the value that the old rows get as its <see cref="Column.Missing"/>.</summary>
     public List<Column> Added { get; } = [];
 
-    /// <summary>Compares a table's definitions.</summary>
-    /// <param name="past">The session of a past state.</param>
     /// <param name="columns">For each value of a row, its column there.</param>
-    /// <param name="target">The session of the present.</param>
     public static async Task<ColumnMap> ReadAsync(
         NpgsqlConnection past, Table then, IReadOnlyList<Column?> columns, NpgsqlConnection target, TargetTable now,
         CancellationToken cancellation)

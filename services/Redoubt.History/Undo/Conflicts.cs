@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>The rows that cannot be undone. They are moved from their stages to a temporary table, so no statement sees them.</summary>
+/// <summary>Collects the rows that cannot be undone. They move from their stages to a temporary table, so no statement sees them.</summary>
 internal sealed class Conflicts(NpgsqlConnection connection)
 {
     /// <summary>Has <c>stage</c> (<see cref="TableChanges.Number"/>), a stage's columns, and <c>reason</c>.</summary>
@@ -15,7 +15,7 @@ internal sealed class Conflicts(NpgsqlConnection connection)
 
     public long Count { get; private set; }
 
-    /// <summary>Takes the rows that fail a check. Its condition may use <paramref name="arguments"/>.</summary>
+    /// <summary>Moves the rows that fail a check here. Its condition may use <paramref name="arguments"/>.</summary>
     public async Task AddAsync(Check check, CancellationToken cancellation, params object[] arguments)
     {
         await using var command = connection.Command(
@@ -25,7 +25,6 @@ internal sealed class Conflicts(NpgsqlConnection connection)
         Count += await command.ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>Takes rows by their numbers.</summary>
     public Task AddAsync(TableChanges changes, long[] numbers, string reason, CancellationToken cancellation) =>
         AddAsync(new Check(changes, "s.n IN (SELECT unnest($1))", reason), cancellation, numbers);
 }

@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>A checksum of what the statements assume about tables. It is read first, and compared under the locks.</summary>
+/// <summary>A checksum of the table definitions that an undo relies on. It is read first, and compared again under the locks.</summary>
 internal sealed class Definitions
 {
     /// <summary>For the tables <c>t</c>. A label counts for all of them, which saves following types through domains and arrays.</summary>
@@ -24,7 +24,6 @@ internal sealed class Definitions
 
     private readonly Dictionary<uint, long> _sums = [];
 
-    /// <summary>Reads those of the tables that exist.</summary>
     public async Task AddAsync(NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {
         var rows = await connection.RowsAsync(

@@ -3,7 +3,7 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>The history of one database.</summary>
+/// <summary>The history of one database, as an undo reads it.</summary>
 internal interface ITimeline
 {
     /// <inheritdoc cref="ChangeLog.WriterAsync"/>
@@ -15,6 +15,6 @@ internal interface ITimeline
     /// <summary>The blocks that the commits above one LSN and at or below another have written.</summary>
     Task<ChangedBlocks> ChangedAsync(ulong after, ulong upTo, CancellationToken cancellation);
 
-    /// <summary>The states around an interval, which last until the next call. Nobody has read the tables of the later one.</summary>
+    /// <summary>Opens the states around an interval, valid until the next call. Nobody has read the later one's tables.</summary>
     Task<(Database Before, Database After)> OpenAsync(Interval interval, CancellationToken cancellation);
 }

@@ -7,7 +7,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Reads the transactions of an order, newest first, refuses what is more than rows, and stages the rest.</summary>
+/// <summary>Reads the transactions to undo, newest first, and stages the inverse of their row changes. It refuses other changes.</summary>
 internal sealed class Inverse(UndoOrder order, Workspace workspace)
 {
     private const int ProgressEvery = 10;
@@ -20,10 +20,9 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
 
     public LaggingSequences Sequences { get; } = new();
 
-    /// <summary>Its name at the newest commit.</summary>
+    /// <summary>The database's name at the newest commit.</summary>
     public string? Database { get; private set; }
 
-    /// <exception cref="HistoryException">The transactions cannot be undone.</exception>
     public async Task<List<Stage>> StageAsync(CancellationToken cancellation)
     {
         bool provesPairs = order.Request.ChangedColumns;
@@ -50,7 +49,11 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
 
                 var oids = filled.ConvertAll(stage => stage.Oid);
                 await RefuseHandoverAsync(reader, filled, cancellation);
-                await RefuseConvertedKeyAsync(reader, filled, cancellation);
+                if (await Conversion.OfReferencedKeysAsync(reader.Before, workspace.Session, oids, restored: [], cancellation) is { } key)
+                {
+                    throw Refusal(key.Reason, filled);
+                }
+
                 await Suspension.RefuseNewerAsync(reader.Before, oids, workspace.Session, oids, cancellation);
                 foreach (var stage in filled)
                 {
@@ -90,7 +93,8 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         {
             Keep(change, advice);
             tables = await reader.TablesAsync(cancellation);
-            await (_ddl ??= new KeptDdl(order)).ReadAsync(reader, tables, cancellation);
+            _ddl ??= new KeptDdl(order);
+            await _ddl.ReadAsync(reader, tables, cancellation);
             _ddl.Loss ??= lostLargeObject ? "deleted or overwrote a large object" : null;
         }
 
@@ -98,9 +102,17 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         tables ??= await (interval.Changed.Files is { } files
             ? reader.TablesAsync([.. files.Where(file => interval.Changed.Of(file) is not [])], cancellation)
             : reader.TablesAsync(cancellation));
-        Notes.AddRange(await UnloggedTables.NoteAsync(reader.After, cancellation) is { } note ? [note] : []);
+        if (await UnloggedTables.NoteAsync(reader.After, cancellation) is { } note)
+        {
+            Notes.Add(note);
+        }
+
         List<TablePair> written = tables.FindAll(pair => pair.MayDiffer(interval.Changed)), kept = [];
-        await (written.Count > 0 ? workspace.AddAsync(written.Select(pair => pair.Table.Oid), cancellation) : Task.CompletedTask);
+        if (written.Count > 0)
+        {
+            await workspace.AddAsync(written.Select(pair => pair.Table.Oid), cancellation);
+        }
+
         foreach (var pair in written)
         {
             string name = pair.Table.Display;
@@ -128,7 +140,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         return kept;
     }
 
-    /// <summary>A change that only <c>--rows-only</c> lets pass.</summary>
+    /// <summary>Notes a change that stays under <c>--rows-only</c>. Without that option, it refuses the undo.</summary>
     private void Keep(string change, params Remedy[] advice) =>
         Notes.Add(order.Request.RowsOnly ? $"This stays: {order.Name} {change}." : throw order.Refusal($"it {change}", advice));
 
@@ -142,7 +154,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         }
     }
 
-    /// <summary>The application would never see the undo, or would take the old values for converted ones.</summary>
+    /// <summary>After a handover, the application would never see the undo, or would take the old values for converted ones.</summary>
     private async Task RefuseHandoverAsync(RowReader reader, List<Stage> stages, CancellationToken cancellation)
     {
         // The states have other names only if the transactions ran DDL.
@@ -152,15 +164,6 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
             {
                 throw Refusal(first.Reason, stages);
             }
-        }
-    }
-
-    private async Task RefuseConvertedKeyAsync(RowReader reader, List<Stage> stages, CancellationToken cancellation)
-    {
-        var tables = stages.Select(stage => stage.Oid);
-        if (await Conversion.OfReferencedKeysAsync(reader.Before, workspace.Session, tables, restored: [], cancellation) is { } conversion)
-        {
-            throw Refusal(conversion.Reason, stages);
         }
     }
 

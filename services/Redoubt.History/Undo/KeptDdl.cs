@@ -6,15 +6,14 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// For <c>--rows-only</c>: whether rows can be undone while the DDL stays. That holds only if the DDL has neither destroyed values, of
-/// which the rows may be the last copy, nor changed which rows a table shows, and no extension has recorded it in rows.
+/// Checks for <c>--rows-only</c> that rows can be undone while the DDL stays. The DDL must not have destroyed values of which the rows may
+/// be the last copy, nor changed which rows a table shows, and no extension may have recorded it in rows.
 /// </summary>
 internal sealed class KeptDdl(UndoOrder order)
 {
-    /// <summary>What has destroyed values, to follow "it"; null: nothing.</summary>
+    /// <summary>How the DDL has destroyed values, as a phrase that follows "it"; null if it has not.</summary>
     public string? Loss { get; set; }
 
-    /// <summary>Looks at the tables around one interval with DDL.</summary>
     /// <exception cref="HistoryException">Rows have entered or left a table together with a partition or a child.</exception>
     public async Task ReadAsync(RowReader reader, List<TablePair> tables, CancellationToken cancellation)
     {
@@ -32,7 +31,6 @@ internal sealed class KeptDdl(UndoOrder order)
         }
     }
 
-    /// <exception cref="HistoryException">One of the stages cannot be undone alone.</exception>
     public void Check(IEnumerable<Stage> stages)
     {
         foreach (var (stage, table) in stages.Select(stage => (stage, stage.Pair.Before!)))

@@ -6,9 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>
-/// An undo moves no sequence, and one may have been set back or replaced. Such a one would hand out the restored values again.
-/// </summary>
+/// <summary>Refuses an undo if a sequence that was set back or replaced would hand out the restored values again.</summary>
 internal sealed class LaggingSequences
 {
     /// <summary>Beyond every sequence's range, as <see cref="Reached"/> gives it.</summary>
@@ -31,7 +29,7 @@ internal sealed class LaggingSequences
         FROM pg_class WHERE oid = ANY ($1::text::oid[]) AND relkind = 'S' AND relpersistence = 'p'
         """;
 
-    /// <summary>By a present sequence's OID, how far its column was numbered in a past state. A value beyond was given by hand.</summary>
+    /// <summary>By a present sequence's OID: how far its column was numbered in a past state. A higher value was set by hand.</summary>
     private readonly Dictionary<uint, decimal> _reached = [];
 
     /// <summary>Reads how far the table's sequences were before an interval.</summary>
@@ -81,8 +79,8 @@ internal sealed class LaggingSequences
             var calls = behind.GroupBy(each => each.Use.Oid, (_, same) => same.MaxBy(each => each.Most))
                 .Select(each => FormattableString.Invariant($"setval({each.Use.Literal}, {each.Most * each.Use.Sign})"));
             throw new HistoryException(
-                "Nothing was changed, because a sequence has been set back, and would hand out the restored values again; first run "
-                + $"SELECT {string.Join(", ", calls)};");
+                "Nothing was changed, because a sequence has been set back, and would hand out the restored values again",
+                $"first run SELECT {string.Join(", ", calls)};");
         }
     }
 

@@ -3,16 +3,15 @@ using Redoubt.History.Rows;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Tells where the rows of transactions after an order's first one came from. It reads each transaction once.</summary>
-/// <param name="workspace">Gets the rows.</param>
-/// <param name="tables">OIDs of those that matter.</param>
+/// <summary>Finds where the rows of transactions after the first undone one came from. It reads each transaction once.</summary>
+/// <param name="tables">The OIDs of the tables to follow.</param>
 internal sealed class LaterWrites(UndoOrder order, Workspace workspace, IReadOnlyCollection<uint> tables)
 {
     private readonly Dictionary<uint, Commit?> _writers = [];
     private readonly Dictionary<(ulong Xid, bool IsOwn), List<Stage>> _staged = [];
     private readonly UndoLog _log = new(order.Timeline);
 
-    /// <summary>Null unless it committed after the order's first transaction.</summary>
+    /// <summary>The transaction of an <c>xmin</c>; null unless it committed after the first undone transaction.</summary>
     public async Task<Commit?> WriterAsync(long xmin, CancellationToken cancellation) =>
         await FindAsync((uint)xmin, cancellation) is { } writer && writer.End > order.Commits[0].End ? writer : null;
 
@@ -93,10 +92,7 @@ internal sealed class LaterWrites(UndoOrder order, Workspace workspace, IReadOnl
             {
                 var (before, after) = await order.Timeline.OpenAsync(interval, cancellation);
                 await using var reader = await RowReader.OpenAsync(before, after, cancellation);
-                var both = await Task.WhenAll(
-                    TableCatalog.ReadAsync(reader.Before, tables, cancellation),
-                    TableCatalog.ReadAsync(reader.After, tables, cancellation));
-                var pairs = TablePair.Of(both[0], both[1])
+                var pairs = (await reader.PairAsync(tables, cancellation))
                     .Where(pair => pair is { Before.HasRows: true, After.HasRows: true } && pair.MayDiffer(interval.Changed));
                 await staging.AddAsync(interval, reader, pairs, cancellation);
             }

@@ -12,15 +12,15 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
     /// <summary><c>seen</c> is a row's own <c>xmin</c>, and <c>version</c> the oldest that it is proven to stand for.</summary>
     private const string Candidates = "pg_temp.redoubt_candidates";
 
-    /// <summary>The place of a version that only the stage has.</summary>
+    /// <summary>The tuple ID of a version that only the stage has.</summary>
     private const string Nowhere = "'(0,0)'::tid";
 
-    /// <summary>The log is asked for each. The rows of further writers stay in conflict.</summary>
+    /// <summary>Each writer is looked up in the log. The rows of further writers stay in conflict.</summary>
     private const int MostWriters = 1000;
 
     private readonly string _lost = $"(SELECT * FROM {stage.Changes.Stage} WHERE present IS NOT NULL AND tid IS NULL)";
 
-    /// <summary>It runs before the locks, because it may read the whole table and past states. The stage must be located.</summary>
+    /// <summary>Runs before the locks, because it may read the whole table and past states. The stage must be located.</summary>
     public async Task TraceAsync(CancellationToken cancellation)
     {
         await FindCandidatesAsync(cancellation);
@@ -29,7 +29,10 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
             List<(long Xmin, Commit Writer)> writers = [];
             foreach (long xmin in open)
             {
-                writers.AddRange(await later.WriterAsync(xmin, cancellation) is { } writer ? [(xmin, writer)] : []);
+                if (await later.WriterAsync(xmin, cancellation) is { } writer)
+                {
+                    writers.Add((xmin, writer));
+                }
             }
 
             // The newest comes first, so that all rows of an older writer are counted together.
@@ -78,7 +81,7 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
             cancellation);
     }
 
-    /// <summary>Gives each lost row a candidate of its own that stands for it.</summary>
+    /// <summary>Matches each lost row with a separate candidate that is proven to stand for it.</summary>
     /// <returns>The versions of the candidates that may still be needed.</returns>
     private async Task<List<long>> AdoptAsync(CancellationToken cancellation)
     {

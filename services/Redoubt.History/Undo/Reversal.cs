@@ -13,23 +13,20 @@ namespace Redoubt.History.Undo;
 /// the rows. Then it tries the writes until they succeed, setting aside the rows that fail. It keeps the last attempt only if the user
 /// asked for that. The rows stay in the session's temporary tables until it is disposed, for <see cref="UndoReport"/>.
 /// </summary>
-internal sealed class Reversal : IAsyncDisposable
+internal sealed class Reversal(UndoOrder order) : IAsyncDisposable
 {
-    private const int MostAttempts = 100;
+    private const int MostAttempts = 100, AttemptsBeforeChains = 3;
 
-    private readonly Workspace _workspace;
+    private readonly Workspace _workspace = new(order.Target);
 
-    private Reversal(UndoOrder order) => (Order, _workspace) = (order, new Workspace(order.Target));
+    public UndoOrder Order { get; } = order;
 
-    public UndoOrder Order { get; }
-
-    /// <summary>Has the stages and the conflicts. There is none unless <see cref="Plan"/> has tables.</summary>
+    /// <summary>The session with the stages and the conflicts. It exists only if <see cref="Plan"/> has tables.</summary>
     public NpgsqlConnection Session => _workspace.Session;
 
-    /// <summary>The name of the transactions' database.</summary>
     public string Database { get; private set; } = "";
 
-    /// <summary>Its tables are those that the transaction changed, also if all their rows are in conflict.</summary>
+    /// <summary>Has the tables that the transactions changed, even if all their rows are in conflict.</summary>
     public ChangePlan Plan { get; private set; } = new([], new Suspension([], []), []);
 
     /// <summary>PL/pgSQL that fails if the tables were altered after the plan was made.</summary>
@@ -38,16 +35,14 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>PL/pgSQL that fails if deleted rows may have come back after the plan was made. None if it inserts no row.</summary>
     public string[] RepeatGuard { get; private set; } = [];
 
-    /// <summary>Rows that cannot be undone.</summary>
     public long ConflictCount { get; private set; }
 
-    /// <summary>Rows that can.</summary>
     public long RowCount => Plan.Tables.Sum(table => table.Count) - ConflictCount;
 
     /// <summary>There are conflicts, and the user has not allowed skipping them.</summary>
     public bool IsBlocked => ConflictCount > 0 && !Order.Request.SkipConflicts;
 
-    /// <summary>It has stopped before the locks: it inserts rows, some of which an earlier undo may have left.</summary>
+    /// <summary>The undo has stopped before the locks, because it inserts rows that an earlier undo may have left in place.</summary>
     public bool CouldDuplicate => Order.Standings.Any(standing => standing.IsPartlyRedone) && Plan.Tables.Any(table => table.Inserts > 0);
 
     /// <summary>The undo's own transaction, if it has committed.</summary>
@@ -56,10 +51,9 @@ internal sealed class Reversal : IAsyncDisposable
     /// <summary>Sentences about what is not restored.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>What the undo tells the log.</summary>
     public IEnumerable<ulong> Marks => Order.Commits.Select(commit => commit.Xid).Concat(ConflictCount == 0 ? [Mark.Whole] : []);
 
-    /// <summary>The statements that tell scripts of this undo.</summary>
+    /// <summary>The statements that record this undo for later scripts; see <see cref="Receipts"/>.</summary>
     public string[] Receipt =>
     [
         .. Refilled.Length == 0 ? [] : (string[])[Receipts.OfUndo(Roots)],
@@ -72,7 +66,6 @@ internal sealed class Reversal : IAsyncDisposable
 
     private ulong[] Roots => [.. Order.Standings.SelectMany(standing => standing.Roots).DefaultIfEmpty(Order.Commits[0].Xid)];
 
-    /// <exception cref="HistoryException">It is refused or has failed.</exception>
     public static async Task<Reversal> RunAsync(UndoOrder order, CancellationToken cancellation)
     {
         var reversal = new Reversal(order);
@@ -84,9 +77,10 @@ internal sealed class Reversal : IAsyncDisposable
         catch (PostgresException e)
         {
             await reversal.DisposeAsync();
-            throw new HistoryException(PlainText.Of(e.SqlState == PostgresErrorCodes.RaiseException
-                ? e.MessageText
-                : $"The undo has failed ({e.MessageText}), and nothing was changed; remove the cause and try again."), e);
+            string reason = PlainText.Of(e.MessageText);
+            throw e.SqlState == PostgresErrorCodes.RaiseException
+                ? new HistoryException(reason, e)
+                : new HistoryException($"The undo has failed ({reason}), and nothing was changed", "remove the cause and try again.", e);
         }
         catch
         {
@@ -142,7 +136,7 @@ internal sealed class Reversal : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes the stages expect the versions that stand for theirs now.</summary>
+    /// <summary>Updates the stages to expect the present row versions that stand for the staged ones.</summary>
     private async Task<Dictionary<TableChanges, ChangedColumns>> PrepareAsync(
         List<Stage> stages, RowVersions? versions, CancellationToken cancellation)
     {
@@ -150,17 +144,25 @@ internal sealed class Reversal : IAsyncDisposable
         foreach (var stage in stages.Where(stage => stage.Changes.Count > stage.Changes.Inserts))
         {
             string isLost = $"SELECT count(*) > 0 FROM {stage.Changes.Stage} s WHERE {stage.Changes.IsGone.Condition}";
-            moved.AddRange(await Session.ScalarAsync<bool>($"{stage.Changes.Locate}; {isLost}", cancellation) ? [stage] : []);
+            if (await Session.ScalarAsync<bool>($"{stage.Changes.Locate}; {isLost}", cancellation))
+            {
+                moved.Add(stage);
+            }
         }
 
         var later = new LaterWrites(Order, _workspace, moved.ConvertAll(stage => stage.Oid));
         Dictionary<TableChanges, ChangedColumns> carried = [];
         foreach (var stage in stages)
         {
-            await (moved.Contains(stage) ? new Lineage(_workspace, later, stage).TraceAsync(cancellation) : Task.CompletedTask);
+            if (moved.Contains(stage))
+            {
+                await new Lineage(_workspace, later, stage).TraceAsync(cancellation);
+            }
+
             if (Order.Request.ChangedColumns && stage.Changes.IsKeyed)
             {
-                await (carried[stage.Changes] = new ChangedColumns(_workspace, later, stage)).PrepareAsync(cancellation);
+                carried[stage.Changes] = new ChangedColumns(_workspace, later, stage);
+                await carried[stage.Changes].PrepareAsync(cancellation);
             }
             else if (Order.Request.ChangedColumns && moved.Contains(stage))
             {
@@ -168,10 +170,17 @@ internal sealed class Reversal : IAsyncDisposable
             }
 
             await stage.FinishAsync(cancellation);
-            await (versions?.LinkEqualAsync(stage.Changes, cancellation) ?? Task.CompletedTask);
+            if (versions is not null)
+            {
+                await versions.LinkEqualAsync(stage.Changes, cancellation);
+            }
         }
 
-        await (versions?.FinishAsync(cancellation) ?? Task.CompletedTask);
+        if (versions is not null)
+        {
+            await versions.FinishAsync(cancellation);
+        }
+
         return carried;
     }
 
@@ -185,7 +194,7 @@ internal sealed class Reversal : IAsyncDisposable
         }
     }
 
-    /// <summary>A deleted row leaves no version to compare, so only the log can tell that it is back already.</summary>
+    /// <summary>A deleted row leaves no version to compare, so only the log can show that a recovery has already brought it back.</summary>
     private async Task FindRecoveredAsync(Conflicts conflicts, CancellationToken cancellation)
     {
         ulong last = Order.Standings.Select(standing => standing.Latest).Concat(Order.Commits).Max(commit => commit.End);
@@ -235,14 +244,14 @@ internal sealed class Reversal : IAsyncDisposable
                 await conflicts.AddAsync(changes, rows, reason, cancellation);
             }
 
-            if (attempt >= 3)
+            if (attempt >= AttemptsBeforeChains)
             {
                 await Chains.FollowAsync(Session, Plan, conflicts, cancellation);
             }
         }
     }
 
-    /// <summary>It commits in any case, because the temporary tables have changed.</summary>
+    /// <summary>Commits even if the writes are rolled back, because the temporary tables have changed.</summary>
     private async Task FinishAsync(CancellationToken cancellation)
     {
         bool applies = Order.Request.Apply && !IsBlocked && RowCount > 0;
@@ -256,8 +265,8 @@ internal sealed class Reversal : IAsyncDisposable
         catch (NpgsqlException e) when (applies)
         {
             throw new HistoryException(
-                $"The connection failed while the undo was committing ({e.Message}); run the command again, which never applies it twice.",
-                e);
+                $"The connection failed while the undo was committing ({e.Message})",
+                "run the command again, which never applies it twice.", e);
         }
 
         AppliedAs = applies ? ulong.Parse(xid, CultureInfo.InvariantCulture) : null;

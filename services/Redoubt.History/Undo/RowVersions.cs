@@ -1,4 +1,3 @@
-using Npgsql;
 using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
@@ -7,7 +6,7 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Knows which staged rows are versions of one row. An update without a key, of the key, or into another partition is staged as a delete
+/// Links the staged rows that are versions of one row. An update without a key, of the key, or into another partition is staged as a delete
 /// and an insert, and skipping only one of them would lose the row or leave it twice. Within a table the link is PostgreSQL's own update
 /// chain. A move between partitions has none, so it is recognized by the values outside the partition key. Rows that may be versions of
 /// each other, but cannot be paired, are all linked.
@@ -77,7 +76,7 @@ internal sealed class RowVersions(Workspace workspace)
         + $"WHERE u.stage = {stage.Changes.Number} AND s.n > {stage.Parts[^1].After} AND (s.origin_tid, s.tid) = (u.old, u.new)",
         cancellation);
 
-    /// <summary>Makes one row of the delete and the insert of an update that kept all values, and forgets the chains.</summary>
+    /// <summary>Merges the delete and the insert of an update that kept all values, and clears the chains.</summary>
     public async Task EndIntervalAsync(IEnumerable<Stage> stages, CancellationToken cancellation)
     {
         foreach (var stage in stages.Where(stage => stage.Pair.Key.Count == 0))
@@ -88,7 +87,7 @@ internal sealed class RowVersions(Workspace workspace)
         await workspace.Session.ExecuteAsync($"TRUNCATE {Updates}", cancellation);
     }
 
-    /// <summary>Nothing tells equal rows of one transaction apart. If it matters which is gone, all are linked.</summary>
+    /// <summary>Equal rows of one transaction cannot be told apart. If it matters which one is gone, all are linked.</summary>
     public Task LinkEqualAsync(TableChanges changes, CancellationToken cancellation) => changes.IsKeyed
         ? Task.CompletedTask
         : workspace.JoinAsync(
@@ -105,7 +104,6 @@ internal sealed class RowVersions(Workspace workspace)
     public Task FinishAsync(CancellationToken cancellation) => workspace.Session.ExecuteAsync(
         $"INSERT INTO {Links} SELECT other_stage, other_n, stage, n FROM {Links}; CREATE INDEX ON {Links} (stage, n)", cancellation);
 
-    /// <summary>Adds the other versions of the rows in conflict.</summary>
     public async Task SpreadAsync(IEnumerable<TableChanges> tables, Conflicts conflicts, CancellationToken cancellation)
     {
         var linked = await workspace.Session.RowsAsync(

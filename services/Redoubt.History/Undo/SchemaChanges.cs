@@ -8,8 +8,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Finds what transactions changed beside rows. It compares the catalogs' rows in the two states, so that temporary objects,
-/// statistics, and DDL that the transaction itself took back do not count.
+/// Finds what transactions changed besides rows. It compares the catalogs' rows in the two states, so that temporary objects, statistics,
+/// and DDL that the transaction itself took back do not count.
 /// </summary>
 internal static class SchemaChanges
 {
@@ -58,7 +58,7 @@ internal static class SchemaChanges
         "relhastriggers", "relhassubclass",
     ];
 
-    /// <returns>Null if they changed only rows. Otherwise what follows "it", and what the user can do.</returns>
+    /// <returns>Null if they changed only rows. Otherwise a phrase that follows "it", and what the user can do.</returns>
     public static async Task<(string Text, Remedy[] Advice, bool LostLargeObject)?> FindAsync(
         UndoOrder order, Interval interval, RowReader reader, CancellationToken cancellation)
     {
@@ -69,7 +69,7 @@ internal static class SchemaChanges
             from change in objects.Values.Zip(before, after)
             let known = change.Second ?? change.Third
             where known is { IsTemporary: false }
-            let verb = change.Second is null ? "created" : change.Third is null ? Dropped : change.First
+            let verb = change switch { (_, null, _) => "created", (_, _, null) => Dropped, _ => change.First }
             let isLostSchema = verb == Dropped && known!.Value.Type == "schema"
             orderby !isLostSchema, change.Second?.Type != "table", verb == "altered",
                 known!.Value.Type != "table", known.Value.Type == "type"
@@ -94,10 +94,9 @@ internal static class SchemaChanges
         }
 
         string[] xids = [.. interval.Commits.Select(commit => $"{(uint)commit.Xid}")];
-        Task<List<(string Name, string)>> ReadAsync(NpgsqlConnection connection) =>
-            connection.RowsAsync(Shared, row => (row.GetString(0), row.GetString(1)), cancellation, [xids]);
-        var both = await Task.WhenAll(ReadAsync(reader.Before), ReadAsync(reader.After));
-        return both[0].Except(both[1]).Concat(both[1].Except(both[0])).FirstOrDefault().Name is { } name
+        var (then, now) = await reader.BothAsync(
+            state => state.RowsAsync(Shared, row => (Name: row.GetString(0), Value: row.GetString(1)), cancellation, [xids]));
+        return then.Except(now).Concat(now.Except(then)).FirstOrDefault().Name is { } name
             ? ($"changed {name}", AdviceFor(order, []), false)
             : null;
     }
@@ -117,13 +116,13 @@ internal static class SchemaChanges
         };
     }
 
-    /// <summary>By catalog and OID, what happened to each object if it exists in both states; and what to the first large object.</summary>
+    /// <summary>What happened to each changed object that both states have, by catalog and OID, and to the first large object.</summary>
     private static async Task<(Dictionary<(string Class, string Id), string>, string? Large, bool IsLargeLost)> ChangedObjectsAsync(
         ChangedBlocks changed, RowReader reader, CancellationToken cancellation)
     {
         var files = await reader.After.RowsAsync(
             Catalogs,
-            row => (Oid: row.GetFieldValue<uint>(0), File: new FileId(row.GetFieldValue<uint>(1), row.GetFieldValue<uint>(2))),
+            row => (Oid: row.Oid(0), File: new FileId(row.Oid(1), row.Oid(2))),
             cancellation);
         uint[] written = [.. files.Where(catalog => changed.Of(catalog.File) is not { Count: 0 }).Select(catalog => catalog.Oid)];
         Dictionary<(string, string), string> objects = [];
@@ -134,9 +133,7 @@ internal static class SchemaChanges
             return (objects, large, isLost);
         }
 
-        var states = await Task.WhenAll(
-            TableCatalog.ReadAsync(reader.Before, written, cancellation), TableCatalog.ReadAsync(reader.After, written, cancellation));
-        foreach (var pair in TablePair.Of(states[0], states[1]).OrderBy(pair => pair.Table.Oid != TableCatalog.LargeObjects))
+        foreach (var pair in (await reader.PairAsync(written, cancellation)).OrderBy(pair => pair.Table.Oid != TableCatalog.LargeObjects))
         {
             await foreach (var change in reader.ReadAsync(pair, changed, cancellation))
             {
@@ -152,7 +149,8 @@ internal static class SchemaChanges
                     large ??= pair.Table.Oid == TableCatalog.LargeObjects && change.After is null
                         ? $"deleted large object {Value("oid")}"
                         : $"changed large object {Value("loid") ?? Value("oid")}";
-                    if (isLost |= change.Before is not null)
+                    isLost |= change.Before is not null;
+                    if (isLost)
                     {
                         break;
                     }
@@ -162,10 +160,13 @@ internal static class SchemaChanges
 
                 if (!columns.All(Hints.Contains))
                 {
-                    var id = Parts.TryGetValue(pair.Table.Name, out var part) ? (part.Class, Value(part.Column)!)
-                        : (Value("classoid") ?? Value("classid")) is { } catalog ? (catalog, Value("objoid") ?? Value("objid")!)
-                        : Value("oid") is { } oid ? ($"{pair.Table.Oid}", oid)
-                        : (Relations, $"{pair.Table.Oid}");
+                    var id = pair.Table switch
+                    {
+                        var table when Parts.TryGetValue(table.Name, out var part) => (part.Class, Value(part.Column)!),
+                        _ when (Value("classoid") ?? Value("classid")) is { } catalog => (catalog, Value("objoid") ?? Value("objid")!),
+                        var table when Value("oid") is { } oid => ($"{table.Oid}", oid),
+                        var table => (Relations, $"{table.Oid}"),
+                    };
                     objects[id] = change.Before switch
                     {
                         not null when columns.Contains("relfilenode") => Refiled,

@@ -4,8 +4,8 @@ using Redoubt.History.Scripts;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// The inverse of what some transactions did to one table. A version of a row is its <c>xmin</c> with its values. Intervals are staged
-/// newest first, and a row that wants the version which an older row needs takes that one's place.
+/// The staged inverse of what some transactions did to one table. A version of a row is its <c>xmin</c> with its values. Intervals are
+/// staged newest first, and a row that wants the version which an older row needs takes that one's place.
 /// </summary>
 internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair pair)
 {
@@ -16,7 +16,7 @@ internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair
     /// <summary>The table around the interval that was staged last.</summary>
     public TablePair Pair { get; set; } = pair;
 
-    /// <summary>For each interval with rows, their numbers: above the first, and up to the second.</summary>
+    /// <summary>The range of row numbers of each interval that has rows.</summary>
     public List<(long After, long UpTo)> Parts { get; } = [];
 
     /// <summary>For a FROM clause: the rows of the last of <see cref="Parts"/>.</summary>
@@ -35,7 +35,6 @@ internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair
             """,
             cancellation);
 
-    /// <summary>Makes one row of each pair.</summary>
     /// <param name="pairs">Selects the numbers of the row that stays and of the one that goes, then its new wanted and origin.</param>
     /// <returns>The number of pairs.</returns>
     public Task<int> MergeAsync(string pairs, CancellationToken cancellation) => workspace.JoinAsync(

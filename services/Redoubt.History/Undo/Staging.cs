@@ -8,7 +8,7 @@ namespace Redoubt.History.Undo;
 
 /// <summary>Streams the inverse of intervals' rows into temporary tables of the present, in the present columns.</summary>
 /// <param name="linksRows">Conflicts may be skipped; see <see cref="RowVersions"/>.</param>
-/// <param name="keepsEqual">Also a row with a key is staged if it was written with the values that it had.</param>
+/// <param name="keepsEqual">A row with a key is staged even if it was written with the values that it had.</param>
 internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqual)
 {
     private readonly Dictionary<uint, Stage> _stages = [];
@@ -17,7 +17,7 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
     /// <summary>See <see cref="RowVersions.ProvePairsAsync"/>. Only an interval of one transaction has the proof.</summary>
     public bool ProvesPairs { get; init; }
 
-    /// <summary>Those with rows, in the order of their tables' names.</summary>
+    /// <summary>The stages that have rows, in the order of their tables' names.</summary>
     public List<Stage> Stages =>
         [.. _stages.Values.Where(stage => stage.Parts.Count > 0).OrderBy(stage => stage.Pair.Table.Display, StringComparer.Ordinal)];
 
@@ -27,7 +27,7 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
     /// <summary>Why rows cannot be carried over to the present, as the end of a sentence. The stages are then incomplete.</summary>
     public (string Reason, Table Table)? Obstacle { get; private set; }
 
-    /// <summary>Stages an interval that is older than those before.</summary>
+    /// <summary>Stages an interval that is older than all intervals staged so far.</summary>
     /// <param name="pairs">Tables that have rows in both states, and that the workspace has.</param>
     /// <returns>The stages that got rows.</returns>
     public async Task<List<Stage>> AddAsync(
@@ -48,15 +48,26 @@ internal sealed class Staging(Workspace workspace, bool linksRows, bool keepsEqu
             {
                 stage.Parts.Add((count, stage.Changes.Count));
                 filled.Add(stage);
-                await (ProvesPairs ? _versions.ProvePairsAsync(stage, cancellation) : Task.CompletedTask);
+                if (ProvesPairs)
+                {
+                    await _versions.ProvePairsAsync(stage, cancellation);
+                }
             }
         }
 
-        await (linksRows ? _versions.LinkAsync(reader, interval, filled, cancellation) : Task.CompletedTask);
+        if (linksRows)
+        {
+            await _versions.LinkAsync(reader, interval, filled, cancellation);
+        }
+
         await _versions.EndIntervalAsync(filled, cancellation);
         foreach (var stage in filled)
         {
-            await (linksRows ? _versions.LinkEqualAsync(stage.Changes, cancellation) : Task.CompletedTask);
+            if (linksRows)
+            {
+                await _versions.LinkEqualAsync(stage.Changes, cancellation);
+            }
+
             await stage.ComposeAsync(stage.Parts[^1], cancellation);
         }
 

@@ -2,9 +2,9 @@ using Redoubt.History.Changes;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>What undos have made of a transaction.</summary>
+/// <summary>Whether a transaction is in force or undone, after all undos and their undos.</summary>
 /// <param name="Latest">The last transaction that took it back or repeated it, or else itself.</param>
-/// <param name="IsUndone">That one has the opposite effect.</param>
+/// <param name="IsUndone">The latest transaction has the opposite effect.</param>
 /// <param name="Roots">The users' own transactions that it stands for.</param>
 internal sealed record Standing(Commit Latest, bool IsUndone, IReadOnlySet<ulong> Roots)
 {

@@ -14,12 +14,13 @@ internal static class TableLocks
 {
     /// <param name="connection">Has no transaction.</param>
     /// <param name="plan">Its tables are locked, and its suspension begins.</param>
-    /// <exception cref="HistoryException">The time is up.</exception>
+    /// <exception cref="HistoryException">The locks were not granted in time.</exception>
     public static async Task BeginAsync(
         NpgsqlConnection connection, ChangePlan plan, string guard, TimeSpan wait, CancellationToken cancellation)
     {
         List<TableChanges> order = [.. plan.Tables];
-        for (var clock = Stopwatch.StartNew(); ;)
+        var clock = Stopwatch.StartNew();
+        while (true)
         {
             TableChanges? wanted = null;
             try
@@ -45,9 +46,9 @@ internal static class TableLocks
                 if (clock.Elapsed >= wait)
                 {
                     string tables = string.Join(", ", (wanted is null ? order.Take(5) : [wanted]).Select(t => t.Target.Table.Display));
-                    throw new HistoryException(PlainText.Of(
-                        $"Other transactions have kept {tables} locked for {wait.TotalSeconds:0} s, so nothing was changed; "
-                        + "end them (see pg_locks) and try again."), e);
+                    throw new HistoryException(
+                        PlainText.Of($"Other transactions have kept {tables} locked for {wait.TotalSeconds:0} s, so nothing was changed"),
+                        "end them (see pg_locks) and try again.", e);
                 }
 
                 // The table that was busy comes first next time, which approaches the order of the application's own transactions.

@@ -3,11 +3,9 @@ using Redoubt.History.Changes;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Reads from the log whether a transaction is undone now. A transaction, its undos, theirs and so on each take back the one before,
-/// whichever of them they name. So the latest of them all decides. An instance asks for each transaction's undos once.
+/// Reads from the log whether a transaction is undone now. A transaction, its undos, their undos and so on each take back the one before,
+/// whichever of them they name, so the latest decides. An instance looks up each transaction's undos once.
 /// </summary>
-/// <param name="find">As <see cref="ChangeLog.WriterAsync"/>.</param>
-/// <param name="marked">As <see cref="ChangeLog.MarkedAsync"/>.</param>
 internal sealed class UndoLog(
     Func<uint, CancellationToken, Task<Commit?>> find, Func<ulong, Commit, CancellationToken, Task<IReadOnlyList<Commit>>> marked)
 {
@@ -58,10 +56,14 @@ internal sealed class UndoLog(
         List<(Commit, bool)> roots = [];
         for (Stack<(Commit Commit, bool IsOpposite)> open = new([(commit, false)]); open.TryPop(out var next);)
         {
-            roots.AddRange(next.Commit.Undoes.Any() ? [] : [next]);
+            if (!next.Commit.Undoes.Any())
+            {
+                roots.Add(next);
+            }
+
             foreach (ulong xid in next.Commit.Undoes)
             {
-                // One that has left the history gets a stand-in, which finds its later undos.
+                // A transaction that has left the history gets a placeholder, which finds its later undos.
                 var earlier = await find((uint)xid, cancellation) is { } found && found.End < next.Commit.End
                     ? found
                     : next.Commit with { Xid = xid, End = next.Commit.End - 1, Marks = [] };
@@ -72,7 +74,7 @@ internal sealed class UndoLog(
         return roots;
     }
 
-    /// <summary>The undo of a long loop is the answer for each of its transactions, and is kept once.</summary>
+    /// <summary>One undo of many transactions is the answer for each of them, so only one instance of it is kept.</summary>
     private async Task<Commit[]> UndosOfAsync(Commit commit, CancellationToken cancellation)
     {
         if (!_undos.TryGetValue((commit.Xid, commit.End), out var undos))

@@ -5,7 +5,7 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Transactions to undo, and where.</summary>
+/// <summary>The transactions to undo and the database to undo them in. It also builds the undo's refusals and advice.</summary>
 /// <param name="Commits">Of one database, oldest first.</param>
 /// <param name="Target">Gives the database as it is now. Without <c>--apply</c> the writes there are rolled back.</param>
 internal sealed record UndoOrder(
@@ -19,19 +19,17 @@ internal sealed record UndoOrder(
     /// <summary>The id of the cluster's or the branch's volume; empty on stock PostgreSQL.</summary>
     public string Volume { get; init; } = "";
 
-    /// <summary>Of the transactions.</summary>
     public IReadOnlyList<Standing> Standings { get; init; } = [];
 
-    /// <summary>How long it tries to lock the tables.</summary>
     public TimeSpan LockWait { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets a line now and then during long work.</summary>
     public TextWriter Progress { get; init; } = TextWriter.Null;
 
-    /// <summary>For the middle of a sentence. It takes a verb in the singular.</summary>
+    /// <summary>The transactions' name for the middle of a sentence. It takes a verb in the singular.</summary>
     public string Name => Commits is [var only] ? $"transaction {only.Xid}" : $"the series of {Commits.Count} transactions";
 
-    /// <summary>For the beginning of one.</summary>
+    /// <summary><see cref="Name"/> for the beginning of a sentence.</summary>
     public string Subject => $"T{Name[1..]}";
 
     /// <summary>A request to recover from the state before the transactions.</summary>
@@ -52,23 +50,19 @@ internal sealed record UndoOrder(
         return Request.Advice($"undo {which} {string.Join(' ', flags.Where(flag => flag.IsGiven).Select(flag => flag.Name))}");
     }
 
-    /// <summary>A recovery of objects, by their names before the commit.</summary>
     public Remedy Recovery(RecoveryScope scope, IReadOnlyList<string> names, bool replace = false) =>
         Remedy.Recover(Point, scope, names, replace);
 
-    /// <summary>The same under a new name.</summary>
     public Remedy Copy(RecoveryScope scope, string name) => Remedy.Copy(Point, scope, name, Commits[0].End - 1);
 
-    /// <summary>The same undo with <c>--rows-only</c>.</summary>
     public Remedy RowsOnly() =>
         new(Request with { RowsOnly = true, Apply = false }, Again("--rows-only"), "undoes its rows, and keeps the rest");
 
-    /// <summary>The error for what cannot be undone.</summary>
     /// <param name="because">Completes "cannot be undone, because".</param>
     /// <param name="remedies">The best first. The command adds a copy of the database, and a branch.</param>
     public HistoryException Refusal(string because, params IReadOnlyList<Remedy> remedies) =>
         new(PlainText.Of($"{Subject} cannot be undone, because {because}.")) { Remedies = remedies };
 
-    /// <summary>The same for a table that still exists, by its name before the commit.</summary>
+    /// <summary>The error for a table that still exists, by its name before the commit.</summary>
     public HistoryException TableRefusal(string because, string table) => Refusal(because, Copy(RecoveryScope.Table, table));
 }

@@ -5,10 +5,11 @@ using Redoubt.Control.History;
 using Redoubt.History.Scripts;
 using Redoubt.History.Servers;
 using Redoubt.Postgres.Queries;
+using Redoubt.Processes;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Tells the user what a <see cref="Reversal"/> has found and done (docs/operating/undo.md).</summary>
+/// <summary>Prints what a <see cref="Reversal"/> has found and done (docs/operating/undo.md).</summary>
 internal static class UndoReport
 {
     private const int MostListed = 200;
@@ -51,14 +52,14 @@ internal static class UndoReport
             }
         }
 
-        string conflicts = PlainText.Rows(reversal.ConflictCount);
+        string conflicts = Plural.Of(reversal.ConflictCount, "row");
         string columns = !request.ChangedColumns && reversal.Plan.Tables.Any(table => table is { IsKeyed: true, Updates: > 0 })
             ? "add --changed-columns if only other columns have changed, "
             : "";
         terminal.Notes.WriteLine(reversal switch
         {
             { IsBlocked: true } => $"{order.Subject} has {conflicts} in conflict, so nothing was changed; resolve the conflicts, {columns}"
-                + $"or add --skip-conflicts to undo only the other {PlainText.Rows(reversal.RowCount)}.",
+                + $"or add --skip-conflicts to undo only the other {Plural.Of(reversal.RowCount, "row")}.",
             { RowCount: 0, ConflictCount: 0 } => $"{order.Subject} changed no rows, so there is nothing to undo.",
             { RowCount: 0 } => $"All rows of {order.Name} are in conflict, so nothing was changed.",
             { AppliedAs: { } undo } => $"{order.Subject} is undone{(reversal.ConflictCount > 0 ? $" except for {conflicts}" : "")}; "
@@ -75,24 +76,16 @@ internal static class UndoReport
         json.WriteNumber("xid", reversal.Order.Commits[^1].Xid);
         json.WriteString("time", reversal.Order.Commits[^1].Time);
         json.WriteString("database", reversal.Database);
-        json.WriteStartArray("xids");
-        foreach (var commit in reversal.Order.Commits.Reverse())
-        {
-            json.WriteNumberValue(commit.Xid);
-        }
-
-        json.WriteEndArray();
+        json.WriteArray("xids", reversal.Order.Commits.Reverse(), commit => json.WriteNumberValue(commit.Xid));
         json.WriteBoolean("applied", reversal.AppliedAs is not null);
         if (reversal.AppliedAs is { } undo)
         {
             json.WriteNumber("undoXid", undo);
         }
 
-        json.WriteStartArray("notes");
-        reversal.Notes.ForEach(json.WriteStringValue);
-        json.WriteEndArray();
+        json.WriteStrings("notes", reversal.Notes);
 
-        // Who reads only the beginning of a long document must still learn of the conflicts.
+        // The counts come first, so that a reader of only the beginning of a long document learns of the conflicts.
         json.WriteNumber("rowCount", reversal.RowCount);
         json.WriteNumber("conflictCount", reversal.ConflictCount);
         json.WriteStartArray("conflicts");

@@ -4,10 +4,9 @@ using Redoubt.History.Servers;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>Runs an order unless the log shows that it would undo something twice.</summary>
+/// <summary>Runs an undo, unless the log shows that it would undo something twice.</summary>
 internal static class UndoRun
 {
-    /// <exception cref="HistoryException">It is refused or has failed.</exception>
     public static async Task<Reversal> RunAsync(UndoOrder order, CancellationToken cancellation)
     {
         var standings = await StandingsAsync(order, cancellation);
@@ -15,7 +14,7 @@ internal static class UndoRun
         {
             if (!(await StandingsAsync(order, token)).Select(now => now.Latest.Xid).SequenceEqual(standings.Select(old => old.Latest.Xid)))
             {
-                throw new HistoryException($"{order.Subject} was undone and redone meanwhile; run the command again.");
+                throw new HistoryException($"{order.Subject} was undone and redone meanwhile", "run the command again.");
             }
         }
 
@@ -25,7 +24,7 @@ internal static class UndoRun
             return reversal;
         }
 
-        // Only the repetition tells which rows are due.
+        // Only the transaction that repeated it shows which rows to undo.
         await reversal.DisposeAsync();
         var latest = standings.First(standing => standing.IsPartlyRedone).Latest;
         if (standings is not [{ IsShared: false }])
@@ -52,13 +51,15 @@ internal static class UndoRun
             var standing = await log.StandingAsync(commit, cancellation);
             if (standing.IsUndone)
             {
-                throw new HistoryException($"Transaction {commit.Xid} is already undone, by transaction {standing.Latest.Xid}; "
-                    + $"\"{order.Request.Advice($"undo {standing.Latest.Xid} --apply")}\" takes that back, for a new attempt.");
+                throw new HistoryException(
+                    $"Transaction {commit.Xid} is already undone, by transaction {standing.Latest.Xid}",
+                    $"\"{order.Request.Advice($"undo {standing.Latest.Xid} --apply")}\" takes that back, for a new attempt.");
             }
 
             foreach (ulong root in standing.Roots.Where(root => !roots.TryAdd(root, commit)))
             {
-                throw new HistoryException($"Transaction {commit.Xid} has repeated transaction {roots[root].Xid}; name only one of them.");
+                throw new HistoryException(
+                    $"Transaction {commit.Xid} has repeated transaction {roots[root].Xid}", "name only one of them.");
             }
 
             standings.Add(standing);

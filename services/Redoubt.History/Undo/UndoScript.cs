@@ -6,13 +6,14 @@ using Redoubt.History.Changes;
 using Redoubt.History.Rows;
 using Redoubt.History.Scripts;
 using Redoubt.Postgres.Queries;
+using Redoubt.Processes;
 
 namespace Redoubt.History.Undo;
 
 /// <summary>Prints the statements of a <see cref="Reversal"/>, with the rows that are left in its stages.</summary>
 internal static class UndoScript
 {
-    /// <summary>The rows of each table that are not in conflict.</summary>
+    /// <summary>Counts the rows of each table that are not in conflict.</summary>
     public static async Task<List<TableCounts>> CountAsync(Reversal reversal, CancellationToken cancellation)
     {
         List<TableCounts> counts = [];
@@ -40,7 +41,7 @@ internal static class UndoScript
             $"Undo of {reversal.Order.Name}, which committed at {time} UTC in database {reversal.Database}"
                 + $"{(reversal.Order.Request.Branch is { } branch ? $" of branch {branch}" : "")}.",
             .. counts.Select(table => $"  {table}"),
-            .. reversal.ConflictCount > 0 ? [$"It skips {PlainText.Rows(reversal.ConflictCount)} in conflict."] : (string[])[],
+            .. reversal.ConflictCount > 0 ? [$"It skips {Plural.Of(reversal.ConflictCount, "row")} in conflict."] : (string[])[],
             .. reversal.Notes,
             counts.Count == 0 ? "There is nothing to undo." : "Run it as a superuser. It changes nothing unless each row is as listed "
                 + "under \"present\", and all constraints hold afterwards.",
@@ -64,7 +65,6 @@ internal static class UndoScript
         await output.WriteAsync(ChangeScript.Block(plan, guards, last, byValue: false) + "COMMIT;\n", cancellation);
     }
 
-    /// <summary>The rows of a stage, as a stream.</summary>
     public static async IAsyncEnumerable<StagedRow> RowsAsync(
         NpgsqlConnection session, TableChanges table, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -77,7 +77,6 @@ internal static class UndoScript
         }
     }
 
-    /// <summary>Reads a stage's columns.</summary>
     public static StagedRow RowOf(NpgsqlDataReader row)
     {
         string?[]? Texts(int column) => row.IsDBNull(column) ? null : row.GetFieldValue<string?[]>(column);

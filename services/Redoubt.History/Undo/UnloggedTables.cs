@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>The WAL does not tell whether a transaction wrote to an unlogged table, so an undo warns of all of them.</summary>
+/// <summary>Warns about all unlogged tables, because the WAL does not show whether a transaction wrote to one.</summary>
 internal static class UnloggedTables
 {
     private const int MostNamed = 10;
@@ -19,7 +19,7 @@ internal static class UnloggedTables
     private const string Fact = "Unlogged tables have no history, so changes to them are not undone";
     private const string Moved = "A row that was moved out of one does not return there.";
 
-    /// <summary>Null: the state is known to have none.</summary>
+    /// <summary>The warning; null if the state is known to have no unlogged table.</summary>
     public static async Task<string?> NoteAsync(NpgsqlConnection state, CancellationToken cancellation)
     {
         if (!await state.ScalarAsync<bool>(IsSmall, cancellation))

@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Undo;
 
-/// <summary>The undo's session in the present, which holds its temporary tables.</summary>
+/// <summary>The undo's session in the present database, which holds its temporary tables.</summary>
 internal sealed class Workspace(Func<CancellationToken, Task<Database>> target) : IAsyncDisposable
 {
     private const int FewTables = 100;
@@ -17,7 +17,7 @@ internal sealed class Workspace(Func<CancellationToken, Task<Database>> target) 
 
     public Definitions Definitions { get; } = new();
 
-    /// <summary>By OID, those that <see cref="AddAsync"/> was asked for; null for one that is gone.</summary>
+    /// <summary>The tables that <see cref="AddAsync"/> was asked for, by OID; null for one that is gone.</summary>
     public Dictionary<uint, TargetTable?> Tables { get; } = [];
 
     /// <summary>Reads the tables that it does not know yet. The first call connects.</summary>

@@ -5,8 +5,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>
-/// Old values may go into another column than their own: one that is added again, or one of a table that was created again. Its grants
-/// may have been given only because those values were gone.
+/// Keeps a recovery from showing old values to new roles. The values may go into a column that was added again, or into a table that was
+/// created again, whose grants may have been given only because those values were gone.
 /// </summary>
 internal static class ColumnReaders
 {
@@ -65,8 +65,8 @@ internal static class ColumnReaders
         if (statements.Count > 0)
         {
             throw HistoryException.WithRemedies(
-                $"Nothing was recovered, because further roles could read column {column.Sql} of {then.Display}; "
-                + $"first run {string.Join(' ', statements)}");
+                $"Nothing was recovered, because further roles could read column {column.Sql} of {then.Display}",
+                $"first run {string.Join(' ', statements)}");
         }
     }
 }

@@ -4,10 +4,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Keeps a copy from giving access that its original does not give. Such a copy becomes the superuser's alone.</summary>
+/// <summary>Keeps a copy from giving more access than its original. A copy that would is "closed": only superusers can use it.</summary>
 internal static class CopyRights
 {
-    /// <summary>It has no OID of a part, so that a successor can be equal.</summary>
+    /// <summary>A table's access rules, without the OIDs of its parts, so that a recreated table can compare equal.</summary>
     private const string OfTable = """
         SELECT concat_ws(' ', relowner, relacl, relrowsecurity, relforcerowsecurity,
           ARRAY(SELECT (attname, attacl) FROM pg_attribute WHERE attrelid = c.oid AND attacl IS NOT NULL AND NOT attisdropped
@@ -81,7 +81,7 @@ internal static class CopyRights
         report.LeftOut.Add(Withheld($"database {report.Source}") with { Sql = opening });
     }
 
-    /// <summary>Whether a past table in a live schema could admit roles that its present self or its successor does not.</summary>
+    /// <summary>Whether a past table, put into a live schema, could admit roles that its present version or successor does not.</summary>
     private static async Task<bool> IsWiderAsync(Sessions sessions, Table table, string schema, CancellationToken cancellation)
     {
         Relation?[] found =

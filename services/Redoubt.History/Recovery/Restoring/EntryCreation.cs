@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Runs a definition's entries in the live transaction. What the tables do not need is left out and named if it fails.</summary>
+/// <summary>Runs a definition's entries in the live transaction. An optional entry that fails is left out and reported.</summary>
 internal sealed class EntryCreation(
     Sessions sessions, RecoveryPlan plan, Definition definition, RecoveryReport report, CancellationToken cancellation)
 {
@@ -37,14 +37,13 @@ internal sealed class EntryCreation(
         await CreateAsync(_stages[Stage.BeforeRows]);
     }
 
-    /// <summary>Indexes, constraints and triggers.</summary>
+    /// <summary>Creates indexes, constraints and triggers.</summary>
     public Task AfterRowsAsync() => CreateAsync(_stages[Stage.AfterRows]);
 
-    /// <summary>Policies, rules and the tables' foreign keys. They may name other tables that are gone.</summary>
+    /// <summary>Creates policies, rules and the tables' foreign keys. These may refer to other tables that are gone.</summary>
     public async Task LinkAsync()
     {
-        var tables = (await sessions.Past.RowsAsync(
-            "SELECT oid, polrelid FROM pg_policy", row => (row.GetFieldValue<uint>(0), row.GetFieldValue<uint>(1)), cancellation))
+        var tables = (await sessions.Past.RowsAsync("SELECT oid, polrelid FROM pg_policy", row => (row.Oid(0), row.Oid(1)), cancellation))
             .ToDictionary();
         foreach (var policies in _stages[Stage.Policies].GroupBy(entry => tables[entry.Id.Oid]))
         {
@@ -60,7 +59,7 @@ internal sealed class EntryCreation(
         await CreateAsync(_stages[Stage.Links]);
     }
 
-    /// <summary>Other tables' foreign keys, comments and grants. Then it reports each object as recreated or as gone.</summary>
+    /// <summary>Creates other tables' foreign keys, comments and grants. Then it reports each object as recreated or as gone.</summary>
     public async Task FinishAsync()
     {
         await CreateAsync(_stages[Stage.Last].OrderBy(entry => entry.Kind != "FK CONSTRAINT"));
@@ -133,7 +132,7 @@ internal sealed class EntryCreation(
         }
     }
 
-    /// <summary>Without a savepoint, because COPY FREEZE needs a table of the same subtransaction.</summary>
+    /// <summary>Runs a required entry, without a savepoint, because COPY FREEZE needs a table of the same subtransaction.</summary>
     private async Task RequireAsync(DumpEntry entry, DumpEntry? whole)
     {
         try
@@ -150,12 +149,14 @@ internal sealed class EntryCreation(
         }
         catch (PostgresException e) when (!e.IsTransient)
         {
-            throw whole is not null && plan.Blocked.TryAdd(definition.ItemOf(whole), e.MessageText)
-                ? new PlanChangedException()
-                : HistoryException.WithRemedies(
-                    $"Nothing was recovered, because {entry.Subject} cannot be created ({e.MessageText}); "
-                    + "recover or create what it needs first.",
-                    e);
+            if (whole is not null && plan.Blocked.TryAdd(definition.ItemOf(whole), e.MessageText))
+            {
+                throw new PlanChangedException();
+            }
+
+            throw HistoryException.WithRemedies(
+                $"Nothing was recovered, because {entry.Subject} cannot be created ({e.MessageText})",
+                "recover or create what it needs first.", e);
         }
     }
 
@@ -198,8 +199,8 @@ internal sealed class EntryCreation(
     private async Task LeaveOutAsync(DumpEntry entry, string reason)
     {
         _leftOut.Add(entry.Number);
-        (plan.Objects.ContainsKey(definition.ItemOf(entry)) && !plan.IsCopy ? report.Dependents : report.LeftOut)
-            .Add(new Leftover(await NameAsync(entry), entry.Script(definition.Entries), reason));
+        var list = plan.Objects.ContainsKey(definition.ItemOf(entry)) && !plan.IsCopy ? report.Dependents : report.LeftOut;
+        list.Add(new Leftover(await NameAsync(entry), entry.Script(definition.Entries), reason));
     }
 
     private async Task<string> NameAsync(DumpEntry entry) =>

@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Handles what extensions keep beside their definitions: rows of the user's tables, and rows of their own.</summary>
+/// <summary>Handles the data that extensions keep besides their definitions: rows of the user's tables, and rows of their own.</summary>
 internal static class Extensions
 {
     /// <summary>The tables of the extension $1, each with the filter of <c>pg_extension_config_dump</c> or NULL.</summary>
@@ -64,7 +64,7 @@ internal static class Extensions
         }
 
         var filters = (await sessions.Past.RowsAsync(
-            Members, row => (row.GetFieldValue<uint>(0), row.GetValue(1) as string), cancellation, (long)extension.Id.Oid)).ToDictionary();
+            Members, row => (row.Oid(0), row.GetValue(1) as string), cancellation, (long)extension.Id.Oid)).ToDictionary();
         var tables = await TableCatalog.ReadAsync(sessions.Past, filters.Keys, cancellation);
         foreach (var table in tables.Values.Where(table => table.HasRows))
         {

@@ -17,13 +17,12 @@ internal static class LargeObjects
         FROM pg_largeobject_metadata m WHERE oid = ANY ($1::oid[])
         """;
 
-    /// <summary>The missing ones. Call it before the live transaction takes locks.</summary>
+    /// <summary>Finds the large objects that are missing. Call it before the live transaction takes locks.</summary>
     public static async Task<List<uint>> FindAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
     {
         if (plan.IsDatabase)
         {
-            return await sessions.Past.RowsAsync(
-                "SELECT oid FROM pg_largeobject_metadata", row => row.GetFieldValue<uint>(0), cancellation);
+            return await sessions.Past.OidsAsync("SELECT oid FROM pg_largeobject_metadata", cancellation);
         }
 
         if (!await sessions.Past.ScalarAsync<bool>("SELECT EXISTS (SELECT FROM pg_largeobject_metadata)", cancellation))
@@ -39,18 +38,18 @@ internal static class LargeObjects
                 string name = SqlText.Name(column);
                 if (shape is "oid" or "array of oid")
                 {
-                    named.UnionWith(await sessions.Past.RowsAsync(
+                    named.UnionWith(await sessions.Past.OidsAsync(
                         "SELECT oid FROM pg_largeobject_metadata WHERE oid IN "
                         + $"(SELECT {(shape == "oid" ? $"t.{name}" : $"unnest(t.{name})")}::oid FROM ONLY {table.Sql} t)",
-                        row => row.GetFieldValue<uint>(0), cancellation));
+                        cancellation));
                 }
                 else if ((shape + ",").Contains(" oid,", StringComparison.Ordinal))
                 {
                     // Any number in the value's text may be the OID.
-                    nested.UnionWith(await sessions.Past.RowsAsync(
+                    nested.UnionWith(await sessions.Past.OidsAsync(
                         "SELECT oid FROM pg_largeobject_metadata WHERE oid::text IN "
                         + $"(SELECT (regexp_matches(t.{name}::text COLLATE \"C\", '[0-9]+', 'g'))[1] FROM ONLY {table.Sql} t)",
-                        row => row.GetFieldValue<uint>(0), cancellation));
+                        cancellation));
                 }
             }
         }
@@ -61,7 +60,8 @@ internal static class LargeObjects
         {
             throw HistoryException.WithRemedies(
                 $"Nothing was recovered, because the contents of {Plural.Of(changed.Count, "large object")} that the rows name, such as "
-                + $"{first}, have changed since; one that you delete with lo_unlink() comes back as it was.");
+                    + $"{first}, have changed since",
+                "one that you delete with lo_unlink() comes back as it was.");
         }
 
         if (nested.Except(named).Except(now.Select(item => item.Oid)).ToList() is [var lost, ..])
@@ -72,10 +72,10 @@ internal static class LargeObjects
 
         return [.. named.Except(now.Select(item => item.Oid)).Order()];
 
-        static (uint Oid, string Digest) Read(Npgsql.NpgsqlDataReader row) => (row.GetFieldValue<uint>(0), row.GetString(1));
+        static (uint Oid, string Digest) Read(Npgsql.NpgsqlDataReader row) => (row.Oid(0), row.GetString(1));
     }
 
-    /// <summary>Creates them with their OIDs, owners, privileges and comments.</summary>
+    /// <summary>Creates the missing large objects with their OIDs, owners, privileges and comments.</summary>
     public static async Task CopyAsync(Sessions sessions, List<uint> missing, RecoveryReport report, CancellationToken cancellation)
     {
         var (past, live) = (sessions.Past, sessions.Live);

@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>DDL since the point that has changed which rows a replaced table shows, or what their values mean.</summary>
+/// <summary>Refuses a recovery if later DDL has changed which rows a replaced table shows, or what their values mean.</summary>
 internal static class LaterDdl
 {
     /// <summary>The rows of an attached partition would be deleted, and those of a detached one would exist twice.</summary>
@@ -27,13 +27,13 @@ internal static class LaterDdl
                 if (await outside.ScalarAsync<bool>($"SELECT EXISTS (TABLE {table.Sql})", cancellation, 0))
                 {
                     throw HistoryException.WithRemedies(
-                        $"Table {table.Display} has been {verb} {now.Root.Display} since, with its rows; recover each partition alone.");
+                        $"Table {table.Display} has been {verb} {now.Root.Display} since, with its rows", "recover each partition alone.");
                 }
             }
         }
     }
 
-    /// <summary>Refuses each <see cref="Handover"/>, unless the new table or column is provably no converted copy.</summary>
+    /// <summary>Refuses each <see cref="Handover"/>, unless the new table or column is provably not a converted copy.</summary>
     /// <remarks>Call it before the past is changed.</remarks>
     public static async Task RefuseHandoversAsync(Sessions sessions, RecoveryPlan plan, IRecoveryHost host, CancellationToken cancellation)
     {
@@ -60,12 +60,12 @@ internal static class LaterDdl
         }
     }
 
-    /// <summary>Refuses a <see cref="Conversion"/> of a replaced table, but for one by the transaction of <c>--before</c>.</summary>
+    /// <summary>Refuses a <see cref="Conversion"/> of a replaced table, unless the transaction of <c>--before</c> made it.</summary>
     public static async Task RefuseConvertedAsync(
         Sessions sessions, Family then, Family now, ulong? named, CancellationToken cancellation) => Refuse(
         await Conversion.FindAsync((sessions.Past, then.Members), (sessions.Live, now.Members), named, only: null, cancellation));
 
-    /// <summary>The same for the keys that any of the plan's tables reference, and the parents of those that were dropped.</summary>
+    /// <summary>Refuses a conversion of the keys that the plan's tables reference, or of the parents of its dropped tables.</summary>
     /// <remarks>Call it before the past is changed.</remarks>
     public static async Task RefuseConvertedNeighboursAsync(Sessions sessions, RecoveryPlan plan, CancellationToken cancellation)
     {
@@ -107,7 +107,7 @@ internal static class LaterDdl
         }
     }
 
-    /// <summary>Whether a past table is gone, and its live namesake is empty or has never existed beside it.</summary>
+    /// <summary>Whether a past table is gone, and the live table of that name is empty or has never existed beside it.</summary>
     private static async Task<bool> IsCreatedAgainAsync(
         Sessions sessions, uint then, uint now, IRecoveryHost host, CancellationToken cancellation)
     {

@@ -2,10 +2,10 @@ using Redoubt.History.Rows;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>PostgreSQL loads no rows into a materialized view, so a recreated one is refreshed, and compared with the past one.</summary>
+/// <summary>Refreshes recreated materialized views, and compares them with the past ones. PostgreSQL cannot load rows into them.</summary>
 internal static class MaterializedViews
 {
-    /// <summary>Refreshes those that were populated, in the order of the dump.</summary>
+    /// <summary>Refreshes the views that were populated, in the order of the dump.</summary>
     public static async Task RefreshAsync(Sessions sessions, List<uint> views, RecoveryReport report, CancellationToken cancellation)
     {
         var past = await TableCatalog.ReadAsync(sessions.Past, views, cancellation);

@@ -9,13 +9,12 @@ namespace Redoubt.History.Recovery.Restoring;
 /// only for a violation. Temporary tables with the past keys stand in for the added ones, which are neither locked nor written.
 /// </summary>
 /// <param name="sessions">The live transaction has loaded the rows, and will be rolled back.</param>
-/// <param name="replaced">The live tables that have their past rows.</param>
 internal sealed class NeededTables(Sessions sessions, IReadOnlyCollection<uint> replaced, CancellationToken cancellation)
 {
     private readonly HashSet<uint> _added = [];
 
-    /// <summary>Their names; none if no choice of tables helps.</summary>
-    /// <param name="keys">Those of the replaced tables, each with its violations before the load.</param>
+    /// <summary>The names of the needed tables; empty if no choice of tables helps.</summary>
+    /// <param name="keys">The replaced tables' foreign keys, each with its violations before the load.</param>
     public async Task<List<string>> FindAsync(IEnumerable<(ForeignKey Key, long Orphans)> keys)
     {
         List<string> names = [];
@@ -65,7 +64,7 @@ internal sealed class NeededTables(Sessions sessions, IReadOnlyCollection<uint> 
             ?? await Relation.FindAsync(sessions.Past, live.Oid, cancellation)) is { IsTable: true } past
             ? await Family.ReadAsync(sessions.Past, past.Oid, cancellation) : null;
 
-    /// <summary>One side of a key as it would be after the recovery; null if the past does not tell.</summary>
+    /// <summary>One side of a key as it would be after the recovery; null if the past state lacks the table.</summary>
     private async Task<TargetTable?> StandInAsync(TargetTable side, IEnumerable<string> names)
     {
         var table = side.Table;

@@ -6,17 +6,16 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>
-/// The columns that a table or its parent has gained. A migration may have filled one, and the past does not tell with what. So each
-/// must hold one value in all present rows that have it, which the old rows get too.
+/// Checks the columns that a table or its parent has gained since the past state. A migration may have filled one with values that the past
+/// does not have. So each must hold a single value in all present rows, which the old rows get too.
 /// </summary>
 internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken cancellation)
 {
-    /// <summary>Both by the subquery of a column's rows, which the children of one parent share.</summary>
+    /// <summary>Both are keyed by the subquery for a column's rows, which the children of one parent share.</summary>
     private readonly Dictionary<string, List<string?>> _present = [];
     private readonly Dictionary<string, (Table Table, Column Column, string? Value)> _expected = [];
 
     /// <summary>Call it under the lock, before any row is deleted or loaded.</summary>
-    /// <exception cref="HistoryException">One has values of its own.</exception>
     public async Task ReadAsync(Table then, Table now)
     {
         bool isSame = then.Oid == now.Oid;
@@ -28,7 +27,7 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
                 continue;
             }
 
-            // One that has taken a dropped column's name gets its values, which is right only if nobody has filled it.
+            // A column that has taken a dropped column's name gets its values, which is right only if nobody has filled it.
             string rows = await Inheritance.RowsSharingAsync(live, now, column, cancellation);
             var values = _present[rows] = _present.GetValueOrDefault(rows) ?? await ValuesAsync(rows, column);
             if (values.Count > 1 || (hasOldName && values is [{ } value] && value != column.Missing))
@@ -57,8 +56,9 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
     }
 
     private static HistoryException Refusal(Table table, Column column) => HistoryException.WithRemedies(
-        $"Nothing was recovered, because column {column.Sql} of {table.Display} is newer than that point, and its values for the old "
-        + "rows are not known; drop it first if you do not need them.");
+        $"Nothing was recovered, because column {column.Sql} of {table.Display} is newer than that point, and its values for the old rows "
+            + "are not known",
+        "drop it first if you do not need them.");
 
     private Task<List<string?>> ValuesAsync(string rows, Column column) => live.RowsAsync(
         $"SELECT DISTINCT {SqlText.TextOf($"t.{column.Sql}")} FROM {rows} t LIMIT 2",

@@ -4,10 +4,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Keeps the subscribers of publications that include a new table by themselves equal to it, or says that they are not.</summary>
+/// <summary>Keeps subscribers in step with a new table that a publication includes automatically, or warns that they are not.</summary>
 internal static class Publications
 {
-    /// <summary>Those that include one of the tables $1, or a table that it is a partition of.</summary>
+    /// <summary>The publications that include one of the tables $1, or a table that it is a partition of.</summary>
     private const string Including = """
         WITH tables (oid) AS (SELECT unnest($1::oid[]) UNION SELECT relid::oid FROM unnest($1::oid[]) t, pg_partition_ancestors(t))
         SELECT quote_ident(pubname), pubinsert AND pubtruncate FROM pg_publication p WHERE puballtables
@@ -43,7 +43,7 @@ internal static class Publications
         return publications.ConvertAll(publication => publication.Name);
     }
 
-    /// <summary>Attaching a partition publishes nothing.</summary>
+    /// <summary>Notes the publications that get a partition only through its parent. Attaching a partition publishes nothing.</summary>
     public static async Task NoteParentsAsync(
         NpgsqlConnection live, string partition, List<string> loaded, RecoveryReport report, CancellationToken cancellation)
     {

@@ -11,7 +11,7 @@ namespace Redoubt.History.Recovery.Restoring;
 /// </summary>
 internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
 {
-    /// <summary>The check $2 of the tables $1, if $3.$4 is one of them.</summary>
+    /// <summary>Marks the check $2 of the tables $1 as NOT VALID, if the table $3.$4 is one of them.</summary>
     private const string Invalidate = """
         UPDATE pg_constraint SET convalidated = false
         WHERE conrelid = ANY ($1::oid[]) AND conname = $2::name AND contype = 'c' AND convalidated
@@ -102,7 +102,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         catch (PostgresException e) when (
             e is { SqlState: PostgresErrorCodes.CheckViolation, SchemaName: { } schema, TableName: { } table, ConstraintName: { } check })
         {
-            // It depends on the time, on other tables, or on a function that has changed. A dump adds a NOT VALID one after the rows.
+            // The check depends on the time, on other tables or on a changed function. A dump adds a NOT VALID check after the rows.
             foreach (var (family, _, _) in plan.Created)
             {
                 if (await sessions.Past.TextsAsync(Invalidate, cancellation, family.Oids, check, schema, table) is not [])

@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>A schema in one state. It may be all that keeps a role from its objects.</summary>
+/// <summary>Compares who may use a schema in two states. A schema may be all that keeps a role from its objects.</summary>
 internal sealed record SchemaAccess(NpgsqlConnection State, uint Oid)
 {
     private const string Users = """
@@ -18,7 +18,7 @@ internal sealed record SchemaAccess(NpgsqlConnection State, uint Oid)
 
     /// <summary>Null if the state has no schema of that name.</summary>
     public static async Task<SchemaAccess?> FindAsync(NpgsqlConnection state, string name, CancellationToken cancellation) =>
-        await state.RowsAsync("SELECT oid FROM pg_namespace WHERE nspname = $1", row => row.GetFieldValue<uint>(0), cancellation, name)
+        await state.OidsAsync("SELECT oid FROM pg_namespace WHERE nspname = $1", cancellation, name)
             is [var oid] ? new SchemaAccess(state, oid) : null;
 
     /// <summary>The roles that this schema admits and the other one does not, as SQL.</summary>
@@ -27,7 +27,10 @@ internal sealed record SchemaAccess(NpgsqlConnection State, uint Oid)
         List<string> roles = [];
         foreach (var (oid, role) in await State.RowsAsync(Users, row => (row.GetInt64(0), row.GetString(1)), cancellation, (long)Oid))
         {
-            roles.AddRange(await other.State.ScalarAsync<bool>(CanUse, cancellation, oid, (long)other.Oid) ? [] : [role]);
+            if (!await other.State.ScalarAsync<bool>(CanUse, cancellation, oid, (long)other.Oid))
+            {
+                roles.Add(role);
+            }
         }
 
         return roles;

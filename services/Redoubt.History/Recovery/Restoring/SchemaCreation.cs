@@ -3,7 +3,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>Creates missing schemas with their owners, privileges and comments. An empty successor gets them too.</summary>
+/// <summary>Creates missing schemas with their owners, privileges and comments. An empty schema of the same name gets those too.</summary>
 internal static class SchemaCreation
 {
     private const string IsEmpty = """
@@ -58,8 +58,8 @@ internal static class SchemaCreation
         {
             string? name = await sessions.Live.ScalarAsync<string>("SELECT $1::oid::regnamespace::text", cancellation, (long)present);
             throw HistoryException.WithRemedies(
-                $"Nothing was recovered, because schema {name} was created again, and admits roles that it did not admit then; first run "
-                + $"REVOKE USAGE ON SCHEMA {name} FROM {string.Join(", ", roles)};");
+                $"Nothing was recovered, because schema {name} was created again, and admits roles that it did not admit then",
+                $"first run REVOKE USAGE ON SCHEMA {name} FROM {string.Join(", ", roles)};");
         }
     }
 

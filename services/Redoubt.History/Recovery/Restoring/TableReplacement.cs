@@ -9,8 +9,8 @@ using Redoubt.Processes;
 namespace Redoubt.History.Recovery.Restoring;
 
 /// <summary>
-/// Gives live tables their past rows. They are deleted and inserted, never truncated: older snapshots keep their rows, and logical
-/// decoding sees every change.
+/// Replaces the rows of live tables with their past rows. Rows are deleted and inserted, never truncated, so that older snapshots keep
+/// their rows and logical decoding sees every change.
 /// </summary>
 internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
 {
@@ -92,7 +92,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         await _live.ApplyAsync([.. _resume, .. checks], cancellation);
     }
 
-    /// <summary>Checks the constraints that the load has not.</summary>
+    /// <summary>Checks the foreign keys and deferrable constraints, which the load has skipped.</summary>
     public async Task CheckAsync()
     {
         uint[] oids = [.. _written.Select(table => table.Oid)];
@@ -111,7 +111,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
                 string advice = key.Children.Count > 0 ? "drop that key" : "delete those rows";
                 throw await new NeededTables(sessions, oids, cancellation).FindAsync(_keys) is [_, ..] needed
                     ? new TablesNeededException(problem, needed)
-                    : HistoryException.WithRemedies($"Nothing was replaced, because {problem}; {advice} first.");
+                    : HistoryException.WithRemedies($"Nothing was replaced, because {problem}", $"{advice} first.");
             }
         }
 
@@ -123,22 +123,22 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         if (written.Concat(then.Members).FirstOrDefault(table => table.Kind == 'f') is { } foreign)
         {
             throw new HistoryException(
-                $"The rows of foreign table {foreign.Display} are on another server; recover each other partition by itself.");
+                $"The rows of foreign table {foreign.Display} are on another server", "recover each other partition by itself.");
         }
 
         if (written.Find(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
         {
             throw HistoryException.WithRemedies(
-                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows; run ALTER TABLE ... SET LOGGED.");
+                $"Table {unlogged.Display} is now unlogged, so no snapshot could keep its present rows", "run ALTER TABLE ... SET LOGGED.");
         }
     }
 
-    /// <summary>Both sides under the lock. Partitions and children that are being created get their rows there.</summary>
+    /// <summary>Reads both families under the lock, without the partitions and children that are being created.</summary>
     private async Task<(Family Then, Family Now)> ReadAsync(uint source, Relation present)
     {
         if (await Relation.FindAsync(_live, present.Schema, present.Name, cancellation) != present)
         {
-            throw new HistoryException($"Table {present.Display} has just been exchanged for another one; run the command again.");
+            throw new HistoryException($"Table {present.Display} has just been exchanged for another one", "run the command again.");
         }
 
         var then = await Family.ReadAsync(sessions.Past, source, cancellation);
@@ -146,7 +146,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         await ExtensionStorage.RefuseElsewhereAsync(_live, now.Members.Select(table => table.Oid), cancellation);
         if (plan.Unchanged.Contains(source) && !await RowLoad.IsUnchangedAsync(sessions, then, now, cancellation))
         {
-            throw new HistoryException($"Table {present.Display}, which lost a column, has just been changed; run the command again.");
+            throw new HistoryException($"Table {present.Display}, which lost a column, has just been changed", "run the command again.");
         }
 
         var created = plan.AllCreated;
@@ -156,31 +156,21 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     /// <summary>A partitioned table takes all rows itself, whatever partitions it has now. Inheritance children are paired.</summary>
     private List<(Family From, uint Target)> Pair(Family then, Family now)
     {
-        List<(Family From, uint Target)> pairs = [];
+        if (then.Root.Kind != 'p' && now.Root.Kind == 'p' && then.Members.Count > 1)
+        {
+            throw HistoryException.WithRemedies($"Table {now.Root.Display} had inheritance children and is now partitioned.");
+        }
+
         if (then.Root.Kind == 'p' || now.Root.Kind == 'p')
         {
-            if (then.Root.Kind != 'p' && then.Members.Count > 1)
-            {
-                throw HistoryException.WithRemedies(
-                    $"Table {now.Root.Display} had inheritance children and is now partitioned.");
-            }
-
-            pairs.Add((then, now.Root.Oid));
-        }
-        else
-        {
-            foreach (var table in then.Members)
-            {
-                var target = table == then.Root ? now.Root
-                    : now.Members.Skip(1).OrderBy(other => other.Oid != table.Oid)
-                        .FirstOrDefault(other => other.Oid == table.Oid || other.Sql == table.Sql)
-                    ?? throw HistoryException.WithRemedies(
-                        $"Table {table.Display} is no longer a child of {now.Root.Display}; attach it.");
-                pairs.Add((new Family([table]), target.Oid));
-            }
+            return [(then, now.Root.Oid)];
         }
 
-        return pairs;
+        return [.. then.Members.Select(table => (new Family([table]), table == then.Root ? now.Root.Oid : ChildFor(table).Oid))];
+
+        Table ChildFor(Table table) => now.Members.Skip(1).OrderBy(other => other.Oid != table.Oid)
+            .FirstOrDefault(other => other.Oid == table.Oid || other.Sql == table.Sql)
+            ?? throw HistoryException.WithRemedies($"Table {table.Display} is no longer a child of {now.Root.Display}", "attach it.");
     }
 
     /// <summary>Rows may have been moved into a newer inheritance child, and the parent would then show them twice.</summary>
@@ -191,8 +181,8 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
             if (child.Kind == 'f' || await _live.ScalarAsync<bool>($"SELECT EXISTS (TABLE ONLY {child.Sql})", cancellation, 0))
             {
                 throw HistoryException.WithRemedies(
-                    $"Table {child.Display} was no child of {now.Root.Display} at that point, and may have some of its old rows; "
-                    + "detach it first, with ALTER TABLE ... NO INHERIT.");
+                    $"Table {child.Display} was no child of {now.Root.Display} at that point, and may have some of its old rows",
+                    "detach it first, with ALTER TABLE ... NO INHERIT.");
             }
         }
     }
@@ -258,7 +248,8 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     {
         foreach (var (name, query) in (await TargetTable.ReadAsync(_live, tables, cancellation)).Values.SelectMany(ConstraintChecks.Whole))
         {
-            if (await CountAsync(query) is > 0 and var rows)
+            long rows = await CountAsync(query);
+            if (rows > 0)
             {
                 throw HistoryException.WithRemedies(
                     $"Nothing was replaced, because {Plural.Of(rows, "row")} would violate constraint {name}.");

@@ -3,10 +3,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Restoring;
 
-/// <summary>A <c>NOT VALID</c> check of a table or domain allows old rows, which COPY would refuse. A load drops it meanwhile.</summary>
+/// <summary>Drops <c>NOT VALID</c> checks of tables and domains during a load. They allow old rows that COPY would refuse.</summary>
 internal static class UnvalidatedChecks
 {
-    /// <summary>An inherited one is dropped where it was declared. Children in which it was valid validate it again.</summary>
+    /// <summary>An inherited check is dropped where it was declared. Children in which it was valid validate it again.</summary>
     private const string Checks = $"""
         {ColumnShapes.Within},
           above (oid) AS (SELECT unnest($1::oid[]) UNION SELECT inhparent FROM above JOIN pg_inherits ON inhrelid = above.oid)

@@ -7,7 +7,7 @@ namespace Redoubt.History.Recovery.Scopes;
 internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
 {
     /// <summary>Call it before the past state is changed.</summary>
-    /// <param name="others">Dropped objects beside the plan's tables.</param>
+    /// <param name="others">Dropped objects besides the plan's tables.</param>
     public async Task AddAsync(IEnumerable<CatalogObject> others, IRecoveryHost host)
     {
         var all = plan.AllTables;
@@ -65,7 +65,7 @@ internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         where !target.Columns.Any(other => other.Number == column.Number || other.Name == column.Name)
         select new CatalogObject(CatalogObject.Relations, source.Oid, column.Number);
 
-    /// <summary>The same for tables that were dropped and created again, which have only names in common.</summary>
+    /// <summary>Like <see cref="LostColumns"/>, for tables that were dropped and created again, which have only names in common.</summary>
     private static IEnumerable<CatalogObject> LackedColumns(Family then, Family now) =>
         from source in then.Members
         join target in now.Members on source.Sql equals target.Sql
@@ -97,7 +97,7 @@ internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         }
     }
 
-    /// <summary>Any other owner would give a view or function other rights.</summary>
+    /// <summary>Blocks the objects whose owner has been dropped. Any other owner would give a view or function other rights.</summary>
     private async Task BlockOwnerlessAsync()
     {
         foreach (var (item, oid, role) in await sessions.Past.RowsAsync(

@@ -16,14 +16,10 @@ namespace Redoubt.History.Recovery.Scopes;
 /// number in the temporary name is an advisory lock's key, so the next recovery can tell what a killed one has left, and drops it.
 /// </summary>
 /// <param name="admin">A session in another database of the live cluster.</param>
-/// <param name="request">Has the name, and <c>--as</c> or <c>--replace</c>.</param>
 /// <param name="cancellation">Drops the temporary database.</param>
 internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest request, CancellationToken cancellation)
 {
     private const string Prefix = "redoubt_recovering_";
-
-    /// <summary>NAMEDATALEN - 1 (pg_config_manual.h).</summary>
-    private const int LongestBytes = 63;
 
     private const string Abandoned = $"""
         SELECT datname::text FROM pg_database WHERE datname ~ '^{Prefix}[0-9]+$' AND datconnlimit IN (0, -2)
@@ -40,11 +36,8 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
 
     private readonly string _name = request.As ?? request.Recovered[0];
 
-    /// <summary>Recovers the request's database.</summary>
-    /// <param name="past">Is of no use afterwards.</param>
+    /// <param name="past">Is changed, and of no use afterwards.</param>
     /// <param name="beside">Any other database of the live cluster.</param>
-    /// <param name="request">Has the name, and <c>--as</c> or <c>--replace</c>.</param>
-    /// <param name="cancellation">Drops the temporary database.</param>
     /// <exception cref="HistoryException">It is refused, and the cluster is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(
         Database past, Database beside, HistoryRequest request, IRecoveryHost host, CancellationToken cancellation)
@@ -119,9 +112,9 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
     /// <returns>The new name of the database that had the name, or null.</returns>
     private async Task<string?> FreeNameAsync()
     {
-        if (Encoding.UTF8.GetByteCount(_name) is 0 or > LongestBytes)
+        if (Encoding.UTF8.GetByteCount(_name) is 0 or > SqlText.MaxNameBytes)
         {
-            throw new HistoryException("A database's name has 1 to 63 bytes; give another one to --as.");
+            throw new HistoryException("A database's name has 1 to 63 bytes", "give another one to --as.");
         }
 
         if (!await admin.ScalarAsync<bool>("SELECT true FROM pg_database WHERE datname = $1", cancellation, _name))
@@ -131,9 +124,9 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
 
         if (!request.Replace)
         {
-            throw new HistoryException($"Database {UserText.Quote(_name)} exists; " + (request.As is null
+            throw new HistoryException($"Database {UserText.Quote(_name)} exists", request.As is null
                 ? "add --as NAME to recover a copy beside it, or --replace to rename it and take its place."
-                : "give a free name to --as."));
+                : "give a free name to --as.");
         }
 
         await Database.RequireUnfencedAsync(admin, _name, cancellation);
@@ -141,8 +134,8 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
             is [var slot, ..])
         {
             throw HistoryException.WithRemedies(
-                $"Replication slot {slot} would stay with the replaced database, and miss all later changes; "
-                + "delete its change stream or subscription first.");
+                $"Replication slot {slot} would stay with the replaced database, and miss all later changes",
+                "delete its change stream or subscription first.");
         }
 
         string suffix = RandomNumberGenerator.GetHexString(4, lowercase: true);
@@ -155,11 +148,11 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ObjectInUse)
         {
             throw HistoryException.WithRemedies(
-                $"Database {UserText.Quote(_name)} is in use, so --replace cannot rename it; end its sessions.", e);
+                $"Database {UserText.Quote(_name)} is in use, so --replace cannot rename it", "end its sessions.", e);
         }
     }
 
-    /// <summary>Also after an interrupt. If it fails, the next recovery does it.</summary>
+    /// <summary>It also runs after an interrupt. If it fails, the next recovery drops the database.</summary>
     private async Task DropAsync(string temporary) => await admin.ApplyAsync(
         ["ROLLBACK", $"DROP DATABASE IF EXISTS {temporary} (FORCE)"], CancellationToken.None)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Scopes;
 
-/// <summary>Plans the contents of a whole database, and copies what the shared catalogs have of it.</summary>
+/// <summary>Plans the recovery of a whole database, and copies its properties from the shared catalogs.</summary>
 internal static class DatabaseScope
 {
     private const string Current = "(SELECT oid FROM pg_database WHERE datname = current_database())";
@@ -40,7 +40,7 @@ internal static class DatabaseScope
         return plan;
     }
 
-    /// <summary>Its privileges, comment and settings, also those for single roles.</summary>
+    /// <summary>Copies the database's privileges, comment and settings, including the settings for single roles.</summary>
     public static async Task CopyPropertiesAsync(Sessions sessions, RecoveryReport report, CancellationToken cancellation)
     {
         var past = new CatalogObject(CatalogObject.Databases, await sessions.Past.ScalarAsync<uint>($"SELECT {Current}", cancellation));

@@ -5,8 +5,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Recovery.Scopes;
 
 /// <summary>
-/// Finds the indexes, constraints, policies and other parts that present relations had and now lack. A schema gets them back. A table
-/// keeps its present definition, so they are named.
+/// Finds the indexes, constraints, policies and other parts that present relations have lost. <c>recover schema</c> recreates them.
+/// <c>recover table</c> keeps the present definition, and only reports them.
 /// </summary>
 internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
 {
@@ -57,15 +57,13 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             .Select(part => part with { Reason = "the present table lacks it, and keeps its definition" }));
     }
 
-    /// <summary>Those of the past parts that the live database lacks.</summary>
     private async Task<List<Dependent>> MissingAsync(HashSet<CatalogObject> parts) => await Dependents.MissingAsync(
         sessions, (await Dependents.ReadAsync(sessions, parts, cancellation)).Where(each => parts.Contains(each.Item)), cancellation);
 
     /// <summary>The past relations that exist, or were created again.</summary>
     private async Task<List<uint>> PresentAsync()
     {
-        var inSchema = await sessions.Past.RowsAsync(
-            OfSchema, row => row.GetFieldValue<uint>(0), cancellation, (long)(plan.Schema?.Oid ?? 0));
+        var inSchema = await sessions.Past.OidsAsync(OfSchema, cancellation, (long)(plan.Schema?.Oid ?? 0));
         List<uint> present = [];
         foreach (uint oid in plan.AllReplaced.Members.Select(table => table.Oid).Union(inSchema)
             .Except(plan.AllCreated.Members.Select(table => table.Oid)))
@@ -107,8 +105,8 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             .Except(await sessions.Live.TextsAsync(Security, cancellation, (long)now.Oid)).ToList() is [_, ..] lacking)
         {
             throw HistoryException.WithRemedies(
-                $"Nothing was recovered, because row security no longer protects {now.Display} as it did then; first run "
-                + $"ALTER TABLE {now.Display} {string.Join(", ", lacking)};");
+                $"Nothing was recovered, because row security no longer protects {now.Display} as it did then",
+                $"first run ALTER TABLE {now.Display} {string.Join(", ", lacking)};");
         }
     }
 
@@ -120,8 +118,8 @@ internal sealed class LostParts(Sessions sessions, RecoveryPlan plan, RecoveryRe
             if (await sessions.Past.ScalarAsync<bool>(Restricts, cancellation, each.Item.Arguments))
             {
                 throw HistoryException.WithRemedies(
-                    $"Nothing was recovered, because the restrictive {each.Name} has been dropped, and would no longer protect the rows; "
-                    + "create it again first.");
+                    $"Nothing was recovered, because the restrictive {each.Name} has been dropped, and would no longer protect the rows",
+                    "create it again first.");
             }
         }
     }

@@ -6,13 +6,11 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery.Scopes;
 
-/// <summary>Plans a request, restores it in one transaction of one live database, and turns each failure into a sentence.</summary>
+/// <summary>Plans a recovery, runs it in one transaction of one live database, and turns each failure into a sentence.</summary>
 internal static class RecoveryRun
 {
-    /// <summary>Recovers what the request names.</summary>
-    /// <param name="past">Is of no use afterwards.</param>
+    /// <param name="past">Is changed, and of no use afterwards.</param>
     /// <param name="live">The same database now, or the empty one that takes its place.</param>
-    /// <param name="request">Has the names, and <c>--as</c> or <c>--replace</c>.</param>
     /// <param name="cancellation">Rolls back.</param>
     /// <exception cref="HistoryException">It is refused, and the live database is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(
@@ -67,7 +65,7 @@ internal static class RecoveryRun
             };
             string detail = e.Detail is { Length: < 200 } text ? $": {text.TrimEnd('.')}" : "";
             string failure = $"Nothing was recovered ({sessions.ToUser(e.MessageText + detail)})";
-            throw advice is null ? HistoryException.WithRemedies($"{failure}.", e) : new HistoryException($"{failure}; {advice}.", e);
+            throw advice is null ? HistoryException.WithRemedies($"{failure}.", e) : new HistoryException(failure, $"{advice}.", e);
         }
     }
 }

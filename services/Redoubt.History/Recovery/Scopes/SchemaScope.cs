@@ -20,7 +20,6 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         ORDER BY 2
         """;
 
-    /// <summary>Whether a database has a schema of that name.</summary>
     public static async Task<bool> HasAsync(NpgsqlConnection past, string text, CancellationToken cancellation) =>
         await FindAsync(past, await ParseAsync(past, text, cancellation), cancellation) is not null;
 
@@ -29,22 +28,21 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         string name = await ParseAsync(sessions.Past, sessions.FromUser(request.Recovered[0]), cancellation);
         report.Source = report.Target = SqlIdentifier.QuoteIfNeeded(name);
         var schema = await FindAsync(sessions.Past, name, cancellation) ?? throw new HistoryException(
-            $"Schema {report.Source} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point; "
-            + $"{request.Advice("history")} shows when its tables were dropped.");
+            $"Schema {report.Source} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point",
+            $"{request.Advice("history")} shows when its tables were dropped.");
         if (await sessions.Past.ScalarAsync<bool>(
             "SELECT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = ($1::oid, $2::oid, 'e'))",
             cancellation, schema.Arguments))
         {
             throw new HistoryException(
-                $"Schema {report.Source} belongs to an extension; create the extension, and recover its tables with --replace.");
+                $"Schema {report.Source} belongs to an extension", "create the extension, and recover its tables with --replace.");
         }
 
         var plan = new RecoveryPlan { Schema = schema, IsCopy = request.As is not null };
         await Renames.FollowRolesAsync(sessions, [schema], report, cancellation);
         await (request.As is { } copy ? PlanCopyAsync(plan, schema, name, copy) : PlanMissingAsync(plan, schema, host));
-        plan.Sequences.AddRange(await sessions.Past.RowsAsync(
-            "SELECT oid FROM pg_class WHERE relnamespace = $1::oid AND relkind = 'S'", row => row.GetFieldValue<uint>(0), cancellation,
-            (long)schema.Oid));
+        plan.Sequences.AddRange(await sessions.Past.OidsAsync(
+            "SELECT oid FROM pg_class WHERE relnamespace = $1::oid AND relkind = 'S'", cancellation, (long)schema.Oid));
         return plan;
     }
 
@@ -61,8 +59,13 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
             // Refused below.
         }
 
-        return name is null or "information_schema" or ['p', 'g', '_', ..] ? throw new HistoryException(
-            $"{UserText.Quote(text)} is not the name of a user's schema; write it as in SQL and within 63 bytes, such as sales.") : name;
+        if (name is null or "information_schema" || name.StartsWith("pg_", StringComparison.Ordinal))
+        {
+            throw new HistoryException(
+                $"{UserText.Quote(text)} is not the name of a user's schema", "write it as in SQL and within 63 bytes, such as sales.");
+        }
+
+        return name;
     }
 
     private static async Task<CatalogObject?> FindAsync(NpgsqlConnection connection, string name, CancellationToken cancellation) =>
@@ -108,7 +111,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         await new Cascade(sessions, plan, report, cancellation).AddAsync(dropped, host);
         if (survivor is not null && plan is { Created: [], Replaced: [], Objects.Count: 0 })
         {
-            throw new HistoryException($"Schema {report.Source} lacks nothing that it had at that point; give an earlier point.");
+            throw new HistoryException($"Schema {report.Source} lacks nothing that it had at that point", "give an earlier point.");
         }
     }
 
@@ -132,14 +135,14 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
                     report.Notes.Add($"Table {source.Display} has been moved to {moved.Display}, which stays as it is.");
                     break;
                 case { IsTable: false } other:
-                    throw new HistoryException($"The name of table {source.Display} is taken by a {other.Kind}; rename or drop that.");
+                    throw new HistoryException($"The name of table {source.Display} is taken by a {other.Kind}", "rename or drop that.");
                 case var present when request.Replace:
                     replaced.Add((source, present));
                     break;
                 case var present:
                     throw new HistoryException(
-                        $"Table {present.Display} exists; add --as NAME to recover a copy of the schema, or --replace to replace the "
-                        + "rows of its present tables.");
+                        $"Table {present.Display} exists",
+                        "add --as NAME to recover a copy of the schema, or --replace to replace the rows of its present tables.");
             }
         }
 
@@ -164,7 +167,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         report.Target = SqlIdentifier.QuoteIfNeeded(name);
         if (name == oldName || await FindAsync(sessions.Live, name, cancellation) is not null)
         {
-            throw new HistoryException($"The name {report.Target} is taken by a schema; give a free one to --as.");
+            throw new HistoryException($"The name {report.Target} is taken by a schema", "give a free one to --as.");
         }
 
         await CopyRights.CloseSchemaAsync(sessions.Past, schema.Oid, name, report, cancellation);

@@ -12,7 +12,6 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
     /// <summary>FirstNormalObjectId (access/transam.h).</summary>
     private const uint FirstUserOid = 16384;
 
-    /// <summary>Whether a database has something of that name.</summary>
     public static async Task<bool> HasAsync(NpgsqlConnection past, string table, CancellationToken cancellation)
     {
         var (schema, name) = await Relation.ParseAsync(past, table, cancellation);
@@ -28,7 +27,7 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
     {
         if (request is { As: not null, Recovered.Count: > 1 })
         {
-            throw new HistoryException("--as names one copy; run the command once for each table, or copy their schema.");
+            throw new HistoryException("--as names one copy", "run the command once for each table, or copy their schema.");
         }
 
         Dictionary<uint, (string Schema, string Name)> created = [];
@@ -73,17 +72,17 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
         if (family.Members.FirstOrDefault(table => table is { IsUnlogged: true, Kind: 'r' }) is { } unlogged)
         {
             throw new HistoryException(
-                $"Table {unlogged.Display} is unlogged, so the history does not have its rows; "
-                + (unlogged == family.Root ? "load them again from their source." : "recover each other partition or child by itself."));
+                $"Table {unlogged.Display} is unlogged, so the history does not have its rows",
+                unlogged == family.Root ? "load them again from their source." : "recover each other partition or child by itself.");
         }
     }
 
     private async Task RequireRowTypesAsync(Family created)
     {
         List<string> needed = [];
-        foreach (uint oid in await sessions.Past.RowsAsync(
+        foreach (uint oid in await sessions.Past.OidsAsync(
             $"{ColumnShapes.Within} SELECT oid FROM pg_class WHERE reltype IN (SELECT type FROM within) AND oid <> ALL ($1::oid[])",
-            row => row.GetFieldValue<uint>(0), cancellation, created.Oids))
+            cancellation, created.Oids))
         {
             if (await Relation.FindAsync(sessions.Past, oid, cancellation) is { IsTable: true } table
                 && await table.SuccessorAsync(sessions.Live, cancellation) is null)
@@ -98,7 +97,7 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
         }
     }
 
-    /// <summary>The table by the name that it had, or else by the one that it has now, and the live relation of that name.</summary>
+    /// <summary>Finds the table by its past name, or else by its present name, together with the live relation of that name.</summary>
     private async Task<(Relation Source, Relation? Present)> FindAsync(string text)
     {
         var source = await Relation.ResolveAsync(sessions.Past, text, cancellation);
@@ -109,11 +108,11 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
         return source switch
         {
             null => throw new HistoryException(
-                $"Table {text} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point; "
-                + $"{request.Advice("history")} shows when it was created or dropped."),
+                $"Table {text} did not exist in database {SqlText.Name(sessions.PastDatabase.Name)} at that point",
+                $"{request.Advice("history")} shows when it was created or dropped."),
             { IsTable: false } => throw HistoryException.WithRemedies(
                 $"{source.Display} was {(source.Kind == "index" ? "an" : "a")} {source.Kind}, and only tables can be recovered."),
-            { Oid: < FirstUserOid } => throw new HistoryException($"{source.Display} is a system catalog; name one of your own tables."),
+            { Oid: < FirstUserOid } => throw new HistoryException($"{source.Display} is a system catalog", "name one of your own tables."),
             _ => (source, present),
         };
     }
@@ -123,7 +122,7 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
         if (request.As is null && present is { IsTable: true })
         {
             throw new HistoryException(
-                $"Table {present.Display} exists; add --as NAME to recover a copy beside it, or --replace to replace its rows.");
+                $"Table {present.Display} exists", "add --as NAME to recover a copy beside it, or --replace to replace its rows.");
         }
 
         var (schema, name) = request.As is null
@@ -131,17 +130,21 @@ internal sealed class TableScope(Sessions sessions, HistoryRequest request, Reco
         schema ??= source.Schema;
         if (await sessions.Live.ScalarAsync<bool>("SELECT $1::name::text <> $1", cancellation, name))
         {
-            throw new HistoryException($"The name {SqlText.Name(name)} is longer than PostgreSQL's 63 bytes; give a shorter one to --as.");
+            throw new HistoryException(
+                $"The name {SqlText.Name(name)} is longer than PostgreSQL's 63 bytes", "give a shorter one to --as.");
         }
 
         if (schema != source.Schema && !await sessions.Live.ScalarAsync<bool>(
             "SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1 AND NOT starts_with(nspname, 'pg_'))", cancellation, schema))
         {
-            throw new HistoryException($"There is no schema {SqlText.Name(schema)} for tables; create it, or give another one to --as.");
+            throw new HistoryException($"There is no schema {SqlText.Name(schema)} for tables", "create it, or give another one to --as.");
         }
 
-        return await NewNames.HolderAsync(sessions, schema, name, cancellation) is { } holder
-            ? throw new HistoryException($"The name is taken by {holder}; give a free one with --as NAME.")
-            : (schema, name);
+        if (await NewNames.HolderAsync(sessions, schema, name, cancellation) is { } holder)
+        {
+            throw new HistoryException($"The name is taken by {holder}", "give a free one with --as NAME.");
+        }
+
+        return (schema, name);
     }
 }
