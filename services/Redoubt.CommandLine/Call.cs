@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>One run of a verb: its parsed line and its output. Each program derives a class that reaches its clusters.</summary>
+/// <summary>One invocation of a verb: its parsed command line and its output. Each program adds access to clusters in a subclass.</summary>
 internal abstract class Call(ParseResult parsed, CancellationToken cancellation) : IAsyncDisposable
 {
     public ParseResult Parsed => parsed;
@@ -21,14 +21,14 @@ internal abstract class Call(ParseResult parsed, CancellationToken cancellation)
 
     public T? Value<T>(Argument<T> argument) => parsed.GetValue(argument);
 
-    /// <summary>The last value of the option with this name; null: none. It is safe on a line with errors.</summary>
+    /// <summary>The last value of the named option, or null. It also works on a command line that has errors.</summary>
     public string? Last(string name)
     {
         var option = parsed.CommandResult.Command.Options.FirstOrDefault(option => option.Name == name);
         return option is not null && parsed.GetResult(option) is { Tokens: [.., { Value: [_, ..] value }] } ? value : null;
     }
 
-    /// <exception cref="CliException">The report has a failure.</exception>
+    /// <exception cref="CliException">The report's failure, after the report is printed.</exception>
     public void Print(Report report)
     {
         if (!IsJson)
@@ -51,7 +51,7 @@ internal abstract class Call(ParseResult parsed, CancellationToken cancellation)
         }
     }
 
-    /// <summary>A line that the user can copy, to run a verb such as <c>import status</c> on a cluster.</summary>
+    /// <summary>A command line for the user to copy, which runs a verb such as <c>import status</c> on a cluster.</summary>
     public abstract string Advise(string verb, string cluster);
 
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -3,12 +3,12 @@ using System.CommandLine.Invocation;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>What <c>--help</c> prints.</summary>
+/// <summary>Builds the text that <c>--help</c> prints.</summary>
 internal sealed class CommandHelp : SynchronousCommandLineAction
 {
     private const int LongestChoices = 16;
 
-    /// <summary>A command that is no <see cref="Verb"/> has its examples in its description, each after this.</summary>
+    /// <summary>A command that is not a <see cref="Verb"/> has its examples in its description, each after this mark.</summary>
     private const string ExampleMark = "\n\nExample: ";
 
     public override bool ClearsParseErrors => true;

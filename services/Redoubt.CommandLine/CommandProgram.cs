@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace Redoubt.CommandLine;
 
 /// <summary>
-/// The top of the command tree. A line is translated into the tree's spelling, parsed, checked and run, and every failure ends here.
-/// <c>redoubt</c> and <c>kubectl redoubt</c> derive from it.
+/// The root of the command tree. It normalizes, parses, checks and runs a command line, and reports every failure. <c>redoubt</c> and
+/// <c>kubectl redoubt</c> derive from it.
 /// </summary>
 internal abstract partial class CommandProgram : RootCommand
 {
@@ -20,10 +20,10 @@ internal abstract partial class CommandProgram : RootCommand
         Options.OfType<HelpOption>().Single().Action = new CommandHelp();
     }
 
-    /// <summary>Such as <c>kubectl redoubt</c>.</summary>
+    /// <summary>The program's name as the user types it, such as <c>kubectl redoubt</c>.</summary>
     public string TypedName { get; }
 
-    /// <summary>For the first page of help, without the program's name.</summary>
+    /// <summary>The example on the first page of help, without the program's name.</summary>
     public string Example { get; }
 
     public IReadOnlyList<Listing> Listings { get; }
@@ -55,8 +55,7 @@ internal abstract partial class CommandProgram : RootCommand
         }
     }
 
-    /// <summary>Parses a line as the user has written it.</summary>
-    /// <exception cref="CliException">It fits no command.</exception>
+    /// <summary>Normalizes, parses and checks a command line as the user has written it.</summary>
     public ParseResult Accept(IReadOnlyList<string> arguments)
     {
         var parsed = Read(arguments.Count == 0 ? ["--help"] : Translate([.. arguments]));
@@ -65,7 +64,7 @@ internal abstract partial class CommandProgram : RootCommand
         return parsed;
     }
 
-    /// <summary>Parses a line in the tree's spelling, and leaves its errors in the result. A value that begins with @ is a value.</summary>
+    /// <summary>Parses a normalized command line, and leaves its errors in the result. A leading @ names no response file.</summary>
     public ParseResult Read(string[] line) => Parse(line, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
     public abstract Call Begin(ParseResult parsed, CancellationToken cancellation);
@@ -73,10 +72,9 @@ internal abstract partial class CommandProgram : RootCommand
     /// <summary>Whether the cluster may be written as an argument of the command, in place of <c>--name</c>.</summary>
     public abstract bool TakesClusterName(Command command);
 
-    /// <summary>Help or advice with the program's name as the user types it.</summary>
     public virtual string AsTyped(string text) => text;
 
-    /// <summary>What to do in place of a command that only the other program has; null for any other words.</summary>
+    /// <summary>Advice for a command that only the other program has; null for any other words.</summary>
     public virtual string? InPlaceOf(string path) => null;
 
     /// <exception cref="CliException">The command is in the tree, but cannot run here.</exception>
@@ -84,7 +82,7 @@ internal abstract partial class CommandProgram : RootCommand
     {
     }
 
-    /// <summary>Rewrites the other spellings of a line, such as <c>status shop</c>, into the tree's: <c>status --name shop</c>.</summary>
+    /// <summary>Normalizes a command line: <c>status shop</c> becomes <c>status --name shop</c>.</summary>
     protected abstract string[] Translate(string[] line);
 
     protected virtual Task<int> ExecuteAsync(string[] arguments, InvocationConfiguration configuration)
@@ -99,7 +97,7 @@ internal abstract partial class CommandProgram : RootCommand
         return parsed.InvokeAsync(configuration);
     }
 
-    /// <summary>It reads the words, so that a line which does not parse gets its error as JSON too.</summary>
+    /// <summary>Looks at the raw words, so that a line which does not parse gets its error as JSON too.</summary>
     private static bool AsksForJson(string[] arguments) =>
         JsonOption().IsMatch(string.Join('\0', arguments.TakeWhile(word => word != "--")));
 

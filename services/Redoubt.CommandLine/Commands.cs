@@ -3,7 +3,7 @@ using System.CommandLine.Completions;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>What help, completion and usage errors read from the tree.</summary>
+/// <summary>Queries of the command tree, for help, completion and usage errors.</summary>
 internal static class Commands
 {
     public static CommandProgram Program(this Command command) => command as CommandProgram ?? command.Parent()!.Program();
@@ -31,7 +31,7 @@ internal static class Commands
     public static IEnumerable<string> OptionNames(this Command command) =>
         command.Options.Where(option => !option.Hidden).SelectMany(Names).Where(name => name is ['-', '-', ..]);
 
-    /// <summary>The values that it takes, if they are few.</summary>
+    /// <summary>The values that an option or argument accepts, if they are a fixed list.</summary>
     public static string[] Choices(this Symbol symbol) =>
         symbol is Option<bool> ? [] : [.. symbol.GetCompletions(CompletionContext.Empty).Select(choice => choice.Label)];
 

@@ -2,12 +2,10 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>Completes the refusal of a branch or a replica at a point that is too old.</summary>
+/// <summary>Adds advice to the error for a branch or a replica whose point in time is too old.</summary>
 internal static class EarliestPointAdvice
 {
     /// <summary>Adds the user's own command, with the earliest point that the refusal names. Any other failure stays as it is.</summary>
-    /// <param name="refusal">What the command failed with.</param>
-    /// <param name="program">As the user types it.</param>
     /// <param name="arguments">All are repeated: without its script, for example, a branch would not be masked.</param>
     public static CliException AddTo(CliException refusal, string program, IEnumerable<string> arguments)
     {

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>How an exception ends the program: with one sentence, or one JSON document, and never with a stack trace.</summary>
+/// <summary>Turns an exception into one sentence or one JSON document, never a stack trace.</summary>
 internal static class Failure
 {
     public static readonly JsonSerializerOptions JsonLayout =
@@ -12,13 +12,13 @@ internal static class Failure
 
     private const int LongestMessage = 4000;
 
-    /// <summary>The trace of an exception that nobody foresaw goes to a file that the advice names.</summary>
+    /// <summary>The stack trace of an unexpected exception goes to a file, which the advice names.</summary>
     public static CliException Of(Exception exception) => CliException.Foreseen(exception) ?? Unforeseen(exception);
 
     public static string Sentence(CliException failure) =>
         failure.Message is { Length: > LongestMessage } message ? $"{message[..300]}…{message[^300..]}" : failure.Message;
 
-    /// <summary>The member <c>error</c>, beside those of the command's report if it has one.</summary>
+    /// <summary>A JSON document with the member <c>error</c>, and with the members of the command's report if it has one.</summary>
     public static string Json(CliException failure, Func<string, string> asTyped)
     {
         var document = JsonNode.Parse(failure.Report ?? "{}")!;

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Redoubt.CommandLine;
 
-/// <summary><c>help</c> and <c>version</c>: the same as the options.</summary>
+/// <summary>The commands <c>help</c> and <c>version</c>, which do the same as the options of those names.</summary>
 internal static class HelpCommands
 {
     public static Command Help()

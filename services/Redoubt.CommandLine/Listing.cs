@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>A command at the top of the tree, with its heading and its line on the first page of help.</summary>
+/// <summary>A top-level command, with its heading and its summary on the first page of help.</summary>
 internal sealed record Listing(string Topic, string Brief, Command Command)
 {
     public const string Clusters = "Clusters", Undo = "Branch and undo", Backup = "Back up and move data";

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>Checks that several commands make of their options.</summary>
+/// <summary>Checks of options that several commands share.</summary>
 internal static class OptionChecks
 {
     /// <summary>Refuses a number outside the range, ends included.</summary>
@@ -11,7 +11,7 @@ internal static class OptionChecks
     {
         option.Validators.Add(result =>
         {
-            // The text, not the value: asking for the value of what is no number throws.
+            // Parses the text, because asking for the value throws if it is not a number.
             if (result.Tokens is [var token] && long.TryParse(token.Value, CultureInfo.InvariantCulture, out long value)
                 && (value < least || value > most))
             {
@@ -34,10 +34,9 @@ internal static class OptionChecks
         }
     }
 
-    /// <summary>Whether the user wrote the option, as opposed to its default being in force.</summary>
     public static bool IsGiven(this ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 
-    /// <summary>Warns of each of these options that the user wrote. Releases took them, so they are not refused.</summary>
+    /// <summary>Warns about each of these options that the user wrote. Earlier releases accepted them, so they are not refused.</summary>
     /// <remarks><paramref name="when"/> completes "--option has no effect".</remarks>
     public static void WarnNoEffect(this ParseResult parsed, string when, params Option[] options)
     {

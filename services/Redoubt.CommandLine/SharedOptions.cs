@@ -4,7 +4,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>The options that several verbs have, and the means to declare others. Each call makes a new one.</summary>
+/// <summary>The options that several verbs share, and factories for others. Each call creates a new option.</summary>
 internal static class SharedOptions
 {
     /// <summary>Placeholder of a point in a cluster's history.</summary>
@@ -12,7 +12,7 @@ internal static class SharedOptions
 
     public static Option<T> Cluster<T>() => Value<T>("--name", "NAME", "Cluster name.", "--cluster");
 
-    /// <summary><c>-o</c> with the formats table, json and these.</summary>
+    /// <summary><c>-o</c> with the formats table and json, and any further ones.</summary>
     public static Option<string> Output(params string[] more)
     {
         string[] formats = ["table", "json", .. more];
@@ -25,7 +25,6 @@ internal static class SharedOptions
 
     public static Option<string?> NewCluster() => Text("--as", "NEW", "Name of the new cluster.");
 
-    /// <exception cref="CliException">The name is not valid.</exception>
     public static string RequireBranchName(string name)
     {
         if (!BranchName.IsValid(name))

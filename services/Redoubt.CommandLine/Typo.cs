@@ -4,7 +4,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>Errors for a word that is not known, with the known ones that are close to it. None of those is run.</summary>
+/// <summary>Builds the errors for an unknown command or option, with suggestions. A suggestion is never run.</summary>
 internal static class Typo
 {
     private const int MostSuggestions = 3;
@@ -46,7 +46,8 @@ internal static class Typo
         }
 
         int allowed = typed.Length > 5 ? 2 : 1;
-        if (Math.Abs(typed.Length - name.Length) <= allowed && Distance(typed, name) is var edits && edits <= allowed)
+        int edits = Math.Abs(typed.Length - name.Length) <= allowed ? Distance(typed, name) : int.MaxValue;
+        if (edits <= allowed)
         {
             return edits;
         }

@@ -5,13 +5,12 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.CommandLine;
 
-/// <summary>The checks that every line passes before a command sees it.</summary>
+/// <summary>Checks every command line before its command runs.</summary>
 internal static class UsageErrors
 {
     /// <summary>PATH_MAX: no name, path or URL is longer.</summary>
     private const int LongestValue = 4096;
 
-    /// <exception cref="CliException">Something is wrong with the line.</exception>
     public static void Check(ParseResult parsed)
     {
         // The parser skips an unknown word, and so takes "brnach list" for the command list.
@@ -35,14 +34,14 @@ internal static class UsageErrors
         return Refusal(instead ?? Typo.NoCommand(word, parent.Path(), parent.Offered()), parent);
     }
 
-    /// <summary>The error on one line, without a password, and with the way to the command's help.</summary>
+    /// <summary>A usage error on one line, without a password, that points to the command's help.</summary>
     public static CliException Refusal(string error, Command command)
     {
         string[] words = UriArgument.Redact(error).TrimEnd('.').Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         return CliException.Usage(string.Join(' ', words), $"see {command.Program().TypedName} {$"{command.Path()} --help".TrimStart()}");
     }
 
-    /// <summary>Puts the cluster that an argument names into a line as <c>--name</c>, unless the line has that already.</summary>
+    /// <summary>Turns a positional cluster name into <c>--name</c>, unless the line already has that option.</summary>
     /// <exception cref="CliException">The line names another cluster.</exception>
     public static string[] WithCluster(string[] before, string cluster, string[] after)
     {
@@ -96,7 +95,7 @@ internal static class UsageErrors
             return null;
         }
 
-        // A word that fits nowhere says more than what is missing because of it.
+        // An unmatched word is a better error than the argument that is missing because of it.
         var error = parsed.Errors.FirstOrDefault(e => parsed.UnmatchedTokens.Any(t => e.Message.Contains(t, StringComparison.Ordinal)))
             ?? parsed.Errors[0];
 
@@ -109,7 +108,7 @@ internal static class UsageErrors
         return error.Message.Split(" as expected type ")[0];
     }
 
-    /// <summary>An empty value is an unset shell variable more often than not, and must not pass for the default.</summary>
+    /// <summary>An empty value is usually an unset shell variable, so it must not be taken for the default.</summary>
     private static string? UnusableValue(SymbolResult result)
     {
         string? name = result switch

@@ -15,16 +15,16 @@ internal sealed class Verb : Command
 
     public List<string> Examples { get; }
 
-    /// <summary>What holds on this program's platform only. Help prints it after the summary.</summary>
+    /// <summary>Details that apply only on this program's platform. Help prints them after the summary.</summary>
     public string Details { get; private set; } = "";
 
     /// <summary>The default of <c>--timeout</c>, in a program that has that option; null: the group's.</summary>
     public string? Timeout { get; private set; }
 
-    /// <summary>False: it acts on no single cluster, or names it by options of its own.</summary>
+    /// <summary>False if the verb acts on no single cluster, or names the cluster with options of its own.</summary>
     public bool NamesCluster { get; set; } = true;
 
-    /// <summary>For the options that help does not list under "Options".</summary>
+    /// <summary>The headings of the options that help does not list under "Options".</summary>
     public Dictionary<Option, string> Headings { get; } = [];
 
     public Verb With(params Symbol[] parts)
@@ -48,7 +48,6 @@ internal sealed class Verb : Command
         return this;
     }
 
-    /// <summary>Sets an action that returns the exit status.</summary>
     public Verb Runs<TCall>(Func<TCall, Task<int>> run)
         where TCall : Call
     {

@@ -3,10 +3,9 @@ using System.Text;
 
 namespace Redoubt.Postgres;
 
-/// <summary>Writes names and texts into SQL (sql-syntax-lexical.html).</summary>
+/// <summary>Quotes identifiers and string constants for SQL (sql-syntax-lexical.html).</summary>
 internal static class Quote
 {
-    /// <summary>A name in double quotes.</summary>
     public static string Name(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>A string constant, only for a session with <c>standard_conforming_strings</c>.</summary>

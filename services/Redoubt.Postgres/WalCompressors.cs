@@ -20,15 +20,23 @@ internal static class WalCompressors
         {
             using var file = File.OpenHandle(Path.Combine(binFolder, "postgres"));
             byte[] chunk = new byte[ChunkBytes];
-            for (long at = 0; RandomAccess.Read(file, chunk, at) is var read && read >= name.Length; at += read - name.Length + 1)
+            long at = 0;
+            while (true)
             {
+                int read = RandomAccess.Read(file, chunk, at);
+                if (read < name.Length)
+                {
+                    return false;
+                }
+
                 if (chunk.AsSpan(0, read).IndexOf(name) >= 0)
                 {
                     return true;
                 }
-            }
 
-            return false;
+                // The chunks overlap, because the name may cross the end of one.
+                at += read - name.Length + 1;
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

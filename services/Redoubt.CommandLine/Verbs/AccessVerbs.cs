@@ -3,7 +3,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>psql</c> and <c>logs</c>. Their back ends return the exit status.</summary>
+/// <summary>The verbs <c>psql</c> and <c>logs</c>. Their back ends return the exit status.</summary>
 internal abstract class AccessVerbs<TCall> : VerbSet
     where TCall : Call
 {

@@ -4,7 +4,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>branch</c>. A back end gets a name that is valid.</summary>
+/// <summary>The verb <c>branch</c> and its subcommands. The back end gets only valid branch names.</summary>
 internal abstract class BranchVerbs<TCall> : VerbSet
     where TCall : Call
 {
@@ -92,7 +92,6 @@ internal abstract class BranchVerbs<TCall> : VerbSet
         return call.Value(Script) is { } file ? ScriptFile.Read(file) : null;
     }
 
-    /// <summary>A verb that changes one branch.</summary>
     protected Verb OnOne(string verb, string summary, string example, Func<TCall, string, Task<Report>> change, params Option[] options) =>
         new Verb(verb, summary, example, [_name, .. options, Output()])
             .Runs<TCall>(async call => call.Print(await change(call, RequireBranchName(call.Value(_name)!))));

@@ -5,7 +5,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>history</c>, <c>diff</c>, <c>undo</c> and <c>recover</c>. A process beside storage does the work, and prints.</summary>
+/// <summary>The verbs <c>history</c>, <c>diff</c>, <c>undo</c> and <c>recover</c>. A process beside storage runs them.</summary>
 internal abstract class HistoryVerbs<TCall> : VerbSet
     where TCall : Call
 {
@@ -27,7 +27,7 @@ internal abstract class HistoryVerbs<TCall> : VerbSet
     /// <returns>The exit status.</returns>
     protected abstract Task<int> RunAsync(TCall call, HistoryRequest request, (Stream Output, Stream Notes)? into);
 
-    /// <summary>The parser would take a misspelt option for one more word.</summary>
+    /// <summary>An argument of several words. It refuses a misspelt option, which the parser would take for one more word.</summary>
     private static Argument<string[]> Words(string name, string description, ArgumentArity arity)
     {
         var words = new Argument<string[]>(name) { Description = description, Arity = arity };
@@ -173,16 +173,16 @@ internal abstract class HistoryVerbs<TCall> : VerbSet
             throw;
         }
 
-        string said = Encoding.UTF8.GetString(notes.ToArray());
+        string errors = Encoding.UTF8.GetString(notes.ToArray());
         if (status != 0 && document.Length == 0)
         {
-            // The process ends with its error, on one line.
-            int last = said.TrimEnd().LastIndexOf('\n') + 1;
-            await Console.Error.WriteAsync(said[..last]);
-            throw new CliException(said[last..].TrimEnd(), status);
+            // The process's last line is its error.
+            int last = errors.TrimEnd().LastIndexOf('\n') + 1;
+            await Console.Error.WriteAsync(errors[..last]);
+            throw new CliException(errors[last..].TrimEnd(), status);
         }
 
-        await Console.Error.WriteAsync(said);
+        await Console.Error.WriteAsync(errors);
         await using var output = Console.OpenStandardOutput();
         document.Position = 0;
         await document.CopyToAsync(output);

@@ -7,8 +7,8 @@ using static Redoubt.CommandLine.SharedOptions;
 namespace Redoubt.CommandLine.Verbs;
 
 /// <summary>
-/// <c>import</c> and <c>export</c>. A back end gets an order, with the other server's URI if an option has it, and returns the status
-/// with which the agent has answered. The verbs after the start serve an export too.
+/// The verbs <c>import</c> and <c>export</c>. The back end gets an order, and the other server's URI if an option has it. It returns the
+/// status with which the agent has answered. The subcommands that follow <c>import start</c> serve an export too.
 /// </summary>
 internal abstract class ImportVerbs<TCall> : VerbSet
     where TCall : Call
@@ -70,7 +70,7 @@ internal abstract class ImportVerbs<TCall> : VerbSet
 
     protected Option<string?> Address { get; } = Text("--address", "HOST:PORT", "Where the other server reaches this cluster.");
 
-    /// <summary>Those of <c>--database</c> and <c>--databases</c>. Only the first can name one that has a comma.</summary>
+    /// <summary>The names from <c>--database</c> and <c>--databases</c>. Only the first option takes a name with a comma.</summary>
     internal static string[] Databases(string[]? each, string? list) => [.. (each ?? []).Union(list?.Split(',') ?? [])];
 
     protected static Report Cancelled(ImportStatus status, string cluster, params string[] notes) =>

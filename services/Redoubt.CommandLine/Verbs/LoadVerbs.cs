@@ -5,7 +5,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>load</c> and <c>console</c>.</summary>
+/// <summary>The verbs <c>load</c> and <c>console</c>.</summary>
 internal abstract class LoadVerbs<TCall> : VerbSet
     where TCall : Call
 {

@@ -4,7 +4,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>restore</c>.</summary>
+/// <summary>The verb <c>restore</c>.</summary>
 internal abstract class RestoreVerbs<TCall> : VerbSet
     where TCall : Call
 {

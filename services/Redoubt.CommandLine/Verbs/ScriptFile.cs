@@ -4,25 +4,30 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary>The file of <c>--script</c>. It is read once; the branch keeps its text.</summary>
+/// <summary>Reads the file of <c>--script</c>. It is read once, and the branch keeps its text.</summary>
 internal static class ScriptFile
 {
     private const int LongestMiB = 4;
 
-    /// <exception cref="CliException">It cannot be read, or cannot be SQL.</exception>
     public static string Read(string file)
     {
+        if (file != "-" && Directory.Exists(file))
+        {
+            throw Wrong("is a folder; name a file with SQL");
+        }
+
         string text;
         try
         {
-            using var stream = file == "-" ? Console.OpenStandardInput()
-                : Directory.Exists(file) ? throw Wrong("is a folder; name a file with SQL")
-                : File.OpenRead(file);
+            using var stream = file == "-" ? Console.OpenStandardInput() : File.OpenRead(file);
             byte[] bytes = new byte[(LongestMiB << 20) + 1];
             int length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            text = length < bytes.Length
-                ? new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true).GetString(bytes, 0, length)
-                : throw Wrong($"is larger than {LongestMiB} MiB; load data with psql instead");
+            if (length == bytes.Length)
+            {
+                throw Wrong($"is larger than {LongestMiB} MiB; load data with psql instead");
+            }
+
+            text = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true).GetString(bytes, 0, length);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -38,10 +43,13 @@ internal static class ScriptFile
         }
 
         text = text.TrimStart('\uFEFF');
-        return text.Contains('\0', StringComparison.Ordinal) ? throw Wrong("is not UTF-8 text; convert it")
-            : string.IsNullOrWhiteSpace(text) ? throw Wrong("is empty; write SQL into it, or leave the option out")
-            : ScriptText.Problem(text) is { } flaw ? throw Wrong($"cannot be run: {flaw.TrimEnd('.')}")
-            : text;
+        return text switch
+        {
+            _ when text.Contains('\0', StringComparison.Ordinal) => throw Wrong("is not UTF-8 text; convert it"),
+            _ when string.IsNullOrWhiteSpace(text) => throw Wrong("is empty; write SQL into it, or leave the option out"),
+            _ when ScriptText.Problem(text) is { } flaw => throw Wrong($"cannot be run: {flaw.TrimEnd('.')}"),
+            _ => text,
+        };
 
         CliException Wrong(string problem) => new($"--script {UserText.Quote(file)} {problem}.", CliException.WrongUsage);
     }

@@ -1,6 +1,6 @@
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>sleep</c> and <c>wake</c>.</summary>
+/// <summary>The verbs <c>sleep</c> and <c>wake</c>.</summary>
 internal abstract class SleepVerbs<TCall> : VerbSet
     where TCall : Call
 {

@@ -3,7 +3,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>snapshot</c>.</summary>
+/// <summary>The verb <c>snapshot</c> and its subcommands.</summary>
 internal abstract class SnapshotVerbs<TCall> : VerbSet
     where TCall : Call
 {

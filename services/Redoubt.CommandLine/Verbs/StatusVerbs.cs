@@ -3,7 +3,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>status</c> and <c>list</c>.</summary>
+/// <summary>The verbs <c>status</c> and <c>list</c>.</summary>
 internal abstract class StatusVerbs<TCall> : VerbSet
     where TCall : Call
 {

@@ -4,7 +4,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>stream</c>.</summary>
+/// <summary>The verb <c>stream</c> and its subcommands.</summary>
 internal abstract class StreamVerbs<TCall> : VerbSet
     where TCall : Call
 {
@@ -37,7 +37,6 @@ internal abstract class StreamVerbs<TCall> : VerbSet
         }
     }
 
-    /// <summary>A verb about one stream.</summary>
     protected Verb OnOne(string verb, string summary, string example, Func<TCall, string, Task<Report>> run, params Option[] options) =>
         new Verb(verb, summary, example, [_name, .. options, Output()])
             .Runs<TCall>(async call => call.Print(await run(call, call.Value(_name)!)));
@@ -46,6 +45,6 @@ internal abstract class StreamVerbs<TCall> : VerbSet
 
     protected abstract Task<Report> ShowAsync(TCall call, string name);
 
-    /// <summary>Asks for a new snapshot of these tables; none: of all.</summary>
+    /// <summary>Requests a new snapshot of these tables. An empty list means all.</summary>
     protected abstract Task<Report> SnapshotAsync(TCall call, string name, List<SqlTableName> tables);
 }

@@ -3,7 +3,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.CommandLine.Verbs;
 
-/// <summary><c>upgrade</c>, with its rehearsal and its rollback.</summary>
+/// <summary>The verb <c>upgrade</c>, with its rehearsal and its rollback.</summary>
 internal abstract class UpgradeVerbs<TCall> : VerbSet
     where TCall : Call
 {
@@ -22,7 +22,7 @@ internal abstract class UpgradeVerbs<TCall> : VerbSet
         _version, _rehearse, _rollback, _force, Output())
         .Runs<TCall>(RunAsync));
 
-    /// <summary>With a branch, it is only the rehearsal.</summary>
+    /// <summary>With a branch, it runs only the rehearsal.</summary>
     protected abstract Task<Report> UpgradeAsync(TCall call, int version, string? branch, bool force);
 
     /// <returns>The exit status.</returns>

@@ -2,12 +2,12 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Files;
 
-/// <summary>The end of a <see cref="LoadBody"/>, with the minutes' readings.</summary>
+/// <summary>Writes and reads the last section of a <see cref="LoadBody"/>, which has the minutes' counter readings.</summary>
 internal static class CounterSection
 {
     private const byte Format = 1;
 
-    /// <summary>No sum of a week's counts overflows below it.</summary>
+    /// <summary>Below this limit, no sum of a week's counts overflows.</summary>
     private const long MaxCount = 1L << 44;
 
     /// <param name="writer">At the end of the minutes.</param>
@@ -43,9 +43,7 @@ internal static class CounterSection
         }
     }
 
-    /// <summary>The minutes with their readings. They get none from a section that is missing, or of another format.</summary>
-    /// <exception cref="FormatException">A number is out of range.</exception>
-    /// <exception cref="IOException">It ends early.</exception>
+    /// <summary>Adds the readings to the minutes. A section that is missing, or of another format, adds none.</summary>
     public static Minute[] Read(BinaryReader reader, Minute[] minutes, Term[] terms)
     {
         return reader.BaseStream.ReadByte() != Format ? minutes : Array.ConvertAll(minutes, m => m with { Readings = Many(ReadReading) });
@@ -61,7 +59,11 @@ internal static class CounterSection
 
         long Count() => reader.Read7BitEncodedInt64() is >= 0 and <= MaxCount and var count ? count : throw new FormatException();
 
-        int Below(long limit) => Count() is var number && number < limit ? (int)number : throw new FormatException();
+        int Below(long limit)
+        {
+            long number = Count();
+            return number < limit ? (int)number : throw new FormatException();
+        }
 
         bool Flag() => Below(2) == 1;
 

@@ -2,7 +2,7 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Files;
 
-/// <summary>The contents of a <see cref="LoadFile"/> before compression (docs/internals/load-history.md#format).</summary>
+/// <summary>Writes and reads the uncompressed contents of a <see cref="LoadFile"/> (docs/internals/load-history.md#format).</summary>
 internal static class LoadBody
 {
     public static byte[] Write(IReadOnlyList<Minute> minutes)
@@ -61,7 +61,6 @@ internal static class LoadBody
         }
     }
 
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
     public static Minute[] Read(byte[] body, int length, bool hasSeconds)
     {
         using var reader = new BinaryReader(new MemoryStream(body, 0, length));

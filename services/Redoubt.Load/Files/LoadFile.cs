@@ -6,13 +6,13 @@ using Redoubt.Wal;
 
 namespace Redoubt.Load.Files;
 
-/// <summary>A file of the load history: a <see cref="LoadHeader"/>, then Brotli of its minutes. It is folded until it fits.</summary>
+/// <summary>A load history file: a <see cref="LoadHeader"/>, then its minutes in Brotli, folded until they fit.</summary>
 public static class LoadFile
 {
-    /// <summary>The most bytes of a minute with seconds.</summary>
+    /// <summary>The size limit of a file with one minute and its seconds.</summary>
     public const int MaxMinuteBytes = 24 << 10;
 
-    /// <summary>The most bytes of an hour.</summary>
+    /// <summary>The size limit of a file with one hour.</summary>
     public const int MaxHourBytes = 128 << 10;
 
     /// <summary>These two bound the time and the memory that a report of a week takes.</summary>
@@ -26,17 +26,18 @@ public static class LoadFile
     /// <summary>The file of minutes of one hour, without their seconds.</summary>
     public static byte[] OfHour(IReadOnlyList<Minute> minutes) => Fit(minutes, keepsSeconds: false);
 
-    /// <summary>The header of a file whose checksum and length are right.</summary>
-    /// <exception cref="InvalidDataException">They are not.</exception>
+    /// <summary>Checks a file's checksum and length, and returns its header.</summary>
     public static LoadHeader Verify(ReadOnlySpan<byte> file)
     {
         var header = LoadHeader.Read(file);
-        return BinaryPrimitives.ReadUInt32LittleEndian(file) != Crc32C.Compute(file[4..])
-            ? throw new InvalidDataException("its checksum is wrong")
-            : file.Length > MostBytes(header.HasSeconds) ? throw new InvalidDataException("it is too long") : header;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(file) != Crc32C.Compute(file[4..]))
+        {
+            throw new InvalidDataException("its checksum is wrong");
+        }
+
+        return file.Length <= MostBytes(header.HasSeconds) ? header : throw new InvalidDataException("it is too long");
     }
 
-    /// <summary>A file's minutes.</summary>
     /// <exception cref="InvalidDataException">It is torn, corrupt, or of another format.</exception>
     public static IReadOnlyList<Minute> Read(ReadOnlySpan<byte> file)
     {
@@ -47,10 +48,9 @@ public static class LoadFile
             var minutes = BrotliDecoder.TryDecompress(file[LoadHeader.Length..], body.AsSpan(0, MaxBodyBytes), out int length)
                 ? LoadBody.Read(body, length, header.HasSeconds)
                 : [];
-            return minutes.Length > 0 && (minutes.Length == 1 || !header.HasSeconds) && header.Last / 60 == header.Hour
-                && LoadHeader.Of(minutes) == header
-                ? minutes
-                : throw new InvalidDataException("its contents do not match its header");
+            bool isValid = minutes.Length > 0 && (minutes.Length == 1 || !header.HasSeconds) && header.Last / 60 == header.Hour
+                && LoadHeader.Of(minutes) == header;
+            return isValid ? minutes : throw new InvalidDataException("its contents do not match its header");
         }
         finally
         {
@@ -73,7 +73,7 @@ public static class LoadFile
 
             if (terms == 0)
             {
-                // Thousands of runs in one hour.
+                // An hour with thousands of runs keeps only the fuller half of its minutes.
                 minutes = minutes.Count > 1 ? [.. minutes.OrderByDescending(m => m.Progress).Take(minutes.Count / 2)]
                     : throw new InvalidDataException("a minute without details does not fit a file");
             }
@@ -85,13 +85,13 @@ public static class LoadFile
         byte[] body = LoadBody.Write(minutes), packed = ArrayPool<byte>.Shared.Rent(MostBytes(hasSeconds));
         try
         {
-            var room = packed.AsSpan(0, MostBytes(hasSeconds) - LoadHeader.Length);
-            if (body.Length > MaxBodyBytes || !BrotliEncoder.TryCompress(body, room, out int length, hasSeconds ? 1 : 4, window: 18))
+            var space = packed.AsSpan(0, MostBytes(hasSeconds) - LoadHeader.Length);
+            if (body.Length > MaxBodyBytes || !BrotliEncoder.TryCompress(body, space, out int length, hasSeconds ? 1 : 4, window: 18))
             {
                 return null;
             }
 
-            byte[] file = [.. LoadHeader.Of(minutes).ToBytes(), .. room[..length]];
+            byte[] file = [.. LoadHeader.Of(minutes).ToBytes(), .. space[..length]];
             BinaryPrimitives.WriteUInt32LittleEndian(file, Crc32C.Compute(file.AsSpan(4)));
             return file;
         }

@@ -11,12 +11,12 @@ namespace Redoubt.Load.Files;
 /// <param name="path">The folder. It exists only while it has files.</param>
 public sealed class LoadFolder(string path, TimeProvider time)
 {
-    /// <summary>Of the files with seconds, in blocks of the disk. The hours of a week add 22 MiB at most.</summary>
+    /// <summary>The limit for all files with seconds, counted in whole disk blocks. The hours of a week add 22 MiB at most.</summary>
     private const long MaxSecondsBytes = 24 << 20;
 
     private const int BlockBytes = 4096;
 
-    /// <summary>An hour, and the time that a question about the last hour takes to arrive.</summary>
+    /// <summary>An hour, plus the time that a query about the last hour takes to arrive.</summary>
     private const int SecondsKeptMinutes = 62;
 
     /// <summary>All copies move the same minutes into their hours, so that they seldom differ.</summary>
@@ -30,7 +30,6 @@ public sealed class LoadFolder(string path, TimeProvider time)
 
     private long Now => time.GetUtcNow().ToUnixTimeSeconds() / 60;
 
-    /// <summary>The headers of all files.</summary>
     public List<LoadHeader> List()
     {
         lock (_gate)
@@ -39,7 +38,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
         }
     }
 
-    /// <summary>A file; null when it is missing or corrupt.</summary>
+    /// <summary>A file's bytes; null when it is missing or corrupt.</summary>
     public byte[]? Read(string name)
     {
         lock (_gate)
@@ -59,12 +58,17 @@ public sealed class LoadFolder(string path, TimeProvider time)
     {
         lock (_gate)
         {
-            return header.Last >= Oldest() && header.Last <= Now + AheadMinutes && (!Index.TryGetValue(header.Name, out var own)
-                || (header.HasSeconds ? header.Progress > own.Header.Progress : header.Digest != own.Header.Digest));
+            if (header.Last < Oldest() || header.Last > Now + AheadMinutes)
+            {
+                return false;
+            }
+
+            return !Index.TryGetValue(header.Name, out var own)
+                || (header.HasSeconds ? header.Progress > own.Header.Progress : header.Digest != own.Header.Digest);
         }
     }
 
-    /// <summary>Takes what is new in an agent's or another copy's file.</summary>
+    /// <summary>Stores the new samples from an agent's or another copy's file.</summary>
     /// <exception cref="InvalidDataException">It is malformed, or from the future.</exception>
     public void Put(ReadOnlySpan<byte> file)
     {
@@ -77,7 +81,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
 
         lock (_gate)
         {
-            // That sampling is off matters only after samples.
+            // A minute that only says that sampling is off is not stored in an empty folder.
             if (!Wants(header) || (Index.Count == 0 && minutes is [{ HasSeconds: true, End: RunEnd.Off }]))
             {
                 return;
@@ -107,9 +111,19 @@ public sealed class LoadFolder(string path, TimeProvider time)
         {
             long oldest = Oldest(), before = (Now - SecondsKeptMinutes) / BatchMinutes * BatchMinutes;
             List().FindAll(h => h.Last < oldest).ForEach(Delete);
-            long excess = SecondsBytes() is > MaxSecondsBytes and var bytes ? bytes - (MaxSecondsBytes * 7 / 8) : 0;
-            var old = Index.Values.Where(f => f.Header.HasSeconds).OrderBy(f => f.Header.First)
-                .TakeWhile(f => ((excess -= f.Bytes) + f.Bytes > 0) || f.Header.First < before).Select(f => f.Header).ToList();
+            long bytes = SecondsBytes(), excess = bytes > MaxSecondsBytes ? bytes - (MaxSecondsBytes * 7 / 8) : 0;
+            List<LoadHeader> old = [];
+            foreach (var file in Index.Values.Where(f => f.Header.HasSeconds).OrderBy(f => f.Header.First))
+            {
+                if (excess <= 0 && file.Header.First >= before)
+                {
+                    break;
+                }
+
+                excess -= file.Bytes;
+                old.Add(file.Header);
+            }
+
             foreach (var hour in old.GroupBy(h => h.Hour))
             {
                 AddToHour(hour.Key, hour.SelectMany(h => MinutesOf(h.Name)));
@@ -132,7 +146,6 @@ public sealed class LoadFolder(string path, TimeProvider time)
         }
     }
 
-    /// <summary>Deletes the folder.</summary>
     public void Remove()
     {
         lock (_gate)
@@ -152,7 +165,8 @@ public sealed class LoadFolder(string path, TimeProvider time)
     /// <summary>The first minute that is kept, by the newest primary's setting.</summary>
     private long Oldest()
     {
-        var (newest, longest) = ((LoadHeader?)null, (long)LoadRetention.Default.TotalMinutes);
+        LoadHeader? newest = null;
+        long longest = (long)LoadRetention.Default.TotalMinutes;
         foreach (var (header, _) in Index.Values)
         {
             newest = header.HasPrimary && header.Last >= (newest?.Last ?? 0) ? header : newest;

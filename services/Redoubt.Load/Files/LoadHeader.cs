@@ -6,18 +6,17 @@ using static Redoubt.Processes.SplitMix;
 namespace Redoubt.Load.Files;
 
 /// <summary>The start of a <see cref="LoadFile"/>: enough to list, choose and compare files without reading them.</summary>
-/// <param name="HasSeconds">It is one minute of one run. Otherwise it has minutes of one hour.</param>
-/// <param name="HasPrimary">It has a primary's minute.</param>
+/// <param name="HasSeconds">The file has one minute of one run. Otherwise it has minutes of one hour.</param>
 /// <param name="Progress">With seconds: <see cref="Minute.Progress"/>.</param>
 /// <param name="First">The number of its first minute.</param>
-/// <param name="Last">That of its last.</param>
-/// <param name="RetentionMinutes">Of the newest primary in it.</param>
+/// <param name="Last">The number of its last minute.</param>
+/// <param name="RetentionMinutes">The setting of the newest primary in the file.</param>
 /// <param name="Run">With seconds: the run's id.</param>
 /// <param name="Digest">Equal for files with the same versions of the same minutes, however they were folded.</param>
 public sealed record LoadHeader(
     bool HasSeconds, bool HasPrimary, byte Progress, long First, long Last, int RetentionMinutes, ulong Run, ulong Digest)
 {
-    /// <summary>Its bytes. The first four are the file's checksum.</summary>
+    /// <summary>The header's length in bytes. The first four are the file's checksum.</summary>
     public const int Length = 40;
 
     /// <summary>The number of the format. It is also the files' extension, so that a release leaves other formats alone.</summary>
@@ -25,30 +24,35 @@ public sealed record LoadHeader(
 
     private const uint Magic = 0x484C4452; // RDLH
 
-    /// <summary>The file's name.</summary>
     public string Name => HasSeconds ? string.Create(CultureInfo.InvariantCulture, $"m{First}-{Run:x16}.{Format}") : NameOfHour(Hour);
 
     /// <summary>Hours since 1970.</summary>
     public long Hour => First / 60;
 
-    /// <summary>The name of the file with an hour's minutes.</summary>
     public static string NameOfHour(long hour) => string.Create(CultureInfo.InvariantCulture, $"h{hour}.{Format}");
 
     /// <summary>Reads the start of a file. The checksum is not verified.</summary>
-    /// <exception cref="InvalidDataException">It is no header of this format.</exception>
-    public static LoadHeader Read(ReadOnlySpan<byte> file) =>
-        file.Length < Length || Number(file, 4) != Magic || file[8] != Format
-            ? throw new InvalidDataException($"it is no load history of format {Format}")
-            : new LoadHeader(
-                file[9] != 0, file[10] != 0, file[11], Number(file, 12), Number(file, 16), (int)Number(file, 20),
-                BinaryPrimitives.ReadUInt64LittleEndian(file[24..]), BinaryPrimitives.ReadUInt64LittleEndian(file[32..]));
+    public static LoadHeader Read(ReadOnlySpan<byte> file)
+    {
+        if (file.Length < Length || Number(file, 4) != Magic || file[8] != Format)
+        {
+            throw new InvalidDataException($"it is no load history of format {Format}");
+        }
+
+        return new LoadHeader(
+            file[9] != 0, file[10] != 0, file[11], Number(file, 12), Number(file, 16), (int)Number(file, 20),
+            BinaryPrimitives.ReadUInt64LittleEndian(file[24..]), BinaryPrimitives.ReadUInt64LittleEndian(file[32..]));
+    }
 
     /// <summary>Its bytes, without a checksum.</summary>
     public byte[] ToBytes()
     {
         byte[] bytes = new byte[Length];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(4), Magic);
-        (bytes[8], bytes[9], bytes[10], bytes[11]) = (Format, HasSeconds ? (byte)1 : (byte)0, HasPrimary ? (byte)1 : (byte)0, Progress);
+        bytes[8] = Format;
+        bytes[9] = HasSeconds ? (byte)1 : (byte)0;
+        bytes[10] = HasPrimary ? (byte)1 : (byte)0;
+        bytes[11] = Progress;
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(12), (uint)First);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(16), (uint)Last);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(20), RetentionMinutes);

@@ -8,12 +8,12 @@ internal sealed class BlockerSums
 {
     private const int Shown = 20, MostAlsoBlocked = 10;
 
-    /// <summary>More sessions than this that did the same are shown as one.</summary>
+    /// <summary>If more sessions than this did the same, they are shown as one.</summary>
     private const int MostAlike = 3;
 
     private readonly Dictionary<Blocker, Sum> _sums = [];
 
-    /// <param name="start">That minute's, in Unix seconds.</param>
+    /// <param name="start">The start of the wait's minute, in Unix seconds.</param>
     public void Add(LockWait wait, long start)
     {
         var sum = new Sum(wait.Blocker.Pid, wait.Blocker.Blocked, wait.Count, start + wait.First, start + wait.Last + 1);
@@ -48,7 +48,7 @@ internal sealed class BlockerSums
 
     private static long Seconds(IEnumerable<Sum> sums) => sums.Sum(s => s.Seconds);
 
-    /// <summary>A session that accounts for a third of the waits of its like keeps its own entry.</summary>
+    /// <summary>Among sessions that did the same, one that accounts for a third of the waits keeps its own entry.</summary>
     private static IEnumerable<IGrouping<Blocker, Sum>> BySession(IGrouping<Blocker, Sum> alike)
     {
         var (sessions, total) = (alike.AggregateBy(s => s.Pid, 0L, (seconds, s) => seconds + s.Seconds).ToDictionary(), Seconds(alike));

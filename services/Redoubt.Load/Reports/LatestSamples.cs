@@ -9,7 +9,7 @@ internal sealed class LatestSamples(long now)
 {
     private const int KeptMinutes = 5;
 
-    /// <summary>A client that gives up at its <c>lock_timeout</c> is taken to try again within so many seconds.</summary>
+    /// <summary>A client that gives up at its <c>lock_timeout</c> is assumed to retry within this many seconds.</summary>
     private const int LongestPause = 15;
 
     /// <summary>Fewer samples with pauses between them may be chance.</summary>
@@ -49,7 +49,7 @@ internal sealed class LatestSamples(long now)
         };
     }
 
-    /// <summary>The samples are the newest first. The result is null if the session has let go.</summary>
+    /// <summary>Follows a blocker back through the samples, which are newest first. Null if it has released the lock.</summary>
     private static LockBlocker? Follow(Blocker blocker, List<Sample> samples)
     {
         List<Sample> series = [];

@@ -8,7 +8,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Load.Reports;
 
-/// <summary>The mode that <see cref="LoadCall"/> describes. It asks only storage, so it wakes no database.</summary>
+/// <summary>Runs the mode of <see cref="LoadCall"/>: prints a load report as JSON. It asks only storage, so it wakes no database.</summary>
 internal static class LoadCommand
 {
     /// <returns>The exit status.</returns>
@@ -29,7 +29,7 @@ internal static class LoadCommand
             var settings = new Settings([], Environment.GetEnvironmentVariable);
             SystemAuthorities.LeaveUnread(settings);
             var volume = VolumeSettings.Read(settings);
-            copies.AddRange(volume.Segments.Select(copy => Connect(copy.Address, volume.Tls)));
+            copies.AddRange(volume.Segments.Select(copy => StorageChannel.Open(copy.Address, StorageChannel.Handler(volume.Tls))));
             var reader = new ReportReader(
                 [.. copies.Select(copy => new StoredLoad(new LoadService.LoadServiceClient(copy), id))], TimeProvider.System);
             var report = await reader.ReadAsync(query!, CancellationToken.None).ConfigureAwait(false);
@@ -47,6 +47,4 @@ internal static class LoadCommand
             copies.ForEach(copy => copy.Dispose());
         }
     }
-
-    private static GrpcChannel Connect(Uri address, TlsIdentity? tls) => StorageChannel.Open(address, StorageChannel.Handler(tls));
 }

@@ -18,17 +18,20 @@ internal sealed class MetricSums
     private StatementCoverage? _coverage;
 
     /// <param name="from">The range's start, in Unix seconds. The range is widened to whole periods.</param>
-    /// <param name="step">The least that a point covers.</param>
+    /// <param name="step">The fewest seconds that a point covers.</param>
     /// <param name="hasSeconds">False: a period is a minute.</param>
     public MetricSums(long from, long to, long now, long step, bool hasSeconds)
     {
-        (_now, _period) = (now, hasSeconds ? Reading.PeriodSeconds : 60);
-        (_from, _to, _step) = (from / _period * _period, to, (step + _period - 1) / _period * _period);
+        _now = now;
+        _period = hasSeconds ? Reading.PeriodSeconds : 60;
+        _from = from / _period * _period;
+        _to = to;
+        _step = (step + _period - 1) / _period * _period;
         _points = new Point[(_to - _from + _step - 1) / _step];
     }
 
     /// <param name="minute">In the order of time.</param>
-    /// <param name="leads">It is a primary's, or that of the one compute that is asked for.</param>
+    /// <param name="leads">The minute is a primary's, or belongs to the one compute that the query names.</param>
     public void Add(Minute minute, bool leads)
     {
         if (_pending is [var first, ..] && first.Minute.Number != minute.Number)

@@ -33,17 +33,17 @@ internal sealed class QueryNames
         }
     }
 
-    /// <summary>0: it has none.</summary>
+    /// <summary>The query's ID; 0 if it has none.</summary>
     public long IdOf(Term query) => _ids.GetValueOrDefault(query);
 
-    /// <summary>Any other term is its own name.</summary>
+    /// <summary>The shortest text with the same ID. A term without an ID is its own name.</summary>
     public Term NameOf(Term query) => IdOf(query) is not 0 and var id ? _names[(query.Database, id)] : query;
 
     /// <summary>Whether the text may stand for other IDs too. A list that was shortened can have one for each length.</summary>
     public bool IsAmbiguous(Term query) =>
         _ambiguous.Contains((query.Database, IdOf(query))) || query.Text.Contains(SqlToken.Omitted, StringComparison.Ordinal);
 
-    /// <summary>Any other text has the ID of whichever statement ran at the time, and must not lend its name to that.</summary>
+    /// <summary>Any other text has the ID of whichever statement ran at the time, so it must not give that ID its name.</summary>
     private static bool IsOneStatement(string text) =>
         text is not (UnknownStatements.Untracked or UnknownStatements.Failed or UnknownStatements.FunctionCall)
         && !text.AsSpan().TrimEnd("; ").Contains(';');

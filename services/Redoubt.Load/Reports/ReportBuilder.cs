@@ -36,13 +36,17 @@ internal sealed class ReportBuilder
     public ReportBuilder(LoadQuery query, long from, long to, long now, bool hasSeconds)
     {
         int unit = hasSeconds ? 1 : 60, points = query.Points ?? UsualPoints;
-        (_query, _now, _from, _to) = (query, now, from / unit * unit, Math.Min(Divide(to, unit) * unit, Math.Max(to, now)));
+        _query = query;
+        _now = now;
+        _from = from / unit * unit;
+        _to = Math.Min(Divide(to, unit) * unit, Math.Max(to, now));
         long least = Math.Max(unit, Divide(_to - _from, points));
         _step = least <= Steps[^1] ? Array.Find(Steps, step => step >= least) : Divide(least, Day) * Day;
-        (_metrics, _latest) = (new MetricSums(_from, _to, now, _step, hasSeconds), query.To is null ? new LatestSamples(now) : null);
+        _metrics = new MetricSums(_from, _to, now, _step, hasSeconds);
+        _latest = query.To is null ? new LatestSamples(now) : null;
     }
 
-    /// <summary>Takes the one version of each minute, in the order of time. One outside the range only explains gaps.</summary>
+    /// <summary>Takes one version of each minute, in the order of time. A minute outside the range only explains gaps.</summary>
     public void Add(Minute minute)
     {
         bool isChosen = _query.Instance is null || _query.Instance == minute.Run.Instance;

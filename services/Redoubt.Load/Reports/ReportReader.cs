@@ -4,35 +4,42 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Reports;
 
-/// <summary>Answers a <see cref="LoadQuery"/> from what the copies have together. Equal files are fetched once.</summary>
-/// <param name="time">The present, and what waiting goes by.</param>
+/// <summary>Answers a <see cref="LoadQuery"/> from the files of all storage copies. Equal files are fetched once.</summary>
 public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider time)
 {
     private const int MostPoints = 10_000;
 
-    /// <summary>How long the other copies are waited for after a majority. The newest seconds are only on two.</summary>
+    /// <summary>How long to wait for the other copies once a majority has answered. The newest seconds are on only two copies.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Makes the report.</summary>
     /// <exception cref="FormatException">The query is wrong; the message is a sentence.</exception>
     /// <exception cref="IOException">No copy answers; the message is a sentence.</exception>
     public async Task<LoadReport> ReadAsync(LoadQuery query, CancellationToken cancellation)
     {
         long now = time.GetUtcNow().ToUnixTimeSeconds(), from = query.From.ToUnixTimeSeconds();
         long to = Math.Min(now, query.To?.ToUnixTimeSeconds() ?? now);
-        string? problem = from < 0 ? "The range begins before 1970; choose a later start."
-            : from > now ? "The range begins in the future; choose an earlier start."
-            : query.To <= query.From ? "The range does not end after its start; choose an earlier start."
-            : query.Points is < 1 or > MostPoints ? $"A report has 1 to {MostPoints} points, not {query.Points}."
-            : !Enum.IsDefined(query.By) ? "The load is split by wait, query, user or application."
-            : null;
-        to = problem is null ? Math.Max(to, from + 1) : throw new FormatException(problem);
+        string? problem = query switch
+        {
+            _ when from < 0 => "The range begins before 1970; choose a later start.",
+            _ when from > now => "The range begins in the future; choose an earlier start.",
+            _ when query.To <= query.From => "The range does not end after its start; choose an earlier start.",
+            { Points: < 1 or > MostPoints } => $"A report has 1 to {MostPoints} points, not {query.Points}.",
+            _ when !Enum.IsDefined(query.By) => "The load is split by wait, query, user or application.",
+            _ => null,
+        };
+        if (problem is not null)
+        {
+            throw new FormatException(problem);
+        }
 
+        to = Math.Max(to, from + 1);
         var listings = await ListAsync(cancellation).ConfigureAwait(false);
         var wanted = Choose(listings, from / 60, (to - 1) / 60);
         bool hasSeconds = !wanted.Exists(w => !w.Header.HasSeconds && w.Header.Last >= from / 60 && w.Header.First * 60 < to);
         var builder = new ReportBuilder(query, from, to, now, hasSeconds);
-        var (hour, minutes, unread) = (0L, new List<Minute>(), 0);
+        long hour = 0;
+        int unread = 0;
+        List<Minute> minutes = [];
         foreach (var chunk in wanted.Chunk(ILoadCopy.MaxNames))
         {
             var files = await FetchAsync(chunk, cancellation).ConfigureAwait(false);
@@ -41,7 +48,8 @@ public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider t
                 if (file.Header.Hour != hour)
                 {
                     Minute.Merge(minutes).ForEach(builder.Add);
-                    (hour, minutes) = (file.Header.Hour, []);
+                    hour = file.Header.Hour;
+                    minutes = [];
                 }
 
                 var read = files.TryGetValue(file, out var bytes) ? TryRead(bytes) : null;

@@ -4,7 +4,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Load.Reports;
 
-/// <summary>A storage process's load history of a volume.</summary>
+/// <summary>Reads a volume's load history from one storage process, over gRPC.</summary>
 internal sealed class StoredLoad(LoadService.LoadServiceClient storage, string volume) : ILoadCopy
 {
     public static DateTime Deadline => DateTime.UtcNow.AddSeconds(5);

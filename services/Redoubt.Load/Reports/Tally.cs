@@ -14,7 +14,6 @@ internal sealed class Tally(Term term)
     /// <summary>A number may occur more than once.</summary>
     public List<(int Number, long Count)> Parts { get; } = [];
 
-    /// <summary>The tally of a term, which is added if it is new.</summary>
     public static Tally Of(Dictionary<Term, Tally> tallies, Term term) =>
         tallies.TryGetValue(term, out var tally) ? tally : tallies[term] = new Tally(term);
 

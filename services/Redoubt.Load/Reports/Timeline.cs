@@ -10,13 +10,13 @@ internal sealed class Timeline
     /// <summary>A busy machine misses a sample now and then.</summary>
     private const int ShortestGap = 3;
 
-    /// <summary>The newest samples are still with the agent for so long.</summary>
+    /// <summary>The agent may hold the newest samples for this long before it sends them.</summary>
     public const int UnsentSeconds = 20;
 
-    /// <summary>A longer pause between two computes is no switchover, and one after a failure is no failover.</summary>
+    /// <summary>A longer pause between two computes does not count as a switchover or, after a failure, as a failover.</summary>
     private const int LongestSwitchover = 120, LongestFailover = 600;
 
-    /// <summary>Stretches of samples; and the ends of runs, which have no length.</summary>
+    /// <summary>Stretches of samples, and the ends of runs. An end has no length.</summary>
     private readonly List<(long From, long To, Run Run, RunEnd End)> _events = [];
 
     public void Add(Minute minute)

@@ -6,11 +6,9 @@ namespace Redoubt.Load.Samples;
 /// <param name="Reads"><c>blks_read</c>.</param>
 internal readonly record struct DatabaseCounts(long Commits, long Hits, long Reads)
 {
-    /// <summary>Adds each counter.</summary>
     public static DatabaseCounts operator +(DatabaseCounts a, DatabaseCounts b) =>
         new(a.Commits + b.Commits, a.Hits + b.Hits, a.Reads + b.Reads);
 
-    /// <summary>Subtracts each counter.</summary>
     public static DatabaseCounts operator -(DatabaseCounts a, DatabaseCounts b) =>
         new(a.Commits - b.Commits, a.Hits - b.Hits, a.Reads - b.Reads);
 }

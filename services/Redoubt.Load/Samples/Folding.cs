@@ -6,7 +6,7 @@ namespace Redoubt.Load.Samples;
 internal static class Folding
 {
     /// <summary>Keeps the commonest terms of each kind, and the commonest rows of each second or minute.</summary>
-    /// <param name="terms">Statements that are kept; half as many waits, roles and applications are.</param>
+    /// <param name="terms">How many statements are kept. Half as many waits, roles and applications are kept.</param>
     /// <param name="rows">Rows that are kept in a second, or in a minute without seconds. The others keep only their wait.</param>
     /// <param name="keepsSeconds">False adds up each minute's seconds.</param>
     public static List<Minute> Fold(IReadOnlyList<Minute> minutes, int terms, int rows, bool keepsSeconds)

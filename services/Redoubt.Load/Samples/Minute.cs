@@ -12,25 +12,21 @@ public sealed record Minute(Run Run, long Number)
     /// <summary>False once the seconds are added up.</summary>
     public bool HasSeconds { get; init; } = true;
 
-    /// <summary>What the samples lack.</summary>
     public SampleLimits Limits { get; init; }
 
-    /// <summary>Whether the run ends in this minute.</summary>
     public RunEnd End { get; init; }
 
-    /// <summary>The second at which it does; otherwise that at which it last fell asleep.</summary>
+    /// <summary>The second at which the run ends, or else the one at which it last fell asleep.</summary>
     public int EndSecond { get; init; }
 
-    /// <summary>The active sessions.</summary>
     public IReadOnlyList<Activity> Activities { get; init; } = [];
 
-    /// <summary>The blockers of those that waited for a lock.</summary>
     public IReadOnlyList<LockWait> LockWaits { get; init; } = [];
 
     /// <summary>The counters, in the order of time. Each belongs to a sample, so it needs no part in <see cref="Progress"/>.</summary>
     internal IReadOnlyList<Reading> Readings { get; init; } = [];
 
-    /// <summary>Of two versions, the one with the larger number has all that the other has.</summary>
+    /// <summary>Orders the versions of a minute: the one with the larger number has all that the other has.</summary>
     /// <remarks>After a wake a sample counts twice, so that it outweighs the end that it takes back.</remarks>
     public int Progress => (BitOperations.PopCount(Sampled) * (Limits.HasFlag(SampleLimits.Woke) ? 2 : 1))
         + BitOperations.PopCount((uint)Limits) + (End == RunEnd.None ? 0 : 1);

@@ -1,28 +1,27 @@
 namespace Redoubt.Load.Samples;
 
-/// <summary>How much PostgreSQL's counters have grown since the reading before. Null is unknown: there was none, or a reset.</summary>
-/// <param name="Second">Of the minute, in which it was taken.</param>
+/// <summary>How much PostgreSQL's counters have grown since the previous reading. Null means unknown, as after a reset.</summary>
+/// <param name="Second">The second of the minute in which it was taken.</param>
 /// <param name="Milliseconds">Since the reading before; 0 without one.</param>
 /// <param name="Connections">Client backends at that time.</param>
 /// <param name="ConnectionLimit"><c>max_connections</c> without the reserved ones.</param>
 internal sealed record Reading(int Second, long Milliseconds, int Connections, int ConnectionLimit)
 {
-    /// <summary>One is taken in the last second of each such period. PostgreSQL may report a session's counts that late.</summary>
+    /// <summary>A reading is taken in the last second of each such period. PostgreSQL may report a session's counts that late.</summary>
     public const int PeriodSeconds = 10;
 
-    /// <summary>Of all databases.</summary>
+    /// <summary>The sum over all databases.</summary>
     public DatabaseCounts? Databases { get; init; }
 
-    /// <summary>Of all of PostgreSQL's processes.</summary>
     public long? CpuMs { get; init; }
 
     /// <summary>What <see cref="Statements"/> covers.</summary>
     public StatementCoverage Coverage { get; init; }
 
-    /// <summary>Those that were called, each once.</summary>
+    /// <summary>The statements that were called, each once.</summary>
     public IReadOnlyList<StatementCounts> Statements { get; init; } = [];
 
-    /// <summary>One for several of a compute, which are in the order of time. What one does not know, the sum does not either.</summary>
+    /// <summary>Adds up one compute's readings, given in the order of time. What is unknown in one is unknown in the sum.</summary>
     public static Reading Sum(IReadOnlyList<Reading> readings)
     {
         if (readings is [var only])

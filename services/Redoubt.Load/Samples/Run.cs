@@ -1,6 +1,6 @@
 namespace Redoubt.Load.Samples;
 
-/// <summary>One life of PostgreSQL on one compute. It goes on after a sleep that ends in the minute in which it began.</summary>
+/// <summary>One run of PostgreSQL on one compute. It continues after a sleep that ends in the minute in which it began.</summary>
 /// <param name="Id">Random.</param>
 /// <param name="Began">When sampling began, in Unix seconds.</param>
 /// <param name="IsPrimary">It is the primary, or a standby cluster's leader.</param>

@@ -4,7 +4,6 @@ namespace Redoubt.Load.Samples;
 [Flags]
 public enum SampleLimits
 {
-    /// <summary>Nothing.</summary>
     None = 0,
 
     /// <summary>A session had <c>track_activities</c> off.</summary>

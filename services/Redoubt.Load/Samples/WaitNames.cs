@@ -1,9 +1,9 @@
 namespace Redoubt.Load.Samples;
 
-/// <summary>The plain names of waits.</summary>
+/// <summary>Gives PostgreSQL's wait events the names that the load history shows.</summary>
 public static class WaitNames
 {
-    /// <summary>No wait event: the session runs, or waits for a processor.</summary>
+    /// <summary>No wait event: the session runs, or waits for a CPU.</summary>
     public const string Cpu = "CPU";
 
     /// <summary>WAL is on its way to a write quorum.</summary>
@@ -15,7 +15,6 @@ public static class WaitNames
     /// <summary>The event that pgshim reports while it reads a hole (activity.c).</summary>
     public const string PagesEvent = "PagesFromStorage";
 
-    /// <summary>The name of a wait event.</summary>
     /// <param name="type"><c>wait_event_type</c>.</param>
     /// <param name="name"><c>wait_event</c>.</param>
     /// <param name="readsAreRemote">Most reads under way go to storage, so whoever waits for another's read waits for storage.</param>

@@ -29,11 +29,11 @@ public static class Literals
         return Decode(text.ToString(), encoding);
     }
 
-    /// <summary>Text from one character for each byte.</summary>
+    /// <summary>Decodes a string that has one character for each byte.</summary>
     public static string Decode(string bytes, uint encoding = ServerEncoding.Undeclared) =>
         ServerEncoding.Of(encoding).GetString(Encoding.Latin1.GetBytes(bytes));
 
-    /// <summary>Values that are written as words: TRUE, FALSE, NULL, and those of settings and passwords.</summary>
+    /// <summary>Replaces the values that are written as words: TRUE, FALSE, NULL, and the values of settings and passwords.</summary>
     private static List<SqlToken> RemoveWords(List<SqlToken> tokens)
     {
         List<SqlToken> kept = new(tokens.Count);
@@ -132,6 +132,16 @@ public static class Literals
             at++;
         }
 
-        return at == open + 1 ? null : at == tokens.Count ? at - 1 : tokens[at].Text is ")" or "]" ? at : null;
+        if (at == open + 1)
+        {
+            return null;
+        }
+
+        if (at == tokens.Count)
+        {
+            return at - 1;
+        }
+
+        return tokens[at].Text is ")" or "]" ? at : null;
     }
 }

@@ -73,7 +73,8 @@ internal sealed class SqlScanner(string text)
 
     private string Cut()
     {
-        (_at, _isCut) = (text.Length, true);
+        _at = text.Length;
+        _isCut = true;
         return SqlToken.Literal;
     }
 
@@ -91,7 +92,8 @@ internal sealed class SqlScanner(string text)
 
     private string ReadString(int prefix, bool hasEscapes)
     {
-        for (_at += prefix + 1; _at < text.Length;)
+        _at += prefix + 1;
+        while (_at < text.Length)
         {
             switch (text.AsSpan(_at))
             {
@@ -138,10 +140,12 @@ internal sealed class SqlScanner(string text)
             switch (text.AsSpan(_at))
             {
                 case ['/', '*', ..]:
-                    (_at, depth) = (_at + 2, depth + 1);
+                    _at += 2;
+                    depth++;
                     break;
                 case ['*', '/', ..] when depth > 0:
-                    (_at, depth) = (_at + 2, depth - 1);
+                    _at += 2;
+                    depth--;
                     break;
                 case ['-', '-', ..] when depth == 0:
                     Skip(c => c is not ('\r' or '\n'));

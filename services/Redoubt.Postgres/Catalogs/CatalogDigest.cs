@@ -4,8 +4,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Postgres.Catalogs;
 
 /// <summary>
-/// A hash of each object of one database. Two digests of the same database tell which objects have changed in between. Digests of
-/// different servers cannot be compared: they cover OIDs, so that a table that was dropped and made again counts as changed.
+/// A hash of each object of one database. Two digests of the same database show which objects have changed in between. Digests of different
+/// servers cannot be compared: they cover OIDs, so that a table that was dropped and created again counts as changed.
 /// </summary>
 internal sealed class CatalogDigest
 {
@@ -19,7 +19,7 @@ internal sealed class CatalogDigest
     public static async Task<CatalogDigest> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         new(await connection.TextsAsync(DigestQuery.Text, cancellation));
 
-    /// <summary>Changes with any row of the database's own catalogs. It is much quicker to read than a digest.</summary>
+    /// <summary>A value that changes with any row of the database's own catalogs. It is much quicker to read than a digest.</summary>
     public static async Task<string?> VersionAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         const string Scans = """
@@ -32,7 +32,6 @@ internal sealed class CatalogDigest
             cancellation);
     }
 
-    /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
     public static CatalogDigest Parse(string text) => new(text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
     /// <summary>Phrases such as <c>table public.orders was changed</c>, sorted; empty when the schema is the same.</summary>

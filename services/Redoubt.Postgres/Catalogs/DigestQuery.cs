@@ -75,7 +75,6 @@ internal static class DigestQuery
         ("pg_transform", null), ("pg_am", null), ("pg_amop", null), ("pg_amproc", null),
     ];
 
-    /// <summary>Selects the lines of a digest.</summary>
     public static string Text { get; } = $"""
         WITH schemas AS (SELECT oid FROM pg_namespace n WHERE {UserObjects.UserSchema} OR nspname = 'pg_catalog'),
         types AS (SELECT x.tableoid, x.* FROM pg_type x

@@ -1,20 +1,19 @@
 namespace Redoubt.Postgres.Catalogs;
 
-/// <summary>Which objects belong to the user, as conditions on <c>pg_class c</c> and <c>pg_namespace n</c>.</summary>
+/// <summary>SQL conditions on <c>pg_class c</c> and <c>pg_namespace n</c> that select the user's own objects.</summary>
 internal static class UserObjects
 {
     /// <summary>Holds what an import or export creates for itself, on either side.</summary>
     public const string OwnSchema = "redoubt_import";
 
-    /// <summary>The library that a cutover has the old server's databases preload. It does not exist, so their logins fail.</summary>
+    /// <summary>The library that a cutover makes the old server's databases preload. It does not exist, so their logins fail.</summary>
     public const string FenceLibrary = "database_has_moved";
 
-    /// <summary>The <c>LIKE</c> pattern of its publications, subscriptions and slots.</summary>
+    /// <summary>The <c>LIKE</c> pattern of an import's publications, subscriptions and slots.</summary>
     public const string OwnNames = @"'redoubt\_%'";
 
     public const string UserSchema = $"n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', '{OwnSchema}')";
 
-    /// <summary>What the conditions select from.</summary>
     public const string Relations = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace";
 
     /// <summary>The session setting with the OIDs of the relations that an import leaves out.</summary>

@@ -5,8 +5,8 @@ using static Redoubt.Postgres.Libpq.ConninfoSyntax;
 namespace Redoubt.Postgres.Libpq;
 
 /// <summary>
-/// The other server of an import or export, as a libpq connection string in either form names it. Neither <see cref="ToString"/> nor an
-/// error shows the password.
+/// A parsed libpq connection string, in URI or keyword form, for the other server of an import or export. Neither <see cref="ToString"/>
+/// nor an error shows the password.
 /// </summary>
 public sealed class Conninfo
 {
@@ -27,7 +27,6 @@ public sealed class Conninfo
         }
     }
 
-    /// <summary>The parameters that name a file.</summary>
     public static IReadOnlyList<string> FileParameters { get; } = ["sslrootcert", "sslcert", "sslkey"];
 
     /// <summary>A name, an address without brackets, or the folder of a Unix socket.</summary>
@@ -37,7 +36,6 @@ public sealed class Conninfo
 
     public string User => _values["user"];
 
-    /// <summary>Null when there is none.</summary>
     public string? Password => this["password"];
 
     /// <summary>Where the first connection goes; it does not choose what is copied.</summary>
@@ -56,19 +54,19 @@ public sealed class Conninfo
         var mode => mode,
     };
 
-    /// <summary>A parameter's value; null when it has none.</summary>
     public string? this[string parameter] => _values.GetValueOrDefault(parameter);
 
     /// <summary>Reads a connection string, with white space around it or not. No variable or file adds to it.</summary>
-    /// <exception cref="FormatException">It is none, or cannot be honoured. The message is one sentence, and quotes no value.</exception>
+    /// <exception cref="FormatException">It is malformed or unsupported. The message is one sentence, and quotes no value.</exception>
     public static Conninfo Parse(string text) => new(Read(text));
 
-    /// <summary>The same with absolute paths: the programs that read it run in other folders.</summary>
-    /// <exception cref="FormatException">It is no connection string.</exception>
+    /// <summary>Makes the file paths in a connection string absolute, because the programs that read it run in other folders.</summary>
     public static string WithFullPaths(string text) => FileParameters.Aggregate(text, (current, name) =>
-        Parse(current) is var uri && uri[name] is { } file and not "system" ? uri.With(name, Path.GetFullPath(file)).ToText() : current);
+    {
+        var uri = Parse(current);
+        return uri[name] is { } file and not "system" ? uri.With(name, Path.GetFullPath(file)).ToText() : current;
+    });
 
-    /// <summary>Keywords and values as a libpq connection string.</summary>
     public static string Join(IEnumerable<(string Name, string Value)> values) =>
         string.Join(' ', values.Select(v => $"{v.Name}='{v.Value.Replace("\\", @"\\").Replace("'", @"\'")}'"));
 

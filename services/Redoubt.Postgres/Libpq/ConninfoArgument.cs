@@ -2,20 +2,21 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.RegularExpressions;
+using static Redoubt.Postgres.Libpq.ConninfoSyntax;
 
 namespace Redoubt.Postgres.Libpq;
 
-/// <summary>The other server as a command line names it.</summary>
+/// <summary>Reads a connection string from a command line, and completes it as psql would.</summary>
 internal static partial class ConninfoArgument
 {
     /// <summary>
     /// The connection string with all that psql would add. Its password is removed from this process's arguments, which every user of the
     /// machine can read.
     /// </summary>
-    /// <exception cref="FormatException">It is none, or cannot be honoured. The message quotes no value.</exception>
+    /// <exception cref="FormatException">It is malformed or unsupported. The message quotes no value.</exception>
     public static string Read(string argument) => Read(argument, Environment.GetEnvironmentVariable);
 
-    /// <summary>The same in another environment.</summary>
+    /// <summary>The same with another source of environment variables.</summary>
     public static string Read(string argument, Func<string, string?> variable)
     {
         string text = (argument == "-" ? Console.In.ReadLine() ?? "" : argument).Trim();
@@ -31,7 +32,7 @@ internal static partial class ConninfoArgument
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw ConninfoSyntax.Wrong($"needs a file that cannot be read: {e.Message.TrimEnd('.')}");
+            throw Wrong($"needs a file that cannot be read: {e.Message.TrimEnd('.')}");
         }
     }
 
@@ -50,11 +51,9 @@ internal static partial class ConninfoArgument
         string[] wanted = [uri.Host, uri.Port.ToString(CultureInfo.InvariantCulture), uri.Database, uri.User];
         string? alias = uri.Host is "/var/run/postgresql" or "/tmp" ? "localhost" : null;
         return lines.Select(line => PassFileLine().Match(line).Groups["field"].Captures.Select(field => field.Value).ToList())
-            .Where(fields => fields.Count == 5
-                && wanted.Zip(fields).Skip(fields[0] == alias ? 1 : 0).All(pair => pair.Second == "*" || Plain(pair.Second) == pair.First))
-            .Select(fields => Plain(fields[4])).FirstOrDefault();
-
-        static string Plain(string field) => ConninfoSyntax.Unescape(field);
+            .Where(fields => fields.Count == 5 && wanted.Zip(fields).Skip(fields[0] == alias ? 1 : 0)
+                .All(pair => pair.Second == "*" || Unescape(pair.Second) == pair.First))
+            .Select(fields => Unescape(fields[4])).FirstOrDefault();
     }
 
     /// <summary>Overwrites the text in the memory that ps shows: fields 48 and 49 in proc_pid_stat(5).</summary>
@@ -73,7 +72,7 @@ internal static partial class ConninfoArgument
 
         byte[] arguments = new byte[end - start], secret = Encoding.UTF8.GetBytes(text);
         Marshal.Copy(start, arguments, 0, arguments.Length);
-        for (int at; (at = arguments.AsSpan().IndexOf(secret)) >= 0;)
+        for (int at = arguments.AsSpan().IndexOf(secret); at >= 0; at = arguments.AsSpan().IndexOf(secret))
         {
             arguments.AsSpan(at, secret.Length).Fill((byte)'x');
         }

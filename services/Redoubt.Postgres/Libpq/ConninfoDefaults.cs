@@ -2,7 +2,7 @@ using static Redoubt.Postgres.Libpq.ConninfoSyntax;
 
 namespace Redoubt.Postgres.Libpq;
 
-/// <summary>What psql adds to a connection string on the user's machine. The servers that connect later have none of it.</summary>
+/// <summary>Adds the defaults that psql would find on the user's machine. The servers that connect later do not have them.</summary>
 internal sealed class ConninfoDefaults(Func<string, string?> variable)
 {
     private const string DebianSockets = "/var/run/postgresql";
@@ -12,7 +12,7 @@ internal sealed class ConninfoDefaults(Func<string, string?> variable)
 
     private string Home => variable("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
 
-    /// <summary>The string outranks its service, and that outranks the variables.</summary>
+    /// <summary>The connection string takes precedence over its service, and the service over the environment variables.</summary>
     public Conninfo Complete(Dictionary<string, string> values)
     {
         if ((values.GetValueOrDefault("service") ?? variable("PGSERVICE")) is [_, ..] service)
@@ -46,7 +46,8 @@ internal sealed class ConninfoDefaults(Func<string, string?> variable)
 
         foreach (var (name, file) in TlsFiles)
         {
-            if (Path.Combine(Home, ".postgresql", file) is var path && File.Exists(path))
+            string path = Path.Combine(Home, ".postgresql", file);
+            if (File.Exists(path))
             {
                 values.TryAdd(name, path);
             }

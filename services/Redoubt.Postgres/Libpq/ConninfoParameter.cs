@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Redoubt.Postgres.Libpq;
 
 /// <summary>A parameter of libpq 18 (PQconninfoOptions).</summary>
-/// <param name="Values">A pattern for those that both libpq and Npgsql can honour; null: none.</param>
+/// <param name="Values">A regular expression for the values that both libpq and Npgsql support; null: none.</param>
 internal sealed record ConninfoParameter(string Name, string? Variable, string? Values)
 {
     private const string Any = ".*", Number = @"\d{1,9}", Method = "!?(password|md5|gss|sspi|scram-sha-256|none)";

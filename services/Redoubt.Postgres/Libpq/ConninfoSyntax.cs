@@ -7,8 +7,7 @@ internal static partial class ConninfoSyntax
 {
     public const string Form = "write it as postgresql://user:password@host:5432/database, and percent-encode special characters";
 
-    /// <summary>The parameters that it names. An empty value hides a default.</summary>
-    /// <exception cref="FormatException">It has neither form.</exception>
+    /// <summary>The parameters that a connection string names. An empty value hides a default.</summary>
     public static Dictionary<string, string> Read(string text)
     {
         Dictionary<string, string> values = [];
@@ -48,7 +47,8 @@ internal static partial class ConninfoSyntax
         }
 
         string address = path[0];
-        int colon = address.LastIndexOf(':') is var last && last > address.LastIndexOfAny([']', ',']) ? last : address.Length;
+        int lastColon = address.LastIndexOf(':');
+        int colon = lastColon > address.LastIndexOfAny([']', ',']) ? lastColon : address.Length;
         List<(string Name, string Value)> pairs =
         [
             .. account.Select((part, i) => (i == 0 ? "user" : "password", part)), ("host", address[..colon].Trim('[', ']')),

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Postgres.Queries;
 
-/// <summary>Statements whose results are small. Arguments are <c>$1</c>, <c>$2</c> and so on.</summary>
+/// <summary>Runs SQL statements whose results are small. Arguments are <c>$1</c>, <c>$2</c> and so on.</summary>
 internal static class ConnectionQueries
 {
     public static async Task ExecuteAsync(

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Redoubt.Postgres.Queries;
 
-/// <summary>How a server proves to Redoubt's own connections that it is the cluster, before it gets a password or a statement.</summary>
+/// <summary>Makes a server prove to Redoubt's own connections that it is the cluster, before it gets a password or a statement.</summary>
 internal static class ServerProof
 {
     public const string AuthoritiesFile = "ca.crt";
@@ -12,7 +12,7 @@ internal static class ServerProof
     /// A user's own certificate comes without a CA, and may have only the names that clients use. The server must then show by SCRAM that
     /// it has the role's verifier. Channel binding ties that to this TLS connection, so it cannot be relayed.
     /// </remarks>
-    /// <param name="settings">With their host.</param>
+    /// <param name="settings">Their host must be set.</param>
     /// <param name="folder">May have <see cref="AuthoritiesFile"/>; null: the cluster runs without TLS or passwords.</param>
     public static NpgsqlConnectionStringBuilder RequireProof(this NpgsqlConnectionStringBuilder settings, string? folder)
     {

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.Postgres.Scram;
 
-/// <summary>What a server stores of a password (RFC 5802, section 3), and the computations that both sides share.</summary>
+/// <summary>A SCRAM verifier, which a server stores in place of a password (RFC 5802, section 3), with the shared computations.</summary>
 internal sealed partial record ScramVerifier(int Iterations, string Salt, byte[] StoredKey, byte[] ServerKey)
 {
     public const string Mechanism = "SCRAM-SHA-256";
@@ -33,8 +33,6 @@ internal sealed partial record ScramVerifier(int Iterations, string Salt, byte[]
     public static string Create(ReadOnlySpan<byte> prepared) =>
         Derive(prepared, RandomNumberGenerator.GetBytes(SaltBytes), DefaultIterations);
 
-    /// <summary>Whether the text is a verifier of this password.</summary>
-    /// <param name="text">Any value of <c>pg_authid.rolpassword</c>.</param>
     /// <param name="prepared">The password after SASLprep.</param>
     public static bool Matches(string? text, ReadOnlySpan<byte> prepared) =>
         text is not null && IsOne(text) && Parse(text) is { Iterations: > 0 } stored

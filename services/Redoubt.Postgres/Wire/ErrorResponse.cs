@@ -5,13 +5,11 @@ namespace Redoubt.Postgres.Wire;
 /// <summary>Writes and reads the message ErrorResponse.</summary>
 internal static class ErrorResponse
 {
-    /// <summary>An error that ends the connection.</summary>
     public static byte[] Fatal(string sqlState, string message) => Build("FATAL", sqlState, message);
 
     /// <summary>A NoticeResponse, which has the same fields.</summary>
     public static byte[] Warning(string sqlState, string message) => [(byte)'N', .. Build("WARNING", sqlState, message).AsSpan(1)];
 
-    /// <summary>A whole message.</summary>
     public static byte[] Build(string severity, string sqlState, string message) => new MessageBuilder('E')
         .Byte('S').Text(severity).Byte('V').Text(severity).Byte('C').Text(sqlState).Byte('M').Text(message.Replace('\0', ' '))
         .Byte('\0').ToArray();

@@ -1,6 +1,6 @@
 namespace Redoubt.Postgres.Wire;
 
-/// <summary>Whole messages that a client sends (protocol-message-formats.html).</summary>
+/// <summary>Builds the messages that a client sends (protocol-message-formats.html).</summary>
 internal static class FrontendMessages
 {
     /// <summary>StartupMessage of protocol 3.0, from names and values in turn.</summary>

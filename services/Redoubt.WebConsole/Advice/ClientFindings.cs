@@ -5,7 +5,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Advice;
 
-/// <summary>Says whether clients wait for a lock, a connection or a pool, or why that is not known.</summary>
+/// <summary>Reports clients that wait for a lock, a connection or a pool, or why that is not known.</summary>
 internal static class ClientFindings
 {
     private const int BlockedSeconds = 5, ContendedSeconds = 10, LongestQuery = 200;
@@ -34,8 +34,9 @@ internal static class ClientFindings
             { Waiting: 1 } => $"1 of {sample.Active} active sessions on {sample.Instance} waits for a lock",
             _ => $"{sample.Waiting} of {sample.Active} active sessions on {sample.Instance} wait for a lock",
         };
-        if (sample.Blocker is { } blocker && (long)(blocker.To - blocker.From).TotalSeconds is >= BlockedSeconds and var seconds)
+        if (sample.Blocker is { } blocker && blocker.To - blocker.From >= TimeSpan.FromSeconds(BlockedSeconds))
         {
+            long seconds = (long)(blocker.To - blocker.From).TotalSeconds;
             return new(Severity.Warning, $"{waiting}: {Who(blocker)} has blocked others for at least {seconds} s.", Remedy(blocker))
             {
                 Sql = blocker is { Pid: not 0, State: not "" }

@@ -5,7 +5,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Advice;
 
-/// <summary>Says whether all is well with a cluster, and what to do if not.</summary>
+/// <summary>Judges a cluster's health, and advises what to do about each problem.</summary>
 internal sealed class Verdict
 {
     /// <summary>The threshold of the alert RedoubtReplicaLags.</summary>
@@ -18,7 +18,10 @@ internal sealed class Verdict
 
     private Verdict(ClusterView cluster, CommandStyle style)
     {
-        (_cluster, _style, _name, _phase) = (cluster, style, style.Cluster, cluster.Phase.Split(':')[0]);
+        _cluster = cluster;
+        _style = style;
+        _name = style.Cluster;
+        _phase = cluster.Phase.Split(':')[0];
         _storage = [.. cluster.Members.Where(member => member.Role == ProcessRoles.Storage)];
         _incomplete = _storage.FindAll(copy => copy.State is not (SegmentStates.Complete or ProcessStates.Ready));
     }
@@ -96,7 +99,6 @@ internal sealed class Verdict
             "Check that the operator runs and watches this namespace, and read its log.");
     }
 
-    /// <summary>What may hide a problem.</summary>
     private IEnumerable<string> Unknowns()
     {
         if (_cluster.IsOutdated)
@@ -133,7 +135,7 @@ internal sealed class Verdict
         return _incomplete.Count > expected && Complete + expected < _cluster.WriteQuorum;
     }
 
-    /// <summary>An incomplete copy that is on its way, or whose pod the phase accounts for.</summary>
+    /// <summary>Whether an incomplete copy is catching up or starting, or the cluster's phase explains its missing pod.</summary>
     private bool IsExpected(MemberView copy) => IsCatchingUp(copy) || copy.State == ProcessStates.Starting
         || (copy.State is SegmentStates.Missing or ProcessStates.Stopping
             && _phase is ClusterPhases.Creating or ClusterPhases.Waiting or ClusterPhases.Restoring or ClusterPhases.Deleting);
@@ -163,8 +165,12 @@ internal sealed class Verdict
     {
         if (_incomplete.Count > 0)
         {
-            string state = _incomplete.TrueForAll(IsCatchingUp) ? "catching up"
-                : _incomplete.Exists(copy => IsCatchingUp(copy) || copy.State == SegmentStates.Behind) ? "incomplete" : "down";
+            string state = _incomplete switch
+            {
+                var all when all.TrueForAll(IsCatchingUp) => "catching up",
+                var all when all.Exists(copy => IsCatchingUp(copy) || copy.State == SegmentStates.Behind) => "incomplete",
+                _ => "down",
+            };
             string who = LostZone() is { } zone ? $"Zone {zone} is"
                 : $"{List(_incomplete.ConvertAll(copy => copy.Name))} {(_incomplete.Count == 1 ? "is" : "are")}";
             string spare = Complete == _cluster.WriteQuorum ? ", with none to spare" : "";
@@ -189,7 +195,6 @@ internal sealed class Verdict
     private string? LostZone() => _incomplete is [{ Zone: { } zone }, ..] && Complete > 0
         && _storage.Where(copy => copy.Zone == zone).SequenceEqual(_incomplete) ? zone : null;
 
-    /// <summary>Says what to do about the incomplete copies.</summary>
     private Finding Repair(Severity severity, string sentence)
     {
         if (!_style.IsKubernetes && _incomplete.Find(copy => copy.State == ProcessStates.Stopped) is { } stopped)
@@ -199,9 +204,12 @@ internal sealed class Verdict
             return new(severity, sentence, "A drill has stopped it. Start it again:", "startProcess", target);
         }
 
-        string advice = _incomplete.TrueForAll(IsCatchingUp) ? "Storage repairs itself from the other copies. If that does not end, see:"
-            : _style.IsKubernetes ? "Check the nodes of the storage pods, and their logs:"
-            : "The log says why:";
+        string advice = _style.IsKubernetes switch
+        {
+            _ when _incomplete.TrueForAll(IsCatchingUp) => "Storage repairs itself from the other copies. If that does not end, see:",
+            true => "Check the nodes of the storage pods, and their logs:",
+            false => "The log says why:",
+        };
         return new(severity, sentence, advice, "storageLogs", _incomplete.FirstOrDefault()?.Name);
     }
 

@@ -3,16 +3,14 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.WebConsole.Model;
 
-/// <summary>A cluster now. A null member is not known, or does not apply.</summary>
+/// <summary>A cluster's current state, as the console shows it. A null member is not known, or does not apply.</summary>
 public sealed record ClusterView
 {
     /// <summary>One of <see cref="ClusterPhases"/>, perhaps with a reason: <c>Degraded: segments</c>.</summary>
     public required string Phase { get; init; }
 
-    /// <summary>The status's message.</summary>
     public string? Message { get; init => field = Reported.WithoutObjectKeys(value); }
 
-    /// <summary>Major version of PostgreSQL.</summary>
     public int? Postgres { get; init; }
 
     /// <summary>The writer's epoch.</summary>
@@ -33,19 +31,17 @@ public sealed record ClusterView
     /// <summary>Null: the cluster has no address now.</summary>
     public ConnectionView? Connection { get; init; }
 
-    /// <summary>The gateways' pools.</summary>
     public IReadOnlyList<PoolReport> Pools { get; init; } = [];
 
-    /// <summary>The change streams.</summary>
     public IReadOnlyList<StreamView> Streams { get; init; } = [];
 
     /// <summary>The refusal to list <see cref="Streams"/>; null: they are listed.</summary>
     public string? StreamsProblem { get; init; }
 
-    /// <summary>An operator last looked after the cluster then, which is too long ago. So its status may be that old.</summary>
+    /// <summary>When an operator last reconciled the cluster, if that is too long ago. The status may be that old.</summary>
     public DateTimeOffset? UnattendedSince { get; init; }
 
-    /// <summary>The status is of an earlier spec.</summary>
+    /// <summary>The status describes an earlier spec.</summary>
     public bool IsOutdated { get; init; }
 
     /// <summary>Null: the cluster has no archive.</summary>

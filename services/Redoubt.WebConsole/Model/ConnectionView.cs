@@ -1,8 +1,8 @@
 namespace Redoubt.WebConsole.Model;
 
 /// <summary>How an application reaches the cluster. It has no password.</summary>
-/// <param name="Host">Of the address for writes.</param>
-/// <param name="Port">Of the address for writes.</param>
+/// <param name="Host">The host for writes.</param>
+/// <param name="Port">The port for writes.</param>
 /// <param name="User">The application's role, or the superuser if there is none.</param>
 public sealed record ConnectionView(string Host, int Port, string User, string Database)
 {

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.WebConsole.Model;
 
-/// <summary>A history window that is not known to be off.</summary>
+/// <summary>A cluster's history window, unless it is known to be off.</summary>
 /// <param name="Window">The length that is asked for, such as <c>1d</c>.</param>
 /// <param name="From">Earliest time that it has; null: not known.</param>
 /// <param name="Bytes">What it takes on one copy.</param>
@@ -13,7 +13,7 @@ public sealed record HistoryWindowView(string? Window, DateTimeOffset? From, lon
     /// <summary>Enough copies of storage have said how far it reaches.</summary>
     public bool IsReported { get; init; } = true;
 
-    /// <summary>A status without a first LSN is of too few copies, so its size and its message say nothing about the window.</summary>
+    /// <summary>A status without a first LSN comes from too few copies, so its size and its message do not describe the window.</summary>
     public static HistoryWindowView Of(string? window, HistoryStatus? status)
     {
         if (status?.FromLsn is null)

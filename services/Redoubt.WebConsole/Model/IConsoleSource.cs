@@ -19,10 +19,8 @@ public interface IConsoleSource
     /// <summary>Called every few seconds while the page of backups is visible.</summary>
     Task<IReadOnlyList<SnapshotView>> ReadSnapshotsAsync(CancellationToken cancellation);
 
-    /// <summary>Asks the load history.</summary>
     /// <param name="branch">Null: the cluster itself.</param>
     /// <param name="query">Its <see cref="LoadQuery.Volume"/> is empty; the source fills it in.</param>
-    /// <param name="cancellation">The page no longer waits.</param>
     Task<LoadReport> ReadLoadAsync(string? branch, LoadQuery query, CancellationToken cancellation);
 
     /// <summary>Runs <c>history</c>, <c>diff</c>, or <c>undo</c> without <c>--apply</c>. One call runs at a time.</summary>

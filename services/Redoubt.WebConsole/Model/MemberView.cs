@@ -2,25 +2,22 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.WebConsole.Model;
 
-/// <summary>A process or a pod.</summary>
+/// <summary>A process or a pod of a cluster, as the console shows it.</summary>
 public sealed record MemberView
 {
     /// <summary>As <c>logs</c> takes it.</summary>
     public required string Name { get; init; }
 
-    /// <summary>One of <see cref="ProcessRoles"/>.</summary>
     public required string Role { get; init; }
 
     /// <summary>One of <see cref="ProcessStates"/>. Storage has that of its worst segment, one of <see cref="SegmentStates"/>.</summary>
     public required string State { get; init; }
 
-    /// <summary>Why it is in that state.</summary>
     public string? Message { get; init; }
 
     /// <summary>Null: it has none, as a local compute.</summary>
     public string? Zone { get; init; }
 
-    /// <summary>Its Kubernetes node.</summary>
     public string? Node { get; init; }
 
     /// <summary>Starts after the first.</summary>

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Redoubt.WebConsole.Model;
 
-/// <summary>Takes out of a status's values what would mislead on a page.</summary>
+/// <summary>Removes misleading parts from a status's values before a page shows them.</summary>
 internal static partial class Reported
 {
     /// <summary>A process reports the invalid LSN while it does not know the real one.</summary>

@@ -5,5 +5,4 @@ namespace Redoubt.WebConsole.Model;
 /// <summary>A table of a change stream.</summary>
 /// <param name="Name">As in SQL.</param>
 /// <param name="State">One of <see cref="StreamTableStates"/>.</param>
-/// <param name="Message">Why it is in that state.</param>
 public sealed record StreamTableView(string Name, string State, string? Message);

@@ -2,10 +2,9 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.WebConsole.Model;
 
-/// <summary>A change stream.</summary>
+/// <summary>A change stream, as the console shows it.</summary>
 public sealed record StreamView
 {
-    /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
     /// <summary>One of <see cref="StreamStates"/>, <c>Down</c> or <c>Deleting</c>.</summary>
@@ -14,10 +13,9 @@ public sealed record StreamView
     /// <summary>What it does, or what is wrong and what to do.</summary>
     public string? Message { get; init; }
 
-    /// <summary>Whose changes it publishes.</summary>
     public string? Database { get; init; }
 
-    /// <summary>Where to, without credentials.</summary>
+    /// <summary>Where it publishes them, without credentials.</summary>
     public string? Destination { get; init; }
 
     /// <summary>WAL that it has yet to publish.</summary>

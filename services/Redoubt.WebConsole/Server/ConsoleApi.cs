@@ -5,7 +5,7 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>The documents that the page asks for. <c>Page/types.d.ts</c> has their shapes.</summary>
+/// <summary>Answers the page's API requests with JSON documents. <c>Page/types.d.ts</c> has their shapes.</summary>
 internal sealed class ConsoleApi : IAsyncDisposable
 {
     private const int MostPoints = 600;
@@ -21,14 +21,15 @@ internal sealed class ConsoleApi : IAsyncDisposable
 
     public ConsoleApi(IConsoleSource source)
     {
-        (_source, _transactions) = (source, new TransactionReader(source));
+        _source = source;
+        _transactions = new TransactionReader(source);
         _load = new LoadWatch((query, stop) => source.ReadLoadAsync(null, query, stop), TimeProvider.System, _stop.Token);
     }
 
-    /// <summary>Has the code of the first answer compiled while the user opens the address.</summary>
+    /// <summary>Runs a first request, so that its code is compiled while the user opens the address.</summary>
     public void WarmUp() => _ = StatusAsync(hasFindings: true);
 
-    /// <summary>A failure of the source becomes its sentence.</summary>
+    /// <summary>An exception of the source becomes an error reply with its message.</summary>
     public async Task<Reply> AnswerAsync(string path, QueryValues query, CancellationToken cancellation)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);
@@ -82,7 +83,12 @@ internal sealed class ConsoleApi : IAsyncDisposable
     {
         var to = query.Time("to");
         var from = query.Time("from") ?? (to ?? DateTimeOffset.UtcNow).AddSeconds(-(query.Number("since", 1, LongestRangeSeconds) ?? 3600));
-        return to <= from ? throw query.Wrong("to", "a time after the start of the range") : new LoadQuery
+        if (to <= from)
+        {
+            throw query.Wrong("to", "a time after the start of the range");
+        }
+
+        return new LoadQuery
         {
             Volume = "",
             From = from,

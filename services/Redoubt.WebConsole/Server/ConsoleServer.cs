@@ -16,12 +16,17 @@ public sealed class ConsoleServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly ConsoleApi _api;
 
-    private ConsoleServer(WebApplication application, ConsoleApi api, string url) => (_application, _api, Url) = (application, api, url);
+    private ConsoleServer(WebApplication application, ConsoleApi api, string url)
+    {
+        _application = application;
+        _api = api;
+        Url = url;
+    }
 
     /// <summary>The page's address. The token is in its fragment, which a browser sends to nobody.</summary>
     public string Url { get; }
 
-    /// <summary>What <c>console</c> does: prints the URL as the first line of standard output, and serves until it is cancelled.</summary>
+    /// <summary>Runs <c>console</c>: prints the URL as the first line of standard output, and serves until it is cancelled.</summary>
     /// <inheritdoc cref="StartAsync"/>
     public static async Task RunAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
@@ -33,7 +38,6 @@ public sealed class ConsoleServer : IAsyncDisposable
 
     /// <summary>Returns once it listens.</summary>
     /// <param name="port">0: any free one.</param>
-    /// <exception cref="CliException">The port cannot be used.</exception>
     public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
         // The empty builder reads no variable and no file, so nothing can add an address or a log.

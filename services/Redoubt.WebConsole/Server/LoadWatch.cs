@@ -3,13 +3,13 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>Reads the recent load on demand, for the verdict and the overview's charts together: each read starts a process.</summary>
+/// <summary>Reads and caches the recent load. The verdict and the overview's charts share it, because each read starts a process.</summary>
 internal sealed class LoadWatch(Func<LoadQuery, CancellationToken, Task<LoadReport>> read, TimeProvider time, CancellationToken stop)
 {
     private const int RangeMinutes = 5, Points = 100;
     private static readonly TimeSpan RefreshAfter = TimeSpan.FromSeconds(4), StaleAfter = TimeSpan.FromSeconds(15);
 
-    /// <summary>From the start of a read. The page calls a status late after three seconds.</summary>
+    /// <summary>Counted from the start of a read. The page calls a status late after three seconds.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1.5);
 
     private readonly Lock _lock = new();
@@ -20,7 +20,7 @@ internal sealed class LoadWatch(Func<LoadQuery, CancellationToken, Task<LoadRepo
     /// <summary>Completes when the read under way has ended its process.</summary>
     public Task Idle => _reading ?? Task.CompletedTask;
 
-    /// <summary>A result of the last few seconds, however long that takes.</summary>
+    /// <summary>Returns a result of the last few seconds, however long the read takes.</summary>
     public Task<RecentLoad> ReadAsync()
     {
         lock (_lock)
@@ -35,15 +35,19 @@ internal sealed class LoadWatch(Func<LoadQuery, CancellationToken, Task<LoadRepo
         }
     }
 
-    /// <summary>What is known soon. An old result does not pass for the present.</summary>
+    /// <summary>Waits only briefly for a result. It returns an empty one rather than a stale one.</summary>
     public async Task<RecentLoad> PeekAsync()
     {
         _ = ReadAsync();
-        await (Current() is null ? _waited : Task.CompletedTask);
+        if (Current() is null)
+        {
+            await _waited;
+        }
+
         return Current() ?? new();
     }
 
-    /// <summary>By the wall clock, which also runs while a laptop is suspended.</summary>
+    /// <summary>Uses the wall clock, which also runs while a laptop is suspended.</summary>
     private TimeSpan Age() => (time.GetUtcNow() - _last.At).Duration();
 
     private RecentLoad? Current()

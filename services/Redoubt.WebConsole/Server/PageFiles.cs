@@ -2,13 +2,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>The files of the folder <c>Page</c>, from inside the assembly. No request reaches the file system.</summary>
+/// <summary>Serves the files of the folder <c>Page</c> from inside the assembly. No request reaches the file system.</summary>
 internal static class PageFiles
 {
     private static readonly Dictionary<string, Reply> All =
         typeof(PageFiles).Assembly.GetManifestResourceNames().ToDictionary(name => name, Read);
 
-    /// <summary>Null: there is no such file.</summary>
     public static Reply? Find(string path) => All.GetValueOrDefault(path == "/" ? "/index.html" : path);
 
     private static Reply Read(string name)

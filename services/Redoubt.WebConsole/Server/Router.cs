@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>Admits a request and answers it. The page's files hold nothing of a cluster; all else needs the token.</summary>
+/// <summary>Checks a request's host, method and token, and routes it. The page's files have no cluster data, and need no token.</summary>
 internal sealed class Router(string token, ConsoleApi api)
 {
     /// <summary>With Trusted Types the browser refuses to parse any string as markup.</summary>
@@ -22,7 +22,9 @@ internal sealed class Router(string token, ConsoleApi api)
         headers.CacheControl = "no-store";
         headers["Referrer-Policy"] = "no-referrer";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        (response.StatusCode, response.ContentType, response.ContentLength) = (reply.Status, reply.ContentType, reply.Body.Length);
+        response.StatusCode = reply.Status;
+        response.ContentType = reply.ContentType;
+        response.ContentLength = reply.Body.Length;
         await response.Body.WriteAsync(reply.Body, CancellationToken.None);
     }
 

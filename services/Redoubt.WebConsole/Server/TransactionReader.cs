@@ -6,12 +6,12 @@ using Redoubt.WebConsole.Model;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>Runs <c>history</c>, <c>undo</c> and <c>diff</c> for the page, one at a time. No request of it applies anything.</summary>
+/// <summary>Runs <c>history</c>, <c>undo</c> and <c>diff</c> for the page, one at a time. None of them changes the database.</summary>
 internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 {
     private const int PageSize = 50, MostDiffRows = 100, LongestDiff = 200_000;
 
-    /// <summary>Of a command's output. A transaction may have changed gigabytes.</summary>
+    /// <summary>The limit of a command's output. A transaction may have changed gigabytes.</summary>
     private const int MostBytes = 8 << 20;
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -43,7 +43,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
             throw new CliException(LastNote(outcome));
         }
 
-        // The first of the next page is the bound of that page, which includes it.
+        // The first transaction of the next page is that page's inclusive upper bound.
         string? older = all.Count > PageSize ? all[^1].GetProperty("time").GetString() : null;
 
         // On the last page, the command's note says where the history begins, or why older transactions are not known.
@@ -68,8 +68,8 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
     }
 
     /// <summary>
-    /// The rows of a transaction that <c>undo</c> refuses: only its commit lies between the two states. It asks for the table, because
-    /// the JSON has every row, also of a dropped table, and waits in a file first.
+    /// Shows the rows of a transaction that <c>undo</c> refuses, as the diff across its commit. It asks for text output, because the JSON
+    /// has every row, even of a dropped table, and is buffered in a file first.
     /// </summary>
     public async Task<Reply> DiffAsync(QueryValues query, CancellationToken cancellation)
     {

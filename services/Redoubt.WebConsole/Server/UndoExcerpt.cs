@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Redoubt.WebConsole.Server;
 
-/// <summary>As much of <c>undo -o json</c> as a page can show.</summary>
+/// <summary>The beginning of <c>undo -o json</c>: as much as a page can show.</summary>
 internal sealed class UndoExcerpt
 {
     private const int MostRows = 100, LongestSql = 200_000;
@@ -28,7 +28,7 @@ internal sealed class UndoExcerpt
     /// <inheritdoc cref="RowCount"/>
     public long ConflictCount { get; private set; }
 
-    /// <summary>Null: conflicts block the undo, or the script is too long. It is never a part, which somebody might run.</summary>
+    /// <summary>Null if conflicts block the undo, or the script is too long. It is never cut, because somebody might run it.</summary>
     public string? Sql { get; private set; }
 
     /// <summary>Whether the document was read to its end.</summary>
