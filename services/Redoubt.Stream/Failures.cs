@@ -6,13 +6,13 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Streaming;
 
-/// <summary>What the errors of PostgreSQL and of the network mean for a stream.</summary>
+/// <summary>Translates errors of PostgreSQL and the network into a <see cref="StreamException"/>.</summary>
 internal static class Failures
 {
     /// <summary>The advice where nothing else helps.</summary>
     public const string BeginAgain = "delete the stream, and create it again with an empty destination";
 
-    /// <returns>Null for an error that nothing should cause.</returns>
+    /// <returns>Null for an unexpected error.</returns>
     public static StreamException? Of(Exception error, StreamDefinition stream) => error switch
     {
         StreamException known => known,
@@ -33,7 +33,7 @@ internal static class Failures
         _ => null,
     };
 
-    /// <summary>Whether a row cannot be published. That stays so at every try, also after the row is corrected.</summary>
+    /// <summary>Whether the error is a row that cannot be published. Every retry fails too, even after the row is corrected.</summary>
     public static bool IsOfRow(Exception error, StreamDefinition stream) => Of(error, stream)
         is { Reason: StreamReasons.EventTooLarge } or { Reason: StreamReasons.TableUnsupported, InnerException: PostgresException };
 

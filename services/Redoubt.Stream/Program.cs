@@ -31,10 +31,10 @@ internal static class Program
 
         var engine = new StreamEngine(
             options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger, options.Generation), status, logger);
-        var running = Task.Run(() => engine.RunAsync(stop));
+        var running = Task.Run(() => engine.RunAsync(stop), CancellationToken.None);
         await Task.Delay(Timeout.Infinite, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        await running.WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running.WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         await app.StopAsync(timeout.Token);
     }

@@ -114,7 +114,8 @@ internal sealed class StreamEngine
     /// <summary>A row that cannot be published ends its run. Only a requested snapshot gets the next run past it.</summary>
     private async Task PublishAsync(CancellationToken cancellation)
     {
-        for (StreamException? obstacle = null; ;)
+        StreamException? obstacle = null;
+        while (true)
         {
             try
             {
@@ -122,20 +123,31 @@ internal sealed class StreamEngine
             }
             catch (StreamException e) when (e.Topic is not null)
             {
-                obstacle = IsRequested(_status.State.Tables[e.Topic]) ? e : throw new StreamException(
-                    e.Reason, $"{e.Message} Or request a new snapshot of the table, which replaces its changes since then.", e);
+                if (!IsRequested(_status.State.Tables[e.Topic]))
+                {
+                    throw new StreamException(
+                        e.Reason, $"{e.Message} Or request a new snapshot of the table, which replaces its changes since then.", e);
+                }
+
+                obstacle = e;
             }
             catch (Exception e) when (Failures.IsOfRow(e, _options.Definition))
             {
                 // The decoder itself fails at this change. Only a snapshot of all tables needs no earlier one.
                 var failure = Failures.Of(e, _options.Definition)!;
-                obstacle = obstacle is not { Topic: null } && IsAllRequested(_status.State) ? failure
-                    : throw new StreamException(failure.Reason, $"{failure.Message} Then request a new snapshot of all tables.", e);
+                if (obstacle is { Topic: null } || !IsAllRequested(_status.State))
+                {
+                    throw new StreamException(failure.Reason, $"{failure.Message} Then request a new snapshot of all tables.", e);
+                }
+
+                obstacle = failure;
             }
         }
     }
 
-    /// <summary>A retired table has failed at the truncate event of that very snapshot, which would fail again.</summary>
+    /// <summary>
+    /// Whether a requested snapshot is due. A retired table has failed at that snapshot's truncate event, and would again.
+    /// </summary>
     private bool IsRequested(TableState owner) =>
         !owner.IsRetired && new SnapshotRequests(_options.Definition).IsDue(owner, owner.Ancestors);
 
@@ -212,7 +224,7 @@ internal sealed class StreamEngine
         }
     }
 
-    /// <summary>Class 28. With passwords, a role that does not exist looks like a wrong password.</summary>
+    /// <summary>Whether the error has SQLSTATE class 28. With passwords, a missing role looks like a wrong password.</summary>
     private bool IsLoginRefused(StreamException failure) =>
         !_hasAskedForSuperuser && failure.InnerException is PostgresException { SqlState: ['2', '8', ..] };
 

@@ -29,10 +29,10 @@ internal sealed record StreamOptions
 
     public bool JsonLogs { get; init; }
 
-    /// <summary>It drops its slot, publication and pin, and publishes nothing.</summary>
+    /// <summary>Whether the process only drops the slot, the publication and the pin.</summary>
     public bool Drop { get; init; }
 
-    /// <summary>The number of its pod. It leaves Kafka to a process with a higher one; null: it takes no part in that.</summary>
+    /// <summary>The pod's number. The process yields Kafka to one with a higher number; null: it takes no part in that.</summary>
     public long? Generation { get; init; }
 
     /// <summary>A batch is committed when it has so many bytes of events. A transaction of half as many is never split.</summary>
@@ -41,13 +41,12 @@ internal sealed record StreamOptions
     /// <summary>Connections that read a snapshot.</summary>
     public int SnapshotWorkers { get; init; } = Math.Clamp(Environment.ProcessorCount, 2, 4);
 
-    /// <summary>Between looks at the catalog and at storage, and between commits that only move the position.</summary>
+    /// <summary>The time between polls of the catalog and of storage, and between commits that only move the position.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Between advances of the primary's slot, and between checks of an idle destination.</summary>
+    /// <summary>The time between advances of the primary's slot, and between checks of an idle destination.</summary>
     public TimeSpan AdvanceInterval => 10 * PollInterval;
 
-    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
     public static StreamOptions Read(Settings settings)
     {
         var defaults = new StreamOptions
@@ -95,9 +94,8 @@ internal sealed record StreamOptions
             throw new ConfigurationException($"{Variables.StreamDefinition} is not a stream's definition in JSON: {e.Message}");
         }
 
-        return (definition is null ? "It is null" : StreamRules.ProblemOf(definition)) is { } problem
-            ? throw new ConfigurationException($"{Variables.StreamDefinition} is invalid. {problem}.")
-            : definition!;
+        string? problem = definition is null ? "It is null" : StreamRules.ProblemOf(definition);
+        return problem is null ? definition! : throw new ConfigurationException($"{Variables.StreamDefinition} is invalid. {problem}.");
     }
 
     private static DnsEndPoint ParseAddress(string variable, string text) => HostAndPort.Parse(text)

@@ -6,7 +6,6 @@ namespace Redoubt.Streaming;
 internal static class TaskGroup
 {
     /// <summary>The first failure cancels the other jobs, and is thrown when all have ended.</summary>
-    /// <param name="jobs">They get a token of the group.</param>
     /// <param name="untilFirst">Whether the first job that returns ends the others as well.</param>
     public static async Task RunAsync(IEnumerable<Func<CancellationToken, Task>> jobs, bool untilFirst, CancellationToken cancellation)
     {

@@ -8,11 +8,11 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Two batches: one is filled while the destination commits the other. The batch that is filled is the reader's alone between
-/// <see cref="TryEnter"/> and <see cref="Leave"/>. Between transactions it is committed as soon as the destination is free.
+/// Commits decoded events with two batches: one is filled while the destination commits the other. Only the reader may touch the first
+/// between <see cref="TryEnter"/> and <see cref="Leave"/>. Between transactions it is committed as soon as the destination is free.
 /// </summary>
-/// <param name="reader">Tells which history the decoder's WAL is of.</param>
-/// <param name="startedAt">The end of the WAL when the decoder started. A stream that gets there is well.</param>
+/// <param name="reader">Gives the fingerprint of the decoder's WAL.</param>
+/// <param name="startedAt">The end of the WAL when the decoder started. A stream that reaches it is healthy.</param>
 /// <param name="received">The highest LSN in any message of the decoder, keepalives included.</param>
 /// <param name="confirm">Tells the decoder what the destination has committed.</param>
 internal sealed class BatchExchange(
@@ -52,7 +52,7 @@ internal sealed class BatchExchange(
     public void Count(string id, int rows) => _rows[id] = _rows.GetValueOrDefault(id) + rows;
 
     /// <summary>Holds back all transactions that have not begun.</summary>
-    /// <returns>The commit records of the others begin before it.</returns>
+    /// <returns>An LSN before which the commit records of all other transactions begin.</returns>
     public Lsn Hold()
     {
         lock (_gate)
@@ -94,7 +94,8 @@ internal sealed class BatchExchange(
                 }
             }
 
-            (_isInTransaction, _newestMicros) = (true, commitMicros);
+            _isInTransaction = true;
+            _newestMicros = commitMicros;
             _oldestMicros = Filling.Count == 0 ? commitMicros : _oldestMicros;
             return true;
         }
@@ -104,7 +105,8 @@ internal sealed class BatchExchange(
     {
         lock (_gate)
         {
-            (_isInTransaction, _reached) = (false, (end, null));
+            _isInTransaction = false;
+            _reached = (end, null);
             if (_spare is null || Filling.Count == 0)
             {
                 return;
@@ -123,17 +125,19 @@ internal sealed class BatchExchange(
         var flushing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            (_reached.Split, _flushing) = (split, flushing);
+            _reached.Split = split;
+            _flushing = flushing;
         }
 
         _wake.Release();
         return flushing.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Commits batches. Only what this has seen committed is confirmed to the decoder.</summary>
+    /// <summary>Commits batches, and confirms each to the decoder only after its commit.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        for (long committedAt = Stopwatch.GetTimestamp(); ;)
+        long committedAt = Stopwatch.GetTimestamp();
+        while (true)
         {
             if (Take(Stopwatch.GetElapsedTime(committedAt), out bool isFinished) is not { } next)
             {
@@ -197,7 +201,8 @@ internal sealed class BatchExchange(
                 }
             }
 
-            (var next, _handed) = (_handed, null);
+            var next = _handed;
+            _handed = null;
             return next;
         }
     }
@@ -217,7 +222,9 @@ internal sealed class BatchExchange(
 
         _handed = new Handover(Filling, _reached.Lsn, _reached.Split, _rows);
         _rows = [];
-        (Filling, _spare, _oldestMicros) = (_spare!, null, _newestMicros);
+        Filling = _spare!;
+        _spare = null;
+        _oldestMicros = _newestMicros;
         _flushing?.SetResult();
         _flushing = null;
     }
@@ -227,8 +234,10 @@ internal sealed class BatchExchange(
         /// <summary>How far the batch depends on the WAL. A part of a transaction depends on its commit record.</summary>
         public Lsn Decoded => Split is null ? Lsn : Lsn + 1;
 
-        public StreamState Apply(StreamState state, WalFingerprint fingerprint) =>
-            state.Position! with { Lsn = Lsn, Split = Split, Fingerprint = fingerprint } is var position && position == state.Position
-                ? state : state.Count(Rows) with { Position = position };
+        public StreamState Apply(StreamState state, WalFingerprint fingerprint)
+        {
+            var position = state.Position! with { Lsn = Lsn, Split = Split, Fingerprint = fingerprint };
+            return position == state.Position ? state : state.Count(Rows) with { Position = position };
+        }
     }
 }

@@ -9,9 +9,6 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>Turns the decoder's pgoutput messages into events. It allocates nothing for a row.</summary>
-/// <param name="destination">Tells the position to begin at.</param>
-/// <param name="routes">Tells where a change goes.</param>
-/// <param name="transcoder">Converts the messages to UTF-8.</param>
 internal sealed class ChangeReader(
     StreamOptions options, Destination destination, BatchExchange batches, TableRoutes routes, Transcoder transcoder)
 {
@@ -27,7 +24,7 @@ internal sealed class ChangeReader(
     private Lsn _commit;
     private ChangeCursor _cursor;
 
-    /// <summary>Up to where the destination has the open transaction from an earlier run.</summary>
+    /// <summary>The part of the open transaction that an earlier run has sent; null: none.</summary>
     private ChangeCursor? _sent;
 
     /// <summary>Ends only with an exception.</summary>
@@ -112,7 +109,9 @@ internal sealed class ChangeReader(
     private void Begin(in BeginMessage begin)
     {
         bool isFirst = !_commit.IsValid;
-        (_commit, _cursor, _sent) = (new Lsn(begin.CommitLsn), default, isFirst ? _start.Split : null);
+        _commit = new Lsn(begin.CommitLsn);
+        _cursor = default;
+        _sent = isFirst ? _start.Split : null;
         if (_sent is not null && _commit != _start.Lsn)
         {
             throw new InvalidDataException($"The decoder has sent the transaction at {_commit}, but the position is {_start.Lsn}.");
@@ -154,7 +153,9 @@ internal sealed class ChangeReader(
                 return true;
             }
 
-            (_cursor, _sent, next) = (sent, null, next with { Changes = sent.Changes + 1 });
+            _cursor = sent;
+            _sent = null;
+            next = next with { Changes = sent.Changes + 1 };
         }
 
         var batch = batches.Filling;
@@ -186,7 +187,7 @@ internal sealed class ChangeReader(
             }
         }
 
-        // If the destination refuses it, the stream stops exactly there.
+        // A large change gets a batch of its own, so that the stream stops exactly there if the destination refuses it.
         if (events > 0 && batch.Bytes.WrittenCount - bytes > _riskyBytes)
         {
             batch.Rewind(events);

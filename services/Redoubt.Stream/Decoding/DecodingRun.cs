@@ -13,7 +13,7 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// The life of one decoder. <see cref="ChangeReader"/> fills batches, <see cref="BatchExchange"/> commits them, and
+/// Streams the changes of one decoder. <see cref="ChangeReader"/> fills batches, <see cref="BatchExchange"/> commits them, and
 /// <see cref="TableWatch"/> follows the catalog, until one of them fails or new tables are ready for their snapshot.
 /// </summary>
 internal sealed class DecodingRun(
@@ -27,7 +27,7 @@ internal sealed class DecodingRun(
 {
     private readonly StreamDefinition _stream = options.Definition;
 
-    /// <summary>Returns between two transactions, with all before committed.</summary>
+    /// <summary>Returns between two transactions, when all earlier ones are committed.</summary>
     public async Task<Admission> RunAsync(CancellationToken cancellation)
     {
         // The catalog must not be older than any table's snapshot, or the table would seem to be dropped.
@@ -93,8 +93,7 @@ internal sealed class DecodingRun(
         }
     }
 
-    /// <summary>A topic gets all changes up to its snapshot, and none beyond, so that none is skipped.</summary>
-    /// <returns>The pin for that.</returns>
+    /// <summary>Ends the run at a new pin, which it returns. A topic gets all changes up to its snapshot, and none beyond.</summary>
     private async Task<Lsn> FinishAsync(BatchExchange batches, Admission admission, CancellationToken cancellation)
     {
         await destination.RequireUnfencedAsync(cancellation);
@@ -104,9 +103,7 @@ internal sealed class DecodingRun(
         return pin;
     }
 
-    /// <summary>
-    /// START_REPLICATION would begin at the slot's confirmed LSN without a word, if that is later than what it is asked for.
-    /// </summary>
+    /// <summary>Checks the slot. START_REPLICATION would silently begin at its confirmed LSN, if that is after the position.</summary>
     private async Task RequireSlotAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         await Catalog.RequireDatabaseAsync(connection, _stream, cancellation);

@@ -7,24 +7,18 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Finds enum labels in a table's changes that its layout does not vouch for. No catalog tells of a label that was added, used and
-/// renamed between two looks at it.
+/// Finds unknown enum labels in a table's changes. The catalog shows no trace of a label that was added, used and renamed between two
+/// polls.
 /// </summary>
-internal sealed class LabelCheck
+/// <param name="columns">For each enum column, its labels and the LSN up to which another label may have had that name.</param>
+internal sealed class LabelCheck(TableShape shape, (int Place, Dictionary<string, Lsn> Labels)[] columns)
 {
     /// <summary>NAMEDATALEN bytes of any encoding are at most twice as many UTF-16 units.</summary>
     private const int LongestLabel = 128;
 
-    private readonly uint _relation;
-    private readonly Field[] _fields;
+    private readonly Field[] _fields = new Field[2 * shape.Columns.Count];
 
-    /// <summary>For each enum column, its labels and the LSN up to which another label may have had that name.</summary>
-    private readonly (int Place, Dictionary<string, Lsn> Labels)[] _columns;
-
-    private LabelCheck(TableShape shape, (int, Dictionary<string, Lsn>)[] columns) =>
-        (_relation, _columns, _fields) = (shape.Id, columns, new Field[2 * shape.Columns.Count]);
-
-    /// <returns>Null if there is nothing to find.</returns>
+    /// <returns>Null if the table needs no check.</returns>
     public static LabelCheck? Of(TableShape shape, TableState? table)
     {
         if (table is not { IsLeaving: false, Layout: { } layout })
@@ -37,12 +31,11 @@ internal sealed class LabelCheck
         return columns.Length == 0 ? null : new LabelCheck(shape, columns);
     }
 
-    /// <param name="change">An insert, an update or a delete.</param>
-    /// <param name="record">Its LSN.</param>
+    /// <summary>Checks an insert, an update or a delete whose LSN is <paramref name="record"/>.</summary>
     public bool HasUnknown(ReadOnlySpan<byte> change, Lsn record)
     {
         Span<Field> before = _fields.AsSpan(0, _fields.Length / 2), after = _fields.AsSpan(before.Length);
-        var old = PgOutput.ReadChange(change, _relation, before, after);
+        var old = PgOutput.ReadChange(change, shape.Id, before, after);
         return (old != OldTuple.None && HasUnknown(change, before, record))
             || (PgOutput.KindOf(change) != PgOutputKind.Delete && HasUnknown(change, after, record));
     }
@@ -50,7 +43,7 @@ internal sealed class LabelCheck
     private bool HasUnknown(ReadOnlySpan<byte> change, ReadOnlySpan<Field> row, Lsn record)
     {
         Span<char> buffer = stackalloc char[LongestLabel];
-        foreach (var (place, labels) in _columns)
+        foreach (var (place, labels) in columns)
         {
             if (row[place] is not { IsNull: false, IsUnchanged: false } field)
             {

@@ -9,19 +9,20 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Keeps the layouts in the state up with the decoder's catalog. A harmless migration is taken over. Any other marks its table for a
-/// new snapshot, and the state keeps that mark even if the migration is undone.
+/// Keeps the stored table layouts in step with the decoder's catalog. It accepts a harmless migration. Any other marks its table for a new
+/// snapshot, and the mark stays even if the migration is undone.
 /// </summary>
 internal sealed class LayoutWatch(StreamDefinition stream, Destination destination, ILogger logger) : IDisposable
 {
-    /// <summary>An older reading must not be compared with what a newer one has stored.</summary>
+    /// <summary>Serializes the readings: an older one must not be compared with what a newer one has stored.</summary>
     private readonly SemaphoreSlim _turn = new(1);
     private string? _stamp;
 
     public async Task FollowAsync(NpgsqlConnection decoder, CancellationToken cancellation)
     {
         using var turn = await _turn.EnterAsync(cancellation);
-        if (await Layouts.StampAsync(decoder, cancellation) is var stamp && stamp != _stamp)
+        string? stamp = await Layouts.StampAsync(decoder, cancellation);
+        if (stamp != _stamp)
         {
             var layouts = await Layouts.ReadAsync(decoder, stream, cancellation);
             await CompareAsync(layouts, await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation), cancellation);
@@ -29,7 +30,7 @@ internal sealed class LayoutWatch(StreamDefinition stream, Destination destinati
         }
     }
 
-    /// <summary>Marks a table for a new snapshot, for what its changes show.</summary>
+    /// <summary>Marks a table for a new snapshot.</summary>
     public async Task MarkAsync(TableState table, string cause, CancellationToken cancellation)
     {
         if (destination.State.Tables.GetValueOrDefault(table.Id) is { IsLeaving: false })

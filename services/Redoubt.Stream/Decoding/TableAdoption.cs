@@ -14,7 +14,6 @@ namespace Redoubt.Streaming.Decoding;
 /// </summary>
 /// <param name="destination">Has the entries. An adoption is committed before its first change.</param>
 /// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>
-/// <param name="logger">Told of each adoption.</param>
 internal sealed class TableAdoption(StreamDefinition stream, Destination destination, NpgsqlConnection decoder, ILogger logger)
 {
     private readonly TableNames _names = new(stream.Tables);
@@ -90,7 +89,7 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
         return added[^1];
     }
 
-    /// <summary>Whether the list that is in effect means the table, under its name or the one that it had before a rename.</summary>
+    /// <summary>Whether the table list in effect covers the table, under its name or the one that it had before a rename.</summary>
     private static bool IsInScope(List<NamedRelation> chain, StreamState state)
     {
         if (state.Position!.Scope is not { } scope)
@@ -104,15 +103,18 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
     }
 
     /// <summary>
-    /// The layout is later than the first change. In between, the table may have got its key, or a published column with values, as by
-    /// <c>DROP EXPRESSION</c>.
+    /// Whether the layout, which is later than the first change, fits that change. In between, the table may have got its key, or a
+    /// published column with values, as by <c>DROP EXPRESSION</c>.
     /// </summary>
     private static bool Matches(TableLayout? layout, TableShape shape) =>
         layout is not null && layout.Columns.Count == shape.Columns.Count
         && layout.Columns.Where(column => column.IsKey).Select(column => column.Name)
             .SequenceEqual(shape.Columns.Where(column => column.IsKey).Select(column => column.Name));
 
-    /// <summary>A topic that has had events needs a truncate event and a snapshot. What its table has been waiting for stays.</summary>
+    /// <summary>
+    /// The entry of a topic's new owner. A topic with earlier events needs a truncate event and a snapshot. The same table keeps its
+    /// requests, hold and gap.
+    /// </summary>
     private static TableState Succeeding(TableState owner, TableState? earlier) => earlier switch
     {
         null => owner,
@@ -163,7 +165,10 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
         };
     }
 
-    /// <summary>The layout is later than the first change. Its types count only if an earlier snapshot has seen the same.</summary>
+    /// <summary>
+    /// Whether the layout shows no migration. It is later than the first change, so its types count only if an earlier snapshot has seen
+    /// the same.
+    /// </summary>
     private bool IsUnmigrated(TableLayout layout) =>
         layout.Dropped == 0 && !layout.Columns.Any(column => column.HasMissing)
         && layout.Types.Keys.All(type => destination.State.Live.Any(table =>

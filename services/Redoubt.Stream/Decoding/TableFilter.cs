@@ -8,15 +8,15 @@ using Redoubt.Streaming.Tables;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Tells the decoder which tables may be the stream's (pgshim's stream_output.c), so that the rows of others cost little and cannot fail.
-/// It may let more pass. It also tells it the names whose holders a Relation message lists.
+/// Builds the decoder's settings (pgshim's stream_output.c). One lists the tables that may be the stream's, so that rows of other tables
+/// cost little and cannot fail; it may let more pass. The other lists the names whose holders a Relation message reports.
 /// </summary>
 internal static class TableFilter
 {
     private const string Parameter = "redoubt.stream_tables", NamesParameter = "redoubt.stream_names";
     private const string All = "*";
 
-    /// <summary>Of both parameters together. A startup packet has at most 10,000 bytes.</summary>
+    /// <summary>The limit for both parameters together. A startup packet has at most 10,000 bytes.</summary>
     private const int MostBytes = 8000;
 
     public static (string Name, string Value)[] SettingsFor(StreamDefinition stream, StreamState state)
@@ -52,6 +52,6 @@ internal static class TableFilter
 
     private static string TextOf(SqlTableName name) => $"{name.Schema}/{name.Name}/";
 
-    /// <summary>As a startup option, in which these two characters are escaped.</summary>
+    /// <summary>The length as a startup option, in which spaces and backslashes are escaped.</summary>
     private static int BytesOf(string text) => Encoding.UTF8.GetByteCount(text) + text.Count(c => c is ' ' or '\\');
 }

@@ -12,8 +12,6 @@ namespace Redoubt.Streaming.Decoding;
 /// Decides into which topic a relation's changes go, if any. It also finds the migrations that only the changes show, because they
 /// were undone before <see cref="LayoutWatch"/> looked. A finding is committed before the change that shows it.
 /// </summary>
-/// <param name="layouts">Marks tables for a new snapshot.</param>
-/// <param name="adoption">Finds or makes the entry of a change's table.</param>
 /// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>
 internal sealed class TableRoutes(
     StreamDefinition stream, Destination destination, LayoutWatch layouts, TableAdoption adoption, NpgsqlConnection decoder)
@@ -23,7 +21,7 @@ internal sealed class TableRoutes(
     /// <summary>The last Relation message of each table.</summary>
     private readonly Dictionary<uint, RelationMessage> _relations = [];
 
-    /// <summary>For those messages and <see cref="_live"/>. Null: the changes go nowhere. Missing: not decided yet.</summary>
+    /// <summary>Derived from those messages and <see cref="_live"/>. Null: the changes go nowhere. Missing: not decided yet.</summary>
     private readonly Dictionary<uint, Route?> _routes = [];
     private ImmutableDictionary<string, TableState>? _tables;
     private IReadOnlyList<string>? _scope;
@@ -107,8 +105,15 @@ internal sealed class TableRoutes(
         List<Route> routes = [];
         foreach (uint oid in relations)
         {
-            await (IsUndecided(oid) ? RouteAsync(oid, cancellation) : Task.CompletedTask);
-            routes.AddRange(_routes.GetValueOrDefault(oid) is { } route ? [route] : []);
+            if (IsUndecided(oid))
+            {
+                await RouteAsync(oid, cancellation);
+            }
+
+            if (_routes.GetValueOrDefault(oid) is { } route)
+            {
+                routes.Add(route);
+            }
         }
 
         var emptied = new List<TableEncoder>();

@@ -12,8 +12,8 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Decoding;
 
 /// <summary>
-/// Compares the decoder's catalog with the stream's tables. The catalog is of the present and the stream may be behind, so what ends
-/// a table takes effect only when the position has reached the end of the WAL at which it was seen.
+/// Compares the decoder's catalog with the stream's tables. The stream may be behind the catalog, so the end of a table takes effect only
+/// when the position has reached the LSN at which the WAL ended when it was seen.
 /// </summary>
 internal sealed class TableWatch(
     StreamOptions options,
@@ -25,7 +25,7 @@ internal sealed class TableWatch(
     ILogger logger)
     : IAsyncDisposable
 {
-    /// <summary>Reading a large catalog takes at most one part in so many of the time.</summary>
+    /// <summary>Reading a large catalog takes at most 1/20 of the time.</summary>
     private const int TimeShare = 20;
 
     private readonly StreamDefinition _stream = options.Definition;
@@ -47,16 +47,13 @@ internal sealed class TableWatch(
     private bool _isRestricting;
     private TimeSpan _readTime;
 
-    /// <summary>
-    /// The one job on the primary, which runs beside the stream. Its result is null if it has unpublished tables or failed.
-    /// </summary>
+    /// <summary>The one background job on the primary. Its result is null if it has unpublished tables or failed.</summary>
     private Task<Admission?>? _job;
     private CancellationTokenSource? _jobEnd;
 
     /// <summary>What the destination was last asked about, when, and its answer.</summary>
     private (string[] Topics, long At, Dictionary<string, StreamException> Refused) _asked = ([], 0, []);
 
-    /// <summary>Tables that are ready for their snapshot.</summary>
     public Admission? Admission { get; private set; }
 
     public async Task PauseAsync(CancellationToken cancellation)
@@ -131,13 +128,15 @@ internal sealed class TableWatch(
             // The first reading fetches the catalog from storage.
             _readTime = _selection is null ? TimeSpan.Zero
                 : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
-            (_selection, _replayed) = (null, replayed);
+            _selection = null;
+            _replayed = replayed;
         }
 
         var state = destination.State;
         if (_selection is null || state.Tables != _selectedFor?.Tables)
         {
-            (_selection, _selectedFor) = (new TableSelection(_stream, _catalog, state), state);
+            _selection = new TableSelection(_stream, _catalog, state);
+            _selectedFor = state;
         }
 
         return _selection;
@@ -161,7 +160,7 @@ internal sealed class TableWatch(
         {
             var refused = new Dictionary<string, StreamException>(StringComparer.Ordinal);
 
-            // One question for all is cheaper, but tells only of the first obstacle.
+            // One request for all topics is cheaper, but reports only the first obstacle.
             foreach (string topic in await destination.ObstacleAsync(topics, cancellation) is null ? [] : topics)
             {
                 if (await destination.ObstacleAsync([topic], cancellation) is { } obstacle)
@@ -184,7 +183,7 @@ internal sealed class TableWatch(
         return keys.ToDictionary(key => key, key => known.GetValueOrDefault(key, end), StringComparer.Ordinal);
     }
 
-    /// <summary>A renamed root is followed by its partitions' entries. These keep former names until the list is in effect.</summary>
+    /// <summary>Updates the entries of a renamed root's partitions. They keep former names until the table list is in effect.</summary>
     private async Task NoteMovesAsync(TableSelection selection, CancellationToken cancellation)
     {
         var moved = selection.MovedIn(destination.State).ToDictionary(move => $"{move.Entry.Id} {string.Join(' ', move.Ancestors)}");

@@ -75,7 +75,12 @@ internal static class CopyText
                 // COPY TO writes no other escapes, though COPY FROM reads more.
                 int escape = next + 1 < rest.Length ? @"\ntrbfv"u8.IndexOf(rest[next + 1]) : -1;
                 scratch.Write(rest[..next]);
-                scratch.Write(escape >= 0 ? "\\\n\t\r\b\f\v"u8[escape] : throw Malformed("it has an unknown escape"));
+                if (escape < 0)
+                {
+                    throw Malformed("it has an unknown escape");
+                }
+
+                scratch.Write("\\\n\t\r\b\f\v"u8[escape]);
             }
 
             scratch.Write(rest);

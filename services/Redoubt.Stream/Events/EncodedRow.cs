@@ -2,7 +2,7 @@ using Redoubt.Streaming.Events.Values;
 
 namespace Redoubt.Streaming.Events;
 
-/// <summary>The JSON object of a row or a key, in a buffer that is used again.</summary>
+/// <summary>The JSON object of a row or a key, in a reused buffer.</summary>
 internal sealed class EncodedRow
 {
     private readonly ByteBuffer _json = new();

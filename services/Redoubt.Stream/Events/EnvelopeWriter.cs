@@ -95,9 +95,9 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
     private void Add(TableEncoder table, int keyLength, ReadOnlySpan<byte> tail, long index, EventBatch batch)
     {
         ulong lsn = _positionLsn ?? throw new InvalidDataException("A change has come before the beginning of a transaction.");
-        var room = batch.Bytes.GetSpan(_event.Length + tail.Length);
-        _event.Written.CopyTo(room);
-        tail.CopyTo(room[_event.Length..]);
+        var target = batch.Bytes.GetSpan(_event.Length + tail.Length);
+        _event.Written.CopyTo(target);
+        tail.CopyTo(target[_event.Length..]);
         batch.Bytes.Advance(_event.Length + tail.Length);
         batch.Add(table.Topic, new EventPosition(lsn, index), keyLength);
     }
@@ -106,7 +106,7 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
     private ReadOnlySpan<byte> Tail(TableEncoder table, char operation, ulong lsn)
     {
         var json = _tail;
-        if (!HasTicked() && table == _tailOf.Table && operation == _tailOf.Operation && lsn == _tailOf.Lsn)
+        if (!RefreshTime() && table == _tailOf.Table && operation == _tailOf.Operation && lsn == _tailOf.Lsn)
         {
             return json.Written;
         }
@@ -131,9 +131,8 @@ internal sealed class EnvelopeWriter(TimeProvider clock)
         return json.Written;
     }
 
-    /// <summary>Formats the times that follow <c>op</c>: for each transaction, and then once a millisecond.</summary>
-    /// <returns>Whether it has.</returns>
-    private bool HasTicked()
+    /// <summary>Formats the times that follow <c>op</c>, for each transaction and then once a millisecond. True if it did.</summary>
+    private bool RefreshTime()
     {
         long micros = (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
         if (micros / 1000 == _nowMillis)

@@ -8,10 +8,9 @@ namespace Redoubt.Streaming.Events;
 /// which one writer then converts. The session needs <see cref="SessionSettings"/>. Malformed input is an
 /// <see cref="InvalidDataException"/>. One instance serves one thread.
 /// </summary>
-/// <param name="clock">For the time at which an event is made.</param>
 internal sealed class EventEncoder(TimeProvider? clock = null)
 {
-    /// <summary>A changed key makes a delete, a tombstone and a create. Each change has room for as many positions.</summary>
+    /// <summary>A changed key makes a delete, a tombstone and a create, so each change reserves three positions.</summary>
     private const int MostEventsOfChange = 3;
 
     private readonly EnvelopeWriter _envelope = new(clock ?? TimeProvider.System);
@@ -25,10 +24,9 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
 
     public void Begin(in BeginMessage begin) => _envelope.Begin(begin.CommitLsn, begin.CommitMicros, begin.Xid);
 
-    /// <summary>Writes the events of an insert, an update or a delete.</summary>
-    /// <param name="table">Of the table's last Relation message.</param>
+    /// <summary>Writes the one to three events of an insert, an update or a delete.</summary>
+    /// <param name="table">Built from the table's last Relation message.</param>
     /// <param name="change">Its number in the transaction, from 0.</param>
-    /// <param name="batch">Gets one to three events.</param>
     public void WriteChange(TableEncoder table, ReadOnlySpan<byte> message, ulong lsn, long change, EventBatch batch)
     {
         int count = table.Row.Columns.Length;
@@ -94,7 +92,6 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
     }
 
     /// <summary>Writes an event for each whole line of the output of <see cref="TableShape.CopyCommand"/>.</summary>
-    /// <param name="batch">Gets the events.</param>
     /// <param name="firstIndex">Is added to each row's <c>ctid</c> for its position.</param>
     /// <returns>The number of bytes used; the rest begins the next line.</returns>
     public int WriteRows(TableEncoder table, ReadOnlySpan<byte> copyText, EventBatch batch, long firstIndex = 0)

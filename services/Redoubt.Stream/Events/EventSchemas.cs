@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Streaming.Events.Values;
+using static Redoubt.Streaming.Events.Values.ConnectSchema;
 
 namespace Redoubt.Streaming.Events;
 
@@ -49,11 +50,6 @@ internal sealed class EventSchemas
         before?.Unusual.Count > 0 || after?.Unusual.Count > 0 ? BuildValue(before, after) : _usualValue;
 
     private static string Plain(string field, string type, bool optional) => Member(ConnectSchema.Plain(type, optional), field);
-
-    private static string Member(string schema, string field) => ConnectSchema.Member(schema, field);
-
-    private static string Struct(string name, bool optional, int? version, IEnumerable<string> fields) =>
-        ConnectSchema.Struct(name, optional, version, fields);
 
     private static byte[] Lead(string schema) => Encoding.UTF8.GetBytes($$"""{"schema":{{schema}},"payload":""");
 

@@ -6,7 +6,7 @@ namespace Redoubt.Streaming.Events;
 /// <summary>Reads the fields of one pgoutput message in order. Anything unexpected is an <see cref="InvalidDataException"/>.</summary>
 internal ref struct MessageReader
 {
-    /// <summary>From 1970 to 2000, where PostgreSQL's clock begins.</summary>
+    /// <summary>Microseconds from 1970 to 2000, where PostgreSQL's clock begins.</summary>
     private const long EpochMicros = 946_684_800_000_000;
 
     private readonly ReadOnlySpan<byte> _message;
@@ -37,7 +37,7 @@ internal ref struct MessageReader
 
     public string ReadName() => LenientUtf8.Decode(TakeName()[..^1]);
 
-    /// <summary>With its final NUL.</summary>
+    /// <summary>Takes a name with its final NUL.</summary>
     public ReadOnlySpan<byte> TakeName()
     {
         int length = _message[Offset..].IndexOf((byte)0);

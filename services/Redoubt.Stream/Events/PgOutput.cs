@@ -1,8 +1,8 @@
 namespace Redoubt.Streaming.Events;
 
 /// <summary>
-/// Looks into messages of pgoutput, protocol version 1 with text values. A message is what follows the header of XLogData.
-/// Malformed bytes are an <see cref="InvalidDataException"/>, here and in each message's <c>Parse</c>.
+/// Parses messages of pgoutput, protocol version 1 with text values. A message is what follows the header of XLogData. Malformed bytes are
+/// an <see cref="InvalidDataException"/>, here and in each message's <c>Parse</c>.
 /// </summary>
 internal static class PgOutput
 {
@@ -42,7 +42,6 @@ internal static class PgOutput
     }
 
     /// <summary>Finds the values of an insert, an update or a delete of <paramref name="relation"/>.</summary>
-    /// <param name="relation">The table that it must be of.</param>
     /// <param name="before">One for each column; filled if the message has an old tuple.</param>
     /// <param name="after">One for each column; filled unless it is a delete.</param>
     public static OldTuple ReadChange(ReadOnlySpan<byte> message, uint relation, Span<Field> before, Span<Field> after)

@@ -15,8 +15,8 @@ internal enum PgOutputKind : byte
     Message = (byte)'M',
 
     /// <summary>
-    /// Of version 2. PostgreSQL 18 sends it unasked for a subtransaction of a large transaction that was rolled back, of which it has
-    /// sent nothing.
+    /// A message of version 2. PostgreSQL 18 sends it unasked for a rolled-back subtransaction of a large transaction, of which it has sent
+    /// nothing.
     /// </summary>
     StreamAbort = (byte)'A',
 }

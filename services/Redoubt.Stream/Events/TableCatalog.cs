@@ -4,8 +4,8 @@ using NpgsqlTypes;
 namespace Redoubt.Streaming.Events;
 
 /// <summary>
-/// Describes tables, alike for a snapshot and for changes. A decoder's catalog is newer than the change that it decodes, so all that a
-/// Relation message says is taken from there. Not thread-safe.
+/// Describes a table's columns and key, for snapshots and changes alike. The decoder's catalog is newer than the change that it decodes, so
+/// a Relation message takes precedence over it. Not thread-safe.
 /// </summary>
 internal sealed class TableCatalog
 {
@@ -20,7 +20,7 @@ internal sealed class TableCatalog
                   AND a.attnum = ANY ((i.indkey::pg_catalog.int2[])[0:i.indnkeyatts - 1]))
         """;
 
-    /// <summary>Of the column <c>a</c>. PostgreSQL 17 publishes no generated column, and 18 publishes the stored ones.</summary>
+    /// <summary>Whether column <c>a</c> is published. PostgreSQL 17 publishes no generated column, and 18 the stored ones.</summary>
     public const string IsPublishedSql =
         "a.attgenerated = '' OR a.attgenerated = 's' AND pg_catalog.current_setting('server_version_num')::int >= 180000";
 
@@ -59,16 +59,20 @@ internal sealed class TableCatalog
     {
         if (relation.ReplicaIdentity == 'f')
         {
-            string[] key = topicKey is not null && topicKey.All(name => relation.Columns.Any(c => c.Name == name)) ? topicKey
-                : (await ReadAsync(connection, relation.Id, cancellationToken) is { } table ? PrimaryKey(relation, table) : null)
-                    ?? LastKey(relation);
+            string[]? key = topicKey;
+            if (key is null || !key.All(name => relation.Columns.Any(c => c.Name == name)))
+            {
+                var table = await ReadAsync(connection, relation.Id, cancellationToken);
+                key = (table is null ? null : PrimaryKey(relation, table)) ?? LastKey(relation);
+            }
+
             relation = relation with { Columns = [.. relation.Columns.Select(c => c with { IsIdentity = key.Contains(c.Name) })] };
         }
 
         return await ShapeAsync(connection, relation, cancellationToken);
     }
 
-    /// <summary>What the message calls the columns of the catalog's key; null if the catalog no longer tells.</summary>
+    /// <summary>The message's names for the columns of the catalog's key; null if the catalog has changed too much.</summary>
     private static string[]? PrimaryKey(RelationMessage relation, CatalogTable table)
     {
         List<string> key = [];

@@ -4,7 +4,7 @@ using Redoubt.Postgres;
 
 namespace Redoubt.Streaming.Events;
 
-/// <summary>What the events of a table are made of.</summary>
+/// <summary>The name and the columns of a table, as its events show them.</summary>
 /// <param name="Columns">The published columns, in the table's order.</param>
 internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnlyList<ColumnShape> Columns)
 {
@@ -13,7 +13,6 @@ internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnly
         Columns.Where(column => column.IsKey).Select(column => $"{column.Name} {column.Type.Form(withSchema)}");
 
     /// <summary>The statement that returns the rows of some blocks for <see cref="EventEncoder.WriteRows"/>.</summary>
-    /// <param name="firstBlock">The first block.</param>
     /// <param name="endBlock">The block after the last; null: up to the table's end.</param>
     public string CopyCommand(long firstBlock, long? endBlock)
     {

@@ -90,9 +90,8 @@ internal sealed class Transcoder(NpgsqlConnection connection)
     public async ValueTask<bool> IsExactAsync(byte[] text, CancellationToken cancellation) =>
         !LenientUtf8.HasSubstitute(LenientUtf8.Decode((await ConvertAsync(text, Form.Value, cancellation)).Span)) && _ambiguous.Count == 0;
 
-    /// <summary>Consumers would take two rows for one if their keys had the same UTF-8.</summary>
+    /// <summary>Refuses a key whose UTF-8 is ambiguous, because consumers would take two rows for one.</summary>
     /// <param name="table">The table of the last result's rows.</param>
-    /// <exception cref="StreamException">A key among them has such a character.</exception>
     public void RequireDistinctKeys(TableEncoder table)
     {
         foreach (var (place, code) in _ambiguous)

@@ -76,7 +76,7 @@ internal sealed class TypeCatalog
 
     private string? BuiltInBaseOf(uint oid) => _announced.GetValueOrDefault(oid) is { Schema: "pg_catalog" } type ? type.Name : null;
 
-    /// <summary>Of a type that was dropped before it was ever loaded, only the name of its base type is known.</summary>
+    /// <summary>Resolves a type that was dropped before it was ever loaded. Only the name of its base type is known.</summary>
     private ColumnType ResolveDropped(uint oid, bool isKey)
     {
         string? baseName = BuiltInBaseOf(oid);

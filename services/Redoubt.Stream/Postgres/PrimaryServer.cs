@@ -16,10 +16,7 @@ internal sealed class PrimaryServer(StreamOptions options)
     /// <summary>The superuser. The reader knows its name when a user has changed that.</summary>
     public string User { get; set; } = "postgres";
 
-    /// <summary>
-    /// Opens a session in the stream's database, or in <paramref name="database"/>, and wakes a sleeping cluster for that.
-    /// </summary>
-    /// <exception cref="StreamException">It fails.</exception>
+    /// <summary>Opens a session in the stream's database, or in <paramref name="database"/>. It wakes a sleeping cluster.</summary>
     public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation, string? database = null)
     {
         try
@@ -45,7 +42,7 @@ internal sealed class PrimaryServer(StreamOptions options)
     public Task<NpgsqlConnection> OpenIfAwakeAsync(CancellationToken cancellation, string? database = null) =>
         ConnectAsync(options.Primary, database, 10, cancellation);
 
-    /// <returns>Null when the primary does not say.</returns>
+    /// <returns>Null when the primary does not answer.</returns>
     public async Task<bool?> IsDatabaseMissingAsync(CancellationToken cancellation)
     {
         try

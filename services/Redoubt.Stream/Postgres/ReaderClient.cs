@@ -7,9 +7,9 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Postgres;
 
 /// <summary>
-/// Gives orders to the stream's reader. A failure is a <see cref="StreamException"/>; <c>SlotLost</c> if the slot or pin is gone.
+/// Sends requests to the stream's reader. A failure is a <see cref="StreamException"/>; <c>SlotLost</c> if the slot or pin is gone.
 /// </summary>
-/// <param name="superuser">Told the superuser's name by each server that starts.</param>
+/// <param name="superuser">Called with the superuser's name whenever a server starts.</param>
 internal sealed class ReaderClient(StreamOptions options, Action<string> superuser)
 {
     private const int LongestAnswer = 16 << 10;
@@ -17,7 +17,7 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
     /// <summary><c>SizeOfXLogLongPHD</c>, access/xlog_internal.h. The LSNs before and behind a page's header are the same point.</summary>
     private const ulong LongestPageHeader = 40;
 
-    /// <summary>Tries of a tenth of the poll interval. The reader starts at the same time as the stream.</summary>
+    /// <summary>The tries are a tenth of the poll interval apart. The reader starts at the same time as the stream.</summary>
     private const int ConnectTries = 50;
 
     public async Task<StorageView> InspectAsync(CancellationToken cancellation)
@@ -26,7 +26,7 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
         return new StorageView(answer.Volume!, Lsn.Parse(answer.Lsn), answer.SlotHeldBytes, answer.SlotLimitBytes);
     }
 
-    /// <returns>The pin's LSN, before which is every record that begins before <paramref name="atLeast"/>.</returns>
+    /// <returns>The pin's LSN. Every record that begins before <paramref name="atLeast"/> is before it.</returns>
     public async Task<Lsn> PinAsync(Lsn atLeast, CancellationToken cancellation)
     {
         var pin = Lsn.Parse((await AskAsync(ReaderVerbs.Pin, atLeast, cancellation)).Lsn);
@@ -149,7 +149,12 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
         while (length == 0 || line[length - 1] != '\n')
         {
             int read = length < line.Length ? await socket.ReceiveAsync(line.AsMemory(length), cancellation) : 0;
-            length += read > 0 ? read : throw new IOException("it has closed the connection");
+            if (read == 0)
+            {
+                throw new IOException("it has closed the connection");
+            }
+
+            length += read;
         }
 
         return JsonSerializer.Deserialize(line.AsSpan(0, length), StreamJson.Default.ReaderAnswer)

@@ -5,7 +5,7 @@ using Redoubt.Streaming.Events;
 
 namespace Redoubt.Streaming.Postgres;
 
-/// <summary>A PostgreSQL that the reader runs until this is disposed of.</summary>
+/// <summary>A PostgreSQL server that the reader runs until this object is disposed of.</summary>
 internal sealed class ReaderServer(Socket order, ReaderAnswer answer, string database) : IDisposable
 {
     public string Volume => answer.Volume!;

@@ -6,12 +6,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Postgres;
 
-/// <summary>The stream's own sessions, on the primary and on the reader.</summary>
+/// <summary>Opens and queries the stream's own sessions, on the primary and on the reader.</summary>
 internal static class Sessions
 {
     /// <summary>
-    /// Asked for at the start of a session, they come before what the configuration, the database and the role say. Snapshots and
-    /// decoding get the same, so that a value has one text.
+    /// Startup settings, which override those of the configuration, the database and the role. Snapshots and decoding get the same, so that
+    /// a value has one text.
     /// </summary>
     private static readonly (string Name, string Value)[] Settings =
     [

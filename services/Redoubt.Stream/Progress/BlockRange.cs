@@ -4,7 +4,7 @@ namespace Redoubt.Streaming.Progress;
 
 /// <summary>Rows of a snapshot that one connection reads, in the order of their <c>ctid</c>.</summary>
 /// <param name="After">The last row that is sent, as <c>block &lt;&lt; 16 | item</c>; item 0 before the first.</param>
-/// <param name="EndBlock">The first block that is not of the range. It tells a table's ranges apart.</param>
+/// <param name="EndBlock">The first block after the range. It identifies the range within its table.</param>
 internal sealed record BlockRange(long After, long EndBlock)
 {
     public const int ItemBits = 16;

@@ -5,31 +5,24 @@ using Redoubt.Streaming.Sinks;
 
 namespace Redoubt.Streaming.Progress;
 
-/// <summary>An open sink and the state that it has committed. Commits take turns, and after one has failed all do.</summary>
-internal sealed class Destination : IDisposable
+/// <summary>An open sink and the state that it has committed. Commits run one at a time, and after one fails all later ones fail.</summary>
+internal sealed class Destination(IEventSink sink, StreamState stored, Action<StreamState, EventBatch, TimeSpan> committed) : IDisposable
 {
-    /// <summary>For a running commit when its run ends. An aborted one would show twice to consumers that read uncommitted.</summary>
+    /// <summary>Time that a cancelled commit gets to finish. An aborted one would show twice to consumers that read uncommitted.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly EventBatch _noEvents = new();
-    private readonly IEventSink _sink;
-    private readonly Action<StreamState, EventBatch, TimeSpan> _committed;
-    private volatile StreamState _state;
+    private volatile StreamState _state = stored;
     private ExceptionDispatchInfo? _failure;
 
-    private Destination(IEventSink sink, StreamState state, Action<StreamState, EventBatch, TimeSpan> committed) =>
-        (_sink, _state, _committed) = (sink, state, committed);
-
-    /// <summary>What is committed, never more.</summary>
+    /// <summary>The committed state, never more.</summary>
     public StreamState State => _state;
 
-    /// <summary>Of a stream that has begun.</summary>
     public StreamPosition Position => _state.Position ?? throw new InvalidOperationException("The stream has not begun.");
 
     /// <param name="sink">Not open yet; it stays the caller's.</param>
-    /// <param name="stream">Whose state it must be.</param>
-    /// <param name="committed">Told of each commit and its duration.</param>
+    /// <param name="committed">Called after each commit, with its duration.</param>
     public static async Task<Destination> OpenAsync(
         IEventSink sink, StreamDefinition stream, Action<StreamState, EventBatch, TimeSpan> committed, CancellationToken cancellation) =>
         new(sink, StreamState.Read(await sink.OpenAsync(cancellation), stream), committed);
@@ -45,9 +38,9 @@ internal sealed class Destination : IDisposable
             long began = Stopwatch.GetTimestamp();
             using var late = new CancellationTokenSource();
             await using var ending = cancellation.Register(() => late.CancelAfter(Grace));
-            await _sink.CommitAsync(events ?? _noEvents, next.ChangesSince(_state), late.Token);
+            await sink.CommitAsync(events ?? _noEvents, next.ChangesSince(_state), late.Token);
             _state = next;
-            _committed(next, events ?? _noEvents, Stopwatch.GetElapsedTime(began));
+            committed(next, events ?? _noEvents, Stopwatch.GetElapsedTime(began));
         }
         catch (Exception e)
         {
@@ -66,12 +59,20 @@ internal sealed class Destination : IDisposable
         using var turn = await _turn.EnterAsync(cancellation);
         _failure?.Throw();
         var unfinished = _state.Live.Where(table => table.Ranges.Count > 0).Select(table => table.Topic).ToHashSet();
-        var uses = topics.Select(topic => (topic, unfinished.Contains(topic) ? TopicUse.ResumedSnapshot
-            : _state.Tables.ContainsKey(topic) ? TopicUse.NewSnapshot : TopicUse.FirstSnapshot)).ToList();
-        return uses.Count == 0 ? null : await _sink.ObstacleAsync(uses, cancellation);
+        var uses = topics.Select(topic => (topic, UseOf(topic))).ToList();
+        return uses.Count == 0 ? null : await sink.ObstacleAsync(uses, cancellation);
+
+        TopicUse UseOf(string topic) => topic switch
+        {
+            _ when unfinished.Contains(topic) => TopicUse.ResumedSnapshot,
+            _ when _state.Tables.ContainsKey(topic) => TopicUse.NewSnapshot,
+            _ => TopicUse.FirstSnapshot,
+        };
     }
 
-    /// <summary>Fails if a later process has taken over, by writing the position again. It precedes what could disturb that one.</summary>
+    /// <summary>
+    /// Writes the position again, which fails if a later process has taken over. Call it before a step that could disturb that process.
+    /// </summary>
     public Task RequireUnfencedAsync(CancellationToken cancellation) =>
         CommitAsync(null, state => state with { Position = state.Position! with { } }, cancellation);
 

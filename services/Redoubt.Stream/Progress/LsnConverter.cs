@@ -4,7 +4,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Progress;
 
-/// <summary>An LSN in JSON is PostgreSQL's text.</summary>
+/// <summary>Reads and writes an LSN as a JSON string in PostgreSQL's notation.</summary>
 internal sealed class LsnConverter : JsonConverter<Lsn>
 {
     public override Lsn Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

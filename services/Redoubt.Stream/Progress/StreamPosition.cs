@@ -9,7 +9,7 @@ internal sealed record StreamPosition
     /// <summary>The highest <see cref="Format"/> that this release reads.</summary>
     public const int CurrentFormat = 3;
 
-    /// <summary>Of all keys of the state. Up to format 2, the stream got only the changes that its publication listed.</summary>
+    /// <summary>The format of the whole state. Up to format 2, the stream got only the changes that its publication listed.</summary>
     public int Format { get; init; } = 1;
 
     /// <summary><see cref="StreamDefinition.Id"/>.</summary>
@@ -24,7 +24,7 @@ internal sealed record StreamPosition
     /// <summary>Every transaction whose commit record begins before it is in the destination.</summary>
     public required Lsn Lsn { get; init; }
 
-    /// <summary>What is in the destination of the transaction whose commit record begins at <see cref="Lsn"/>; null: nothing.</summary>
+    /// <summary>The part that the destination has of the transaction that commits at <see cref="Lsn"/>; null: nothing.</summary>
     public ChangeCursor? Split { get; init; }
 
     /// <summary>
@@ -37,12 +37,12 @@ internal sealed record StreamPosition
     public string? DecimalHandling { get; init; }
 
     /// <summary>
-    /// The <see cref="StreamDefinition.Tables"/> that are in effect; null: none yet. A table that the user adds begins with its snapshot.
-    /// One that comes to be meant by these begins with its first change.
+    /// The <see cref="StreamDefinition.Tables"/> that are in effect; null: none yet. A table that the user adds to the list begins with its
+    /// snapshot. A table that newly matches the list begins with its first change.
     /// </summary>
     public IReadOnlyList<string>? Scope { get; init; }
 
-    /// <summary>Of a new stream: this position with the options that can never change.</summary>
+    /// <summary>Records the options that can never change in a new stream's position.</summary>
     public StreamPosition WithOptionsOf(StreamDefinition stream) =>
         this with { DecimalHandling = stream.DecimalHandling, Format = CurrentFormat };
 
@@ -50,7 +50,7 @@ internal sealed record StreamPosition
     public bool IsOf(string? publication) =>
         Format < CurrentFormat ? publication == Publication : publication?.Split('.')[0] == Publication.Split('.')[0];
 
-    /// <exception cref="StreamException">The stream began with other options, as under an operator that did not know them.</exception>
+    /// <summary>Fails if the stream began with other options, as under an operator that did not know them.</summary>
     public void RequireOptionsOf(StreamDefinition stream)
     {
         if (stream.DecimalHandling != DecimalHandling)
@@ -63,7 +63,6 @@ internal sealed record StreamPosition
         }
     }
 
-    /// <exception cref="StreamException">The cluster runs on another volume.</exception>
     public void RequireVolume(string volume)
     {
         if (volume != Volume)

@@ -6,7 +6,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Streaming.Progress;
 
-/// <summary>All that a stream remembers, and its form as keys and values of a destination.</summary>
+/// <summary>A stream's position and tables, stored as keys and values in its destination.</summary>
 /// <param name="Position">Null: the stream has not begun.</param>
 /// <param name="Tables">By <see cref="TableState.Id"/>.</param>
 internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary<string, TableState> Tables)
@@ -69,7 +69,8 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
     /// </summary>
     public StreamState Retire(IEnumerable<TableState> tables, StreamDefinition stream)
     {
-        var (partitions, owners) = (tables.Where(t => t.Root is not null).ToList(), tables.Where(t => t.Root is null).ToList());
+        var partitions = tables.Where(table => table.Root is not null).ToList();
+        var owners = tables.Where(table => table.Root is null).ToList();
         return (this with { Tables = Tables.RemoveRange(partitions.Select(partition => partition.Id)) }).WithoutPartitionsOf(owners)
             .Leave(partitions.Where(_ => !stream.SkipTruncates).Select(partition => Tables[partition.Topic]))
             .Change(owners, table => table with { IsRetired = true, Ranges = [] });

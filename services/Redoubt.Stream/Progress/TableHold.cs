@@ -2,11 +2,9 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Progress;
 
-/// <summary>An event of a topic could not be published. No catalog shows that, so the state keeps it.</summary>
+/// <summary>Records that a topic is held because one of its events could not be published. No catalog shows that.</summary>
 /// <param name="Reason">One of <see cref="StreamReasons"/>.</param>
-/// <param name="Message">What is wrong, and what to do.</param>
-/// <param name="MaxEventBytes">The stream's option at that time; 0: the default.</param>
-/// <param name="SkipTruncates">Likewise.</param>
+/// <param name="MaxEventBytes">The stream's option at that time, like <paramref name="SkipTruncates"/>; 0: the default.</param>
 internal sealed record TableHold(string Reason, string Message, int MaxEventBytes, bool SkipTruncates)
 {
     public static TableHold Of(StreamException failure, StreamDefinition stream) =>

@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Streaming.Progress;
 
 /// <summary>
-/// What the catalog says of a table that bears on its rows' events. DDL can change every row without a change in the WAL, and a later
-/// layout tells whether it may have (docs/decisions/0164).
+/// The catalog facts of a table that affect its events. DDL can change every row without a change in the WAL; a comparison with a later
+/// layout shows whether it may have (docs/decisions/0164).
 /// </summary>
 internal sealed record TableLayout
 {
@@ -53,22 +53,26 @@ internal sealed record TableLayout
     public string? ChangeTo(TableLayout now)
     {
         var added = now.Columns.Skip(Columns.Count).ToList();
-        return now.Dropped != Dropped ? "a column was dropped"
-            : now.Columns.Count < Columns.Count || Differ(column => column.Number) || added.Exists(column => column.Number <= Attributes)
-                ? "other columns are published"
-            : Differ(column => column.Name) ? "a column was renamed"
-            : Differ(column => column.Type) ? "a column has another type"
+        bool hasOtherColumns =
+            now.Columns.Count < Columns.Count || Differ(column => column.Number) || added.Exists(column => column.Number <= Attributes);
 
-            // With FULL, no change in the WAL tells that the primary key was gone for a while.
-            : Differ(column => column.IsKey) || added.Exists(column => column.IsKey)
-                || (now.PrimaryKey != PrimaryKey && (IsIdentityFull || now.IsIdentityFull)) ? "it has another key"
-            : added.Exists(column => column.HasMissing) ? "a column was added with a default"
-            : now.File != File && (added.Count > 0 || Differ(column => column.Revision)) ? "its rows were rewritten"
-            : !Types.Keys.All(now.Types.ContainsKey) ? "an enum or a composite type of its columns was altered"
+        // With FULL, no change in the WAL shows that the primary key was gone for a while.
+        bool keyMayHaveLapsed = now.PrimaryKey != PrimaryKey && (IsIdentityFull || now.IsIdentityFull);
+        return now switch
+        {
+            _ when now.Dropped != Dropped => "a column was dropped",
+            _ when hasOtherColumns => "other columns are published",
+            _ when Differ(column => column.Name) => "a column was renamed",
+            _ when Differ(column => column.Type) => "a column has another type",
+            _ when Differ(column => column.IsKey) || added.Exists(column => column.IsKey) || keyMayHaveLapsed => "it has another key",
+            _ when added.Exists(column => column.HasMissing) => "a column was added with a default",
+            _ when now.File != File && (added.Count > 0 || Differ(column => column.Revision)) => "its rows were rewritten",
+            _ when !Types.Keys.All(now.Types.ContainsKey) => "an enum or a composite type of its columns was altered",
 
-            // Its type may have been altered after its first values, which only the changes of a plain enum show.
-            : now.Types.Any(type => type.Value is null && !Types.ContainsKey(type.Key)) ? "a composite or a nested enum was added"
-            : null;
+            // The new type may have been altered after its first values, which only the changes of a plain enum show.
+            _ when now.Types.Any(type => type.Value is null && !Types.ContainsKey(type.Key)) => "a composite or a nested enum was added",
+            _ => null,
+        };
 
         bool Differ<T>(Func<LayoutColumn, T> part) => !Columns.Select(part).SequenceEqual(now.Columns.Take(Columns.Count).Select(part));
     }

@@ -6,20 +6,20 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Progress;
 
 /// <summary>
-/// The table that feeds a topic, or fed it last. A partitioned table with a topic has no rows and no changes; each of its partitions has
-/// an entry with a <see cref="Root"/> for as long as it feeds that topic.
+/// The stored entry of the table that feeds a topic, or fed it last. A partitioned table with a topic has no rows and no changes; each of
+/// its partitions has an entry with a <see cref="Root"/> for as long as it feeds that topic.
 /// </summary>
 internal sealed record TableState
 {
-    /// <summary>As many as <see cref="FirstIndex"/> tells apart.</summary>
+    /// <summary>The number of parts that <see cref="FirstIndex"/> can distinguish.</summary>
     public const int MostParts = 1 << (63 - RowBits);
 
-    /// <summary>Of a <c>ctid</c>.</summary>
+    /// <summary>The width of a <c>ctid</c>.</summary>
     private const int RowBits = 32 + BlockRange.ItemBits;
 
     public required string Topic { get; init; }
 
-    /// <summary>Its changes are found by this, whatever it is called by then.</summary>
+    /// <summary>Identifies the table's changes, also after a rename.</summary>
     public required uint Oid { get; init; }
 
     public required SqlTableName Table { get; init; }
@@ -42,7 +42,7 @@ internal sealed record TableState
     /// </summary>
     public required Lsn Since { get; init; }
 
-    /// <summary>Of an adopted table: its inserts less its deletes so far. Null for any other.</summary>
+    /// <summary>An adopted table's inserts less its deletes so far; null for any other table.</summary>
     public long? NetRows { get; init; }
 
     /// <summary>Its changes go out, but no snapshot has established yet which rows it had before them.</summary>
@@ -69,10 +69,10 @@ internal sealed record TableState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasGap { get; init; }
 
-    /// <summary>The event from which on a requested snapshot replaces its changes. It gets no other snapshot. Null: none.</summary>
+    /// <summary>The failed event from which a requested snapshot replaces the changes; null: none. No other snapshot is taken.</summary>
     public TableHold? Hold { get; init; }
 
-    /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
+    /// <summary>The layout that the events so far assume. Null in a state of release 0.2.0.</summary>
     public TableLayout? Layout { get; init; }
 
     /// <summary>Some layout since its snapshot has not kept the primary key. Changes made under <c>FULL</c> may have had no key.</summary>

@@ -10,8 +10,8 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Setup;
 
 /// <summary>
-/// All that a stream creates and drops on the primary: its publication and its slot. Every step can be done again. The publication
-/// publishes nothing. It lists the tables so that PostgreSQL refuses to make them unlogged, which the WAL would not tell.
+/// Creates and drops a stream's publication and slot on the primary. Every step is idempotent. The publication publishes nothing. It lists
+/// the tables so that PostgreSQL refuses to make them unlogged, which the WAL would not show.
 /// </summary>
 internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary, StreamStatus status, ILogger logger)
 {
@@ -55,7 +55,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         status.Enter(StreamStates.Starting, "The stream creates its publication and its slot.");
         status.Succeed();
 
-        // Creating the slot waits for the same, but without saying so, and in a session that blocks DROP DATABASE.
+        // Creating the slot waits for these too, but silently, and in a session that blocks DROP DATABASE.
         await _transactions.WaitAsync(inAllDatabases: true, cancellation);
         await using var session = await primary.OpenAsync(cancellation);
         var (publication, lsn) = await CreateAsync(session, cancellation);

@@ -14,20 +14,20 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
     private const ulong WorthwhileBytes = 32 << 10;
 
     /// <summary>
-    /// Advances after the last gain that come without a longer pause: the restart LSN follows one snapshot record behind.
+    /// So many advances after the last progress come without back-off: the restart LSN follows one snapshot record behind.
     /// </summary>
     private const int PromptAdvances = 3;
 
-    private const int LooksUntilLost = 5;
+    private const int PollsUntilLost = 5;
 
     private volatile StorageView? _storage;
-    private int _looksWithoutSlot;
+    private int _pollsWithoutSlot;
 
     /// <summary>Whether storage has been without the slot for a while. The decoder's copy would hide that until its next start.</summary>
-    public bool IsMissing => Volatile.Read(ref _looksWithoutSlot) >= LooksUntilLost;
+    public bool IsMissing => Volatile.Read(ref _pollsWithoutSlot) >= PollsUntilLost;
 
-    /// <summary>A decoder has just got a copy.</summary>
-    public void Found() => Volatile.Write(ref _looksWithoutSlot, 0);
+    /// <summary>Resets <see cref="IsMissing"/> when a decoder has got a copy of the slot.</summary>
+    public void Found() => Volatile.Write(ref _pollsWithoutSlot, 0);
 
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(WatchAsync(cancellation), AdvanceAsync(cancellation));
 
@@ -45,11 +45,11 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
             {
                 var storage = _storage = await reader.InspectAsync(cancellation);
                 status.Inspected(storage);
-                Volatile.Write(ref _looksWithoutSlot, storage.SlotHeldBytes is null ? Math.Min(_looksWithoutSlot + 1, LooksUntilLost) : 0);
+                Volatile.Write(ref _pollsWithoutSlot, storage.SlotHeldBytes is null ? Math.Min(_pollsWithoutSlot + 1, PollsUntilLost) : 0);
             }
             catch (Exception e) when (e is StreamException or OperationCanceledException)
             {
-                // The run that needs the reader says so.
+                // The run that needs the reader reports the error.
             }
         }
         while (await PauseAsync(options.PollInterval, cancellation));
@@ -71,7 +71,9 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
 
             if (position.Lsn >= seen + WorthwhileBytes || status.Events != events)
             {
-                (goal, seen, events, advances) = (position.Lsn, position.Lsn, status.Events, 0);
+                goal = seen = position.Lsn;
+                events = status.Events;
+                advances = 0;
             }
 
             // An open transaction holds the restart LSN back, for as long as it likes.
@@ -85,12 +87,16 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
             {
                 await using var connection = await primary.OpenIfAwakeAsync(cancellation);
                 restart = await AdvanceAsync(connection, position.Lsn, goal, cancellation);
-                (seen, advancedAt, advances, failure) = (position.Lsn, Stopwatch.GetTimestamp(), advances + 1, null);
+                seen = position.Lsn;
+                advancedAt = Stopwatch.GetTimestamp();
+                advances++;
+                failure = null;
             }
             catch (Exception e) when (e is StreamException or OperationCanceledException || Failures.IsOfConnection(e))
             {
-                if (!cancellation.IsCancellationRequested && failure != (failure = Failures.TextOf(e)))
+                if (!cancellation.IsCancellationRequested && failure != Failures.TextOf(e))
                 {
+                    failure = Failures.TextOf(e);
                     logger.AdvanceFailed(failure);
                 }
             }

@@ -4,7 +4,7 @@ using Redoubt.Streaming.Status;
 
 namespace Redoubt.Streaming.Setup;
 
-/// <summary>Waits for the transactions that have written something by now, says for which, and holds no session meanwhile.</summary>
+/// <summary>Waits for the open transactions that have written something. It reports the oldest, and holds no session meanwhile.</summary>
 internal sealed class TransactionWait(StreamOptions options, PrimaryServer primary, StreamStatus status)
 {
     // The locks alone are one consistent list. The other views only tell whose a transaction is, and may have missed it.
@@ -20,7 +20,8 @@ internal sealed class TransactionWait(StreamOptions options, PrimaryServer prima
     public async Task WaitAsync(bool inAllDatabases, CancellationToken cancellation)
     {
         HashSet<string?>? awaited = null;
-        for (var pause = options.PollInterval / 32; ; pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, options.PollInterval.Ticks)))
+        var pause = options.PollInterval / 32;
+        while (true)
         {
             List<string?[]> open;
             await using (var connection = await primary.OpenAsync(cancellation))
@@ -43,6 +44,7 @@ internal sealed class TransactionWait(StreamOptions options, PrimaryServer prima
             }
 
             await Task.Delay(pause, cancellation);
+            pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, options.PollInterval.Ticks));
         }
     }
 }

@@ -63,14 +63,11 @@ internal abstract class BlockingSink : IEventSink
         await closed.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <inheritdoc cref="IEventSink.OpenAsync"/>
     protected abstract IReadOnlyDictionary<string, byte[]> Open(CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="IEventSink.ObstacleAsync"/>
     protected virtual StreamException? Obstacle(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken) =>
         null;
 
-    /// <inheritdoc cref="IEventSink.CommitAsync"/>
     protected abstract void Commit(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken);
 
     /// <summary>Releases the destination, also after a failed open.</summary>

@@ -36,13 +36,13 @@ internal sealed class CommittedLengths(string folder)
         File.Move(_staged, _path, overwrite: true);
     }
 
-    /// <summary>Whether consumers were told of lines that the state file does not have.</summary>
+    /// <summary>Whether the file lists lines that the state file does not have.</summary>
     public bool IsAheadOf(Dictionary<string, FolderFile> files)
     {
         try
         {
-            using var told = JsonDocument.Parse(File.ReadAllBytes(_path));
-            return told.RootElement.EnumerateObject()
+            using var listed = JsonDocument.Parse(File.ReadAllBytes(_path));
+            return listed.RootElement.EnumerateObject()
                 .Any(f => f.Value.GetInt64() > files.GetValueOrDefault(Path.GetFileNameWithoutExtension(f.Name)).Length);
         }
         catch (Exception e) when (e is FileNotFoundException or JsonException or InvalidOperationException or FormatException)

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>The events of one commit, in order, as UTF-8 JSON without line breaks in one buffer that is used again.</summary>
+/// <summary>The events of one commit, in order, as UTF-8 JSON without line breaks in one reused buffer.</summary>
 internal sealed class EventBatch
 {
     private readonly List<BatchedEvent> _events = [];

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>What is committed of a topic's file. It is known by its content, not its inode, so that a folder can be moved.</summary>
+/// <summary>The committed part of a topic's file. It is identified by content, not by inode, so that a folder can be moved.</summary>
 /// <param name="Length">In bytes.</param>
 /// <param name="Tail">CRC-32C of the last <see cref="TailBytes"/> before <paramref name="Length"/>.</param>
 internal readonly record struct FolderFile(long Length, uint Tail)

@@ -10,7 +10,6 @@ namespace Redoubt.Streaming.Sinks;
 /// A new file gets its name only after its first commit, so every file that is ever cut or appended to is listed in the state.
 /// </summary>
 /// <param name="folder">Made when it is missing.</param>
-/// <param name="logger">Is told what was cut off.</param>
 /// <param name="reached">Lets a test crash at a step.</param>
 internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Action<FolderStep>? reached = null) : BlockingSink
 {
@@ -264,7 +263,8 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
                 throw Lost(path, "was replaced or changed");
             }
 
-            (var opened, file) = (file, null);
+            var opened = file;
+            file = null;
             return opened;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)

@@ -26,7 +26,7 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
     private long _length;
     private long _rewriteAt;
 
-    /// <summary>By topic.</summary>
+    /// <summary>The committed files, by topic.</summary>
     public Dictionary<string, FolderFile> Files { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, byte[]> Values { get; } = new(StringComparer.Ordinal);
@@ -51,7 +51,13 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
             if (end < 0 || !IsIntact(rest.Span[..end]))
             {
                 // A crash can tear only the last append.
-                return !isFirst && (end < 0 || end == rest.Length - 1) ? true : throw Lost("is damaged");
+                bool isLastAppend = !isFirst && (end < 0 || end == rest.Length - 1);
+                if (!isLastAppend)
+                {
+                    throw Lost("is damaged");
+                }
+
+                break;
             }
 
             using var line = JsonDocument.Parse(rest[ChecksumBytes..end]);
@@ -124,7 +130,6 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
         }
     }
 
-    /// <summary>The failure for a state file that cannot be trusted.</summary>
     public StreamException Lost(string how) => new(
         StreamReasons.PositionLost,
         $"The state file '{_path}' {how}: restore the folder, or create the stream again with an empty folder.");
@@ -144,7 +149,8 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
                 StreamReasons.DestinationRefused, $"The state file '{_path}' has format {format}: run the release that wrote it.");
         }
 
-        if (first.GetProperty("stream").GetGuid() is var owner && owner != stream)
+        var owner = first.GetProperty("stream").GetGuid();
+        if (owner != stream)
         {
             throw new StreamException(
                 StreamReasons.DestinationRefused,

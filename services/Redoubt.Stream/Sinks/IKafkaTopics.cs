@@ -23,7 +23,6 @@ internal interface IKafkaTopics
     /// <summary>Waits until a topic that was just created is known.</summary>
     TopicLayout LayoutOfNew(string topic, CancellationToken cancellationToken);
 
-    /// <summary>Changes one setting of a topic.</summary>
     /// <returns>False when the broker does not allow it.</returns>
     bool TrySet(string topic, string setting, string value, CancellationToken cancellationToken);
 }

@@ -5,8 +5,8 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Streaming.Sinks;
 
 /// <summary>
-/// Kafka through librdkafka. Every wait is cut into slices, between which it can be cancelled or given up. The producer has no
-/// polling thread: delivery reports arrive on the caller's, without a handover that would delay each commit.
+/// A Kafka client on librdkafka. Every wait is cut into slices, between which it can be cancelled or time out. The producer has no polling
+/// thread: delivery reports arrive on the caller's thread, without a handover that would delay each commit.
 /// </summary>
 internal sealed class KafkaClient : IKafkaClient
 {
@@ -220,7 +220,8 @@ internal sealed class KafkaClient : IKafkaClient
     /// <summary>Transaction markers move the position without giving a record, and there can be millions in a row.</summary>
     private void NoteOffsets(IConsumer<byte[]?, byte[]?> consumer, TopicPartition partition, long? afterRecord)
     {
-        if ((afterRecord ?? consumer.Position(partition).Value) is var offset && offset > _readOffset)
+        long offset = afterRecord ?? consumer.Position(partition).Value;
+        if (offset > _readOffset)
         {
             _readOffset = offset;
             _errors.Progress();

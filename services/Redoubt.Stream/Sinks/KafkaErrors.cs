@@ -5,7 +5,7 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>Collects what librdkafka reports in the background, decides when a wait has failed, and words the failure.</summary>
+/// <summary>Collects librdkafka's background errors, decides when a wait has failed, and builds the error message.</summary>
 internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger)
 {
     private const int LogEveryMs = 60_000;
@@ -29,7 +29,9 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     public void Progress(TimeSpan allowance = default)
     {
         _progressAt = settings.Time.GetTimestamp();
-        (_refusal, _areAllDown, _timeout) = (null, false, settings.Timeout + allowance);
+        _refusal = null;
+        _areAllDown = false;
+        _timeout = settings.Timeout + allowance;
     }
 
     public void Report(Error error)
@@ -65,7 +67,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
         logger.Librdkafka(warns ? LogLevel.Warning : LogLevel.Debug, message.Facility, message.Message);
     }
 
-    /// <summary>Called between the slices of a wait that has got nowhere.</summary>
+    /// <summary>Throws if the broker has refused or the wait has timed out. Called between slices without progress.</summary>
     /// <param name="doing">What waits, as a verb phrase.</param>
     public void ThrowIfHopeless(string doing, Error? error, CancellationToken cancellationToken)
     {

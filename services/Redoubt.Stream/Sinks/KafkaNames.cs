@@ -4,7 +4,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>What a stream is called in Kafka.</summary>
+/// <summary>The names that a stream uses in Kafka, and the rules for topic names.</summary>
 internal static class KafkaNames
 {
     public const string PositionHeader = "redoubt.position";
@@ -17,7 +17,7 @@ internal static class KafkaNames
     /// <summary>No table's topic has this name, since there a dot follows the prefix.</summary>
     public static string StateTopic(string prefix) => $"{prefix}-redoubt-state";
 
-    /// <summary>Of the prefix, not of the stream's id: of two new streams with one prefix, only one can then commit.</summary>
+    /// <summary>Derived from the prefix, not the stream's id, so that only one of two new streams with one prefix can commit.</summary>
     public static string TransactionalId(string prefix) => $"redoubt-{prefix}";
 
     /// <summary>Equal for two names that a broker does not let exist together: it does not tell a period from an underscore.</summary>

@@ -26,7 +26,8 @@ internal sealed class KafkaSettings
     {
         var target = definition.Kafka!;
         _secretsDir = secretsDir;
-        (_maxEventBytes, _largestBatchBytes) = (MaxEventBytesOf(definition), LargestBatchBytesOf(definition));
+        _maxEventBytes = MaxEventBytesOf(definition);
+        _largestBatchBytes = LargestBatchBytesOf(definition);
         Brokers = string.Join(',', target.Brokers);
         TransactionalId = KafkaNames.TransactionalId(definition.TopicPrefix);
         _common = new ClientConfig
@@ -135,9 +136,12 @@ internal sealed class KafkaSettings
         try
         {
             string? text = _secretsDir is null ? null : File.ReadAllText(Path.Combine(_secretsDir, name)).TrimEnd('\r', '\n');
-            return text is null || (text.Length > 0 && !text.Contains('\0', StringComparison.Ordinal))
-                ? text
-                : throw Refused($"The Kafka secret '{name}' is empty or is not text: correct it.");
+            if (text is not null && (text.Length == 0 || text.Contains('\0', StringComparison.Ordinal)))
+            {
+                throw Refused($"The Kafka secret '{name}' is empty or is not text: correct it.");
+            }
+
+            return text;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

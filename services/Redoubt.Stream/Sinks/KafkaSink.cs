@@ -8,7 +8,7 @@ namespace Redoubt.Streaming.Sinks;
 /// <summary>Commits a batch of events and the stream's state in one Kafka transaction (decision 0149).</summary>
 /// <param name="definition">A stream with <see cref="StreamDefinition.Kafka"/>.</param>
 /// <param name="connect">Called once, when the sink is opened.</param>
-/// <param name="generation">Of the process's pod; null: it fences whoever has the topic.</param>
+/// <param name="generation">The number of the process's pod; null: the sink fences whoever has the topic.</param>
 internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> connect, ILogger logger, long? generation = null)
     : BlockingSink
 {
@@ -162,10 +162,13 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
     {
         var suspects = batch.Events.ToArray()
             .Where(e => e.Topic == rejected.Topic && PartitionOf(batch, e) == rejected.Partition).ToList();
-        string? advice = rejected.IsTooLarge ? Topics.TryRaiseLimit(rejected.Topic, cancellationToken)
-            : !suspects.Exists(e => e.KeyLength == 0) ? "see the broker's log"
-            : "a compacted topic takes no event without a key, so set its cleanup.policy to delete"
-                + (definition.SkipTruncates ? "" : ", or skip truncates if the table has a key");
+        string? advice = rejected switch
+        {
+            { IsTooLarge: true } => Topics.TryRaiseLimit(rejected.Topic, cancellationToken),
+            _ when !suspects.Exists(e => e.KeyLength == 0) => "see the broker's log",
+            _ => "a compacted topic takes no event without a key, so set its cleanup.policy to delete"
+                + (definition.SkipTruncates ? "" : ", or skip truncates if the table has a key"),
+        };
         if (advice is null)
         {
             return new StreamException(

@@ -6,9 +6,9 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Sinks;
 
 /// <summary>
-/// The records of a state topic, folded. <c>state.KEY</c> are the stream's own. <c>partitions.TOPIC</c> is the number of partitions that
-/// a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and a checksum of those.
-/// <c>generation</c> is the stream's id and the number of the pod that has opened the topic last.
+/// The latest value of each key of a state topic. <c>state.KEY</c> are the stream's own. <c>partitions.TOPIC</c> is the number of
+/// partitions that a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and a checksum of
+/// those records. <c>generation</c> is the stream's id and the number of the pod that has opened the topic last.
 /// </summary>
 internal sealed class KafkaState(string topic, Guid stream)
 {
@@ -30,7 +30,7 @@ internal sealed class KafkaState(string topic, Guid stream)
     private readonly Dictionary<string, byte[]> _changes = new(StringComparer.Ordinal);
     private string[]? _commit;
 
-    /// <summary>The highest of this stream, not the last: an old pod may have written after its successor.</summary>
+    /// <summary>The stream's highest generation, not its last: an old pod may have written after its successor.</summary>
     private long? _generation;
 
     /// <summary>The sum of the records' CRCs, which does not depend on their order.</summary>
@@ -108,8 +108,7 @@ internal sealed class KafkaState(string topic, Guid stream)
     public KeyValuePair<string, byte[]> RecordOf(long generation) =>
         new(GenerationKey, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{stream} {generation}")));
 
-    /// <summary>The stream's keys, once the topic is read to its end.</summary>
-    /// <exception cref="StreamException">Some records are gone.</exception>
+    /// <summary>The stream's keys, once the topic is read to its end. Fails if records are missing.</summary>
     public Dictionary<string, byte[]> Complete()
     {
         CheckOwner();
@@ -156,9 +155,8 @@ internal sealed class KafkaState(string topic, Guid stream)
         _changes.Clear();
 
         long bytes = records.Sum(r => (long)r.Key.Length + r.Value.Length + OverheadBytes);
-        (_renewInBytes, _renewAt) = renews
-            ? (Math.Max(RenewAfterBytes, bytes), Environment.TickCount64 + RenewAfterMs)
-            : (_renewInBytes - bytes, _renewAt);
+        _renewInBytes = renews ? Math.Max(RenewAfterBytes, bytes) : _renewInBytes - bytes;
+        _renewAt = renews ? Environment.TickCount64 + RenewAfterMs : _renewAt;
         return records;
     }
 

@@ -4,7 +4,7 @@ using Confluent.Kafka.Admin;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>Asks about topics over the producer's connections, which also gives the producer their leaders.</summary>
+/// <summary>Sends topic requests over the producer's connections, so the producer also learns the topics' leaders.</summary>
 internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSettings settings, KafkaErrors errors)
     : IKafkaTopics, IDisposable
 {
@@ -131,9 +131,13 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
             var refusal = new TopicRefusal(error.Code, KafkaErrors.Tidy(error.Reason));
             if (!IsUnsupported(error))
             {
-                return error.Code == ErrorCode.TopicAlreadyExists ? null
-                    : IsDenied(error) || refusal.IsOfName || refusal.IsNegotiable || error.Code == ErrorCode.InvalidPartitions ? refusal
-                    : throw errors.Failure(doing, error);
+                return error.Code switch
+                {
+                    ErrorCode.TopicAlreadyExists => null,
+                    ErrorCode.InvalidPartitions => refusal,
+                    _ when IsDenied(error) || refusal.IsOfName || refusal.IsNegotiable => refusal,
+                    _ => throw errors.Failure(doing, error),
+                };
             }
         }
 

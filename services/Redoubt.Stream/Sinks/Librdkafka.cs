@@ -33,10 +33,8 @@ internal static class Librdkafka
     private delegate int ClientFunction(nint client, int argument);
 
     /// <summary>The library's handle. Call it before any use of Confluent.Kafka, so that a process has one copy.</summary>
-    /// <exception cref="DllNotFoundException">It cannot be loaded.</exception>
     public static nint Load() => Loaded.Value;
 
-    /// <summary>A function of the library.</summary>
     public static T Function<T>(string name)
         where T : Delegate => Marshal.GetDelegateForFunctionPointer<T>(NativeLibrary.GetExport(Load(), name));
 

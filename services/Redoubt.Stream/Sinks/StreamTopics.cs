@@ -88,7 +88,6 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
         return layout.Partitions;
     }
 
-    /// <inheritdoc cref="IEventSink.ObstacleAsync"/>
     public StreamException? Obstacle(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken)
     {
         ILookup<string, string>? existing = null;
@@ -150,7 +149,7 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
             + "rename the table, leave it out of the stream, or delete the other topic.");
     }
 
-    /// <summary>Hosted services have policies, so it gives up settings from the end, all but the required ones.</summary>
+    /// <summary>Creates a topic. If a hosted service's policy refuses, it drops settings from the end, all but the required ones.</summary>
     private TopicLayout Create(
         string topic, int? partitions, KeyValuePair<string, string>[] settings, int required, CancellationToken cancellationToken)
     {
@@ -196,7 +195,9 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
         throw CannotCreate(topic, refusal!);
     }
 
-    /// <summary>Kafka does not tell how many brokers it has if some are down, so it is asked for each. Null is its default.</summary>
+    /// <summary>
+    /// The replication factors to try, null for Kafka's default. Kafka does not report its number of brokers if some are down.
+    /// </summary>
     private int?[] ReplicasToTry() => _target.ReplicationFactor is { } chosen ? [chosen]
         : [.. Enumerable.Range(1, Math.Max(UsualReplicas, _ofState.Replicas)).Where(count => count >= _ofState.Replicas).Reverse(), null];
 

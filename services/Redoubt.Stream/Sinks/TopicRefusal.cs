@@ -2,10 +2,10 @@ using Confluent.Kafka;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>Why Kafka does not create a topic, in its code and its words.</summary>
+/// <summary>Kafka's error code and message when it refuses to create a topic.</summary>
 internal sealed record TopicRefusal(ErrorCode Code, string Reason)
 {
-    /// <summary>The stream's names are all legal, so another topic has the same but for dots and underscores.</summary>
+    /// <summary>The name collides with another topic's, apart from dots and underscores. The stream's names are otherwise legal.</summary>
     public bool IsOfName => Code == ErrorCode.TopicException;
 
     public bool IsOfReplicas => Code == ErrorCode.InvalidReplicationFactor;

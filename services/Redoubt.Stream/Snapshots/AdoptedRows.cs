@@ -14,7 +14,6 @@ namespace Redoubt.Streaming.Snapshots;
 internal static class AdoptedRows
 {
     /// <param name="pin">A session at the pin, up to which the changes are committed.</param>
-    /// <param name="admission">The tables to look at.</param>
     /// <returns>The <see cref="TableState.Id"/> of each table for which it is proved.</returns>
     public static async Task<HashSet<string>> CompleteAsync(
         NpgsqlConnection pin, StreamDefinition stream, StreamState state, Admission admission, Dictionary<uint, TableLayout> layouts,

@@ -164,7 +164,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         {
             position = position with { Fingerprint = await reader.FingerprintAsync(pin, cancellation) };
 
-            // The disks may have been put back since the last decoder ended, and the new fingerprint would hide that.
+            // The disks may have been restored since the last decoder ended, and the new fingerprint would hide that.
             await reader.RequireHistoryAsync(destination.Position, cancellation);
         }
 

@@ -9,16 +9,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Snapshots;
 
-/// <summary>
-/// One connection of a snapshot. It reads ranges until none is left, and commits its batches with their ranges' progress.
-/// </summary>
+/// <summary>Reads block ranges of a snapshot over one connection, and commits each batch with the progress of its ranges.</summary>
 internal sealed class SnapshotWorker(StreamOptions options, Destination destination, Lsn pin)
 {
     private readonly TableCatalog _catalog = new();
     private readonly EventEncoder _encoder = new();
     private readonly EventBatch _batch = new();
 
-    /// <summary>Where the batch leaves each of its ranges; null: at the end.</summary>
+    /// <summary>The last row of each range in the batch; null: the range is finished.</summary>
     private readonly Dictionary<(string Id, long EndBlock), long?> _progress = [];
     private byte[] _text = new byte[64 << 10];
 
@@ -29,7 +27,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
     {
         await using var connection = await Sessions.OpenAsync(server, cancellation);
 
-        // The first one is busy with COPY when the transcoder asks about a character.
+        // The first connection is busy with COPY when the transcoder looks up a character.
         await using var second = Transcoder.IsNeeded(connection) ? await Sessions.OpenAsync(server, cancellation) : null;
         var transcoder = new Transcoder(second ?? connection);
         _encoder.BeginSnapshot(pin.Value, NowMicros());
@@ -112,8 +110,12 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
                 for (int i = first; i < _batch.Count; i++)
                 {
                     long row = _batch.Events[i].Position.Index - table.FirstIndex;
-                    last = row > last ? row
-                        : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
+                    if (row <= last)
+                    {
+                        throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
+                    }
+
+                    last = row;
                 }
             }
 

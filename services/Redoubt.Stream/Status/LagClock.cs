@@ -3,8 +3,8 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Status;
 
 /// <summary>
-/// The age of the oldest WAL that a stream has not dealt with. Without a decoder no commit times are known, so it remembers when the
-/// WAL was seen to end where. Not thread-safe.
+/// Measures the age of the oldest WAL that a stream has not processed. Without a decoder no commit times are known, so it samples the end
+/// of the WAL over time. Not thread-safe.
 /// </summary>
 internal sealed class LagClock
 {

@@ -10,8 +10,8 @@ using Redoubt.Wal;
 namespace Redoubt.Streaming.Status;
 
 /// <summary>
-/// What a stream says of itself, as status, metrics and log. A problem is shown until the stream has made progress again, so that
-/// its retries do not make an alert come and go.
+/// Reports a stream's condition as status, metrics and log. A problem is shown until the stream has made progress again, so that its
+/// retries do not make an alert flap.
 /// </summary>
 internal sealed class StreamStatus
 {
@@ -49,13 +49,11 @@ internal sealed class StreamStatus
     /// <summary>The last that the destination is known to have committed.</summary>
     public StreamState State => Volatile.Read(ref _state);
 
-    /// <inheritdoc cref="State"/>
     public StreamPosition? Position => State.Position;
 
-    /// <summary>Of the problem that is shown; null without one.</summary>
+    /// <summary>The reason of the problem that is shown; null without one.</summary>
     public string? Reason => Volatile.Read(ref _problem)?.Reason;
 
-    /// <summary>The stream does something else now.</summary>
     public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
 
     /// <summary>What tables that are to be added wait for; null: nothing.</summary>
@@ -63,11 +61,13 @@ internal sealed class StreamStatus
 
     public void Fail(StreamException problem) => Change(() =>
     {
-        (_problem, _phase, _wait) = (problem, StreamStates.Starting, null);
+        _problem = problem;
+        _phase = StreamStates.Starting;
+        _wait = null;
         _message = "The stream starts over.";
     });
 
-    /// <summary>The stream has got past whatever was wrong.</summary>
+    /// <summary>Records progress, which clears the problem.</summary>
     public void Succeed()
     {
         Interlocked.Increment(ref _successes);
@@ -162,14 +162,19 @@ internal sealed class StreamStatus
         {
             var position = _state.Position;
 
-            // While the destination has never answered, the slot tells how far back the position is at most.
-            long? lagBytes = _storage is null ? null : position is null ? _storage.SlotHeldBytes
-                : position.Volume != _storage.Volume ? null
-                : _storage.End > position.Lsn ? (long)(_storage.End - position.Lsn) : 0;
+            long? lagBytes = _storage switch
+            {
+                null => null,
+
+                // While the destination has never answered, the slot gives an upper bound.
+                _ when position is null => _storage.SlotHeldBytes,
+                _ when position.Volume != _storage.Volume => null,
+                _ => _storage.End > position.Lsn ? (long)(_storage.End - position.Lsn) : 0,
+            };
             return new ChangeStreamReport
             {
                 Name = _name,
-                State = _problem is null ? _phase : _problem.IsTransient ? StreamStates.Waiting : StreamStates.Stopped,
+                State = _problem switch { null => _phase, { IsTransient: true } => StreamStates.Waiting, _ => StreamStates.Stopped },
                 Reason = _problem?.Reason,
                 Message = _problem?.Message ?? _wait ?? (_selection?.Notice is { } notice ? $"{_message} {notice}" : _message),
                 SupersededBy = _problem?.SupersededBy,

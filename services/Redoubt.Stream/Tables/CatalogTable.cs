@@ -2,9 +2,7 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Tables;
 
-/// <summary>A user's relation, as far as it decides whether a stream can publish it.</summary>
-/// <param name="Oid">In <c>pg_class</c>.</param>
-/// <param name="Name">With its schema.</param>
+/// <summary>The catalog facts that decide whether a stream can publish a user's relation.</summary>
 internal sealed record CatalogTable(uint Oid, SqlTableName Name)
 {
     /// <summary><c>relkind</c>.</summary>

@@ -19,7 +19,7 @@ internal static class Layouts
             UNION ALL SELECT xmin FROM pg_publication_rel) versions
         """;
 
-    /// <summary>Stays the same while <see cref="ReadAsync"/>'s result does, and costs far less.</summary>
+    /// <summary>A cheap value that stays the same while the result of <c>ReadAsync</c> does.</summary>
     public static Task<string?> StampAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ValueAsync(Stamp, cancellation);
 

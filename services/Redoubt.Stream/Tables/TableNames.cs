@@ -4,7 +4,7 @@ using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Tables;
 
-/// <summary>The names in a list of a stream's tables. An empty list means all tables.</summary>
+/// <summary>Matches tables against a stream's table list. An empty list matches all tables.</summary>
 internal sealed class TableNames(IEnumerable<string> tables)
 {
     public IReadOnlySet<SqlTableName> Listed { get; } = tables.Select(SqlTableName.Parse).ToHashSet();
@@ -13,7 +13,7 @@ internal sealed class TableNames(IEnumerable<string> tables)
 
     public bool Means(SqlTableName name) => MeansAll || Listed.Contains(name);
 
-    /// <summary>By OID: the listed names of these tables and their ancestors. A rename takes none out of the stream.</summary>
+    /// <summary>The listed names of these tables and their ancestors, by OID. A renamed table stays in the stream.</summary>
     public Dictionary<uint, SqlTableName> BearersIn(IEnumerable<TableState> entries) => entries
         .SelectMany(table => AncestorsOf(table).Prepend(new NamedRelation(table.Oid, table.Table)))
         .Where(relation => Listed.Contains(relation.Name)).DistinctBy(relation => relation.Oid)
@@ -23,7 +23,7 @@ internal sealed class TableNames(IEnumerable<string> tables)
     public bool HasNewBearer(TableState entry, IEnumerable<NamedRelation> ancestors) =>
         ancestors.Any(ancestor => Listed.Contains(ancestor.Name) && !AncestorsOf(entry).Contains(ancestor));
 
-    /// <summary>The catalog, in which a renamed table has its listed name for as long as no other table has that. A view yields.</summary>
+    /// <summary>The catalog, in which a renamed table keeps its listed name until another table takes it. A view cannot take it.</summary>
     public List<CatalogTable> Follow(IReadOnlyList<CatalogTable> catalog, StreamState state)
     {
         var bearers = BearersIn(state.Live);

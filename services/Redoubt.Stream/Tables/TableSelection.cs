@@ -6,7 +6,7 @@ using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Tables;
 
-/// <summary>The tables that a definition means in a catalog, and how they differ from a stream's state.</summary>
+/// <summary>Selects the tables of a catalog that a stream's definition covers, and compares them with the stream's state.</summary>
 internal sealed class TableSelection
 {
     private readonly StreamDefinition _stream;
@@ -20,7 +20,7 @@ internal sealed class TableSelection
     private readonly List<StreamTableReport> _others = [];
     private readonly List<HeldTable> _held = [];
 
-    /// <summary>Of the tables that a stream of all tables excludes although a user could expect them.</summary>
+    /// <summary>The flaws of tables that a stream of all tables excludes although a user could expect them.</summary>
     private readonly List<TableFlaw> _flaws = [];
 
     /// <param name="state">Tells which topics are taken, and which tables have consumers; null: the stream has not begun.</param>
@@ -64,10 +64,10 @@ internal sealed class TableSelection
     /// <summary>The table that owns a topic comes before its partitions.</summary>
     public IReadOnlyList<WantedTable> Wanted => _wanted;
 
-    /// <summary>They are not <see cref="Wanted"/>, so they get no snapshot.</summary>
+    /// <summary>Tables that are not <see cref="Wanted"/>, and so get no snapshot.</summary>
     public IReadOnlyList<HeldTable> Held => _held;
 
-    /// <summary>Why a new stream does not begin, while its user is there to decide; null: it does.</summary>
+    /// <summary>The error that keeps a new stream from beginning, while its user is there to decide; null: none.</summary>
     public StreamException? Refusal
     {
         get
@@ -78,7 +78,7 @@ internal sealed class TableSelection
         }
     }
 
-    /// <summary>On the tables that are held, or else on those that are excluded for a flaw; null: there are none.</summary>
+    /// <summary>A sentence about the held tables, or else about those excluded for a flaw; null: there are none.</summary>
     public string? Notice => (_held, _flaws) switch
     {
         ([var first, ..], _) => $"It holds {Plural.Of(_held.Count, "table")}. {first.Message}",
@@ -152,12 +152,15 @@ internal sealed class TableSelection
             var entries = topic.Select(wanted => wanted.EntryIn(state)).OfType<TableState>().ToList();
             var (blocks, left) = (entries.Sum(entry => entry.Blocks), entries.Sum(entry => entry.BlocksLeft));
             string? why = stale.Contains(topic.Key) ? "It gets a new snapshot." : null;
-            return why is not null || entries.Count < topic.Count()
-                ? report with { State = StreamTableStates.Pending, Message = wait ?? why }
-                : topic.First().Table.Kind == 'p' && !_stream.PublishViaPartitionRoot
-                    ? report with { Message = "It is partitioned, so its rows are in the topics of its partitions." }
-                : entries.TrueForAll(entry => entry.Ranges.Count == 0) ? report
-                : report with { State = StreamStates.Snapshotting, Message = $"{blocks - left} of {blocks} blocks are sent." };
+            return topic.First().Table.Kind switch
+            {
+                _ when why is not null || entries.Count < topic.Count() =>
+                    report with { State = StreamTableStates.Pending, Message = wait ?? why },
+                'p' when !_stream.PublishViaPartitionRoot =>
+                    report with { Message = "It is partitioned, so its rows are in the topics of its partitions." },
+                _ when entries.TrueForAll(entry => entry.Ranges.Count == 0) => report,
+                _ => report with { State = StreamStates.Snapshotting, Message = $"{blocks - left} of {blocks} blocks are sent." },
+            };
         });
         var unknown = _requests.Unknown(_wanted, state)
             .Select(name => Excluded(name, "A snapshot of it is requested, but it is no table of the stream."));
@@ -176,7 +179,7 @@ internal sealed class TableSelection
 
     private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) => _names.Means(name) || ancestors.Any(_names.Means);
 
-    /// <summary>What the destination or the events so far have against a topic's next snapshot; null: nothing.</summary>
+    /// <summary>Why the destination or the events so far prevent a topic's next snapshot; null: they do not.</summary>
     private HeldTable? HoldOf(List<WantedTable> members, StreamState state, IReadOnlyDictionary<string, StreamException>? refused)
     {
         var owner = members[0];

@@ -7,8 +7,8 @@ using Redoubt.Streaming.Progress;
 namespace Redoubt.Streaming.Tables;
 
 /// <summary>
-/// Gives each table's name a topic of its own. A name keeps the topic that it has had, and no other name ever gets that one. Where
-/// Debezium's name is taken or contested, a digest of the table's name is appended.
+/// Chooses a unique topic for each table name. A name keeps its topic, and no other name ever gets that one. Where Debezium's name is taken
+/// or contested, a digest of the table's name is appended.
 /// </summary>
 internal static class TopicChoice
 {

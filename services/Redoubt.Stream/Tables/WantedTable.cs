@@ -4,7 +4,6 @@ using Redoubt.Streaming.Progress;
 namespace Redoubt.Streaming.Tables;
 
 /// <summary>A table that the stream's definition asks for.</summary>
-/// <param name="Table">As the catalog has it.</param>
 /// <param name="Ancestors">The partitioned tables that it is a partition of.</param>
 /// <param name="Root"><see cref="TableState.Root"/>.</param>
 internal sealed record WantedTable(CatalogTable Table, string Topic, IReadOnlyList<SqlTableName> Ancestors, uint? Root = null)

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>Values that are written as base64, or have such a part.</summary>
+/// <summary>Writes bytea, bit strings and points, whose JSON is or contains base64.</summary>
 internal static class BinaryValues
 {
     public static bool TryWriteBytes(ByteBuffer json, ReadOnlySpan<byte> text)

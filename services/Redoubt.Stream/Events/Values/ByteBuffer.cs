@@ -4,7 +4,7 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>A growing buffer that is used again. Unlike with an <c>ArrayBufferWriter</c>, what was written can be taken back.</summary>
+/// <summary>A growing, reusable buffer. Unlike an <c>ArrayBufferWriter</c>, it can take back what was written.</summary>
 internal sealed class ByteBuffer
 {
     private const int FirstBytes = 256;

@@ -13,19 +13,19 @@ internal sealed record ColumnType(ValueKind Kind)
     /// <summary>The digits of a decimal, the fractional digits of a time, or the length of a bit string.</summary>
     public int Precision { get; init; }
 
-    /// <summary>Of a decimal; it may be negative.</summary>
+    /// <summary>The scale of a decimal; it may be negative.</summary>
     public int Scale { get; init; }
 
     /// <summary>Different values must stay different, where Debezium's representation would merge them.</summary>
     public bool IsKey { get; init; }
 
-    /// <summary>Of an array.</summary>
+    /// <summary>The type of an array's elements.</summary>
     public ColumnType? Element { get; init; }
 
     /// <summary>Between the elements of an array.</summary>
     public byte Delimiter { get; init; } = (byte)',';
 
-    /// <summary>Of an enum.</summary>
+    /// <summary>The labels of an enum.</summary>
     public IReadOnlyList<string> Labels { get; init; } = [];
 
     /// <summary>Whether a time or a timestamp counts milliseconds, not microseconds.</summary>
@@ -65,7 +65,6 @@ internal sealed record ColumnType(ValueKind Kind)
     /// <summary>A type that is no domain, array or enum.</summary>
     /// <param name="output">The C name of its output function.</param>
     /// <param name="modifier">Its typmod, or -1.</param>
-    /// <param name="isKey">Whether the column is in the key.</param>
     public static ColumnType Of(string output, int modifier, bool isKey) => output switch
     {
         "boolout" => new(ValueKind.Boolean),

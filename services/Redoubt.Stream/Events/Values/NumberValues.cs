@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>Integers, floats and decimals. A decimal is its unscaled value in the fewest bytes of big-endian two's complement.</summary>
+/// <summary>Writes integers, floats and decimals. A decimal is its unscaled value in minimal big-endian two's complement.</summary>
 internal static class NumberValues
 {
     private const int DigitsOfInt64 = 18;
@@ -112,10 +112,13 @@ internal static class NumberValues
     }
 
     /// <summary>The string for a <c>numeric</c> that is no number; empty for other text.</summary>
-    private static ReadOnlySpan<byte> DebeziumNameOf(ReadOnlySpan<byte> text) => text.SequenceEqual("NaN"u8) ? "NAN"u8
-        : text.SequenceEqual("Infinity"u8) ? "POSITIVE_INFINITY"u8
-        : text.SequenceEqual("-Infinity"u8) ? "NEGATIVE_INFINITY"u8
-        : default;
+    private static ReadOnlySpan<byte> DebeziumNameOf(ReadOnlySpan<byte> text) => text switch
+    {
+        _ when text.SequenceEqual("NaN"u8) => "NAN"u8,
+        _ when text.SequenceEqual("Infinity"u8) => "POSITIVE_INFINITY"u8,
+        _ when text.SequenceEqual("-Infinity"u8) => "NEGATIVE_INFINITY"u8,
+        _ => default,
+    };
 
     /// <summary>Reads the C locale's form, <c>-$1,234.56</c>, whose digits are the stored integer.</summary>
     private static bool TryReadCents(ReadOnlySpan<byte> text, out Int128 value)

@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>What stands for an unchanged TOAST value: Debezium's placeholder where it has one for the type, else the text form.</summary>
+/// <summary>Writes the placeholder for an unchanged TOAST value: Debezium's if it has one for the type, else the text form.</summary>
 internal static class Placeholders
 {
     private static ReadOnlySpan<byte> Text => "__debezium_unavailable_value"u8;

@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>An empty buffer that is borrowed from its thread until it is disposed of. Conversions nest, so there are several.</summary>
+/// <summary>An empty buffer, borrowed from a per-thread pool until it is disposed of. Conversions nest, so there are several.</summary>
 internal readonly ref struct Scratch
 {
     [ThreadStatic]

@@ -64,7 +64,6 @@ internal ref struct TextCursor(ReadOnlySpan<byte> text)
 
     /// <summary>Reads what stands between double quotes, where a backslash protects the next byte, as in arrays and hstore.</summary>
     /// <param name="scratch">Holds the content if it has escapes.</param>
-    /// <param name="content">Without the escapes.</param>
     public bool TryReadQuoted(ByteBuffer scratch, out ReadOnlySpan<byte> content)
     {
         content = default;

@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>Dates, times and intervals, from DateStyle ISO, IntervalStyle postgres and the time zone UTC.</summary>
+/// <summary>Writes dates, times and intervals. The input has DateStyle ISO, IntervalStyle postgres and the time zone UTC.</summary>
 internal static class TimeValues
 {
     /// <summary>Debezium's numbers for the infinities of a timestamp, in either unit.</summary>
@@ -156,19 +156,20 @@ internal static class TimeValues
             return false;
         }
 
-        var room = json.Reserve(least.Length + 3);
-        room[0] = (byte)'"';
-        least.CopyTo(room[1..]);
-        stamp.CopyTo(room[1..]);
-        room[1 + DateBytes] = (byte)'T';
+        var target = json.Reserve(least.Length + 3);
+        target[0] = (byte)'"';
+        least.CopyTo(target[1..]);
+        stamp.CopyTo(target[1..]);
+        target[1 + DateBytes] = (byte)'T';
         int last = least.Length;
-        while (last > WholeBytes + 1 + precision && room[last] == '0')
+        while (last > WholeBytes + 1 + precision && target[last] == '0')
         {
             last--;
         }
 
-        last -= room[last] == '.' ? 1 : 0;
-        (room[last + 1], room[last + 2]) = ((byte)'Z', (byte)'"');
+        last -= target[last] == '.' ? 1 : 0;
+        target[last + 1] = (byte)'Z';
+        target[last + 2] = (byte)'"';
         json.Length += last + 3;
         return true;
 

@@ -19,7 +19,9 @@ internal static class ValueWriter
         return WriteTextForm(json, text);
     }
 
-    /// <summary>An object, because a consumer would decode a string such as "Infinity" as the base64 of a decimal.</summary>
+    /// <summary>
+    /// Writes the text form. It is an object, because a consumer would decode a string such as "Infinity" as the base64 of a decimal.
+    /// </summary>
     public static ValueForm WriteTextForm(ByteBuffer json, ReadOnlySpan<byte> text)
     {
         json.Write("{\"text\":"u8);
