@@ -3,8 +3,9 @@ using Redoubt.Migration.Servers;
 namespace Redoubt.Migration.Catalogs;
 
 /// <summary>
-/// The comparison operators that stored expressions use. <c>JOIN USING</c>, <c>IS DISTINCT FROM</c>, <c>NULLIF</c>, <c>CASE x WHEN</c> and
-/// row comparisons cannot name an operator's schema, so a restore can take a built-in one for an extension's, without an error.
+/// Finds the comparison operators that stored expressions use. <c>JOIN USING</c>, <c>IS DISTINCT FROM</c>, <c>NULLIF</c>, <c>CASE x
+/// WHEN</c> and row comparisons cannot name an operator's schema, so a restore can silently replace an extension's operator with a built-in
+/// one.
 /// </summary>
 internal static class Comparisons
 {
@@ -43,7 +44,7 @@ internal static class Comparisons
 
     private const string IsComparison = "oprname IN ('=', '<>', '<', '<=', '>', '>=')";
 
-    /// <summary>The names of the objects that compare otherwise after a restore. Both lists are from <see cref="Uses"/>.</summary>
+    /// <summary>The objects that use other operators after a restore. Both lists come from <see cref="Uses"/>.</summary>
     public static IEnumerable<string> Changed(
         IEnumerable<(string Name, string Operators)> before, IEnumerable<(string Name, string Operators)> after)
     {

@@ -1,11 +1,10 @@
 using Npgsql;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Catalogs;
 
-/// <summary>The libraries that roles and databases preload. PostgreSQL stores any name, and then refuses the logins.</summary>
+/// <summary>Finds the libraries that roles and databases preload. PostgreSQL stores any name, and then refuses the logins.</summary>
 internal static class LoginLibraries
 {
     private const string Settings = """
@@ -13,11 +12,11 @@ internal static class LoginLibraries
         FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
         """;
 
-    /// <summary>Each as <c>LOAD</c> takes it, with a phrase such as <c>role web</c>.</summary>
+    /// <summary>Lists each library as <c>LOAD</c> takes it, with a phrase for its user, such as <c>role web</c>.</summary>
     public static async Task<List<(string Library, string User)>> ListAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         [.. from row in await session.TableAsync(Settings, cancellation) from library in In(row[0]) select (library, row[1])];
 
-    /// <summary>Those of one element of <c>setconfig</c>.</summary>
+    /// <summary>The libraries that one element of <c>setconfig</c> preloads.</summary>
     internal static IEnumerable<string> In(string setting) =>
         setting.Split('=', 2) is [("session_preload_libraries" or "local_preload_libraries") and var name, var list]
             ? SetClause.Elements(list).Where(file => file.Length > 0)

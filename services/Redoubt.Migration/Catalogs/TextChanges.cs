@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Catalogs;
@@ -59,10 +58,13 @@ internal sealed partial class TextChanges
 
     private TextChanges(int older, int newer, bool hasOtherUnicode, string[] locale)
     {
-        var (provider, isSingleByte) = (locale[0], locale[3] == "true");
-        bool isBuiltin = provider == "b" && locale[1] != "C", isAscii = provider != "i" && !isBuiltin && locale[2] is "C" or "POSIX";
+        string provider = locale[0];
+        bool isSingleByte = locale[3] == "true";
+        bool isBuiltin = provider == "b" && locale[1] != "C";
+        bool isAscii = provider != "i" && !isBuiltin && locale[2] is "C" or "POSIX";
         bool isTurkish = locale[2].StartsWith("tr", StringComparison.Ordinal) || locale[2].StartsWith("az", StringComparison.Ordinal);
-        (_stems, _unicode) = (newer >= 18, hasOtherUnicode && locale[4] == "true");
+        _stems = newer >= 18;
+        _unicode = hasOtherUnicode && locale[4] == "true";
         _builtinCollations = [.. locale[5].Split(' '), isBuiltin ? DefaultCollation : ""];
         _search = (_stems && older < 19 && !isAscii && (provider != "c" || (isSingleByte && isTurkish))) || ChangesDefault;
         _ltree = (_stems && older < 18 && !isAscii && (provider != "c" || !isSingleByte)) || ChangesDefault;
@@ -95,7 +97,7 @@ internal sealed partial class TextChanges
             .Select(row => (row[0], row[1]))];
     }
 
-    /// <summary>Nothing says which configuration has filled a column that is not generated.</summary>
+    /// <summary>A column that is not generated may hold stems: nothing records which text search configuration has filled it.</summary>
     private bool MayHoldStems(string[] candidate) => _stems && candidate is ["", _, "", "tsvector"];
 
     private bool AffectsClasses(string names) => (_search && SearchClass().IsMatch(names))
@@ -106,7 +108,7 @@ internal sealed partial class TextChanges
         _functions.TryGetValue(call.Groups[1].Value, out string[]? function)
         && Affects(function[1], function[2], _builtinCollations.Contains(call.Groups[2].Value), call.Groups[3].Success));
 
-    /// <param name="source">Empty for one in C. It may use other collations than those of the arguments.</param>
+    /// <param name="source">The function's source; empty for one in C. It may use other collations than those of the arguments.</param>
     /// <param name="isBuiltin">Whether the arguments have a collation of the builtin provider.</param>
     /// <param name="isSimple">Whether the first argument is the text search configuration <c>simple</c>, which has no stemmer.</param>
     private bool Affects(string name, string source, bool isBuiltin, bool isSimple)

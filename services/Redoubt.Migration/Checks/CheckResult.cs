@@ -1,8 +1,7 @@
 namespace Redoubt.Migration.Checks;
 
-/// <summary>What a check found.</summary>
+/// <summary>The result of a <see cref="Preflight"/> check.</summary>
 /// <param name="SourceVersion">Such as <c>15.8</c>.</param>
-/// <param name="Tables">How many tables they have.</param>
 /// <param name="Bytes">The size of those tables with their indexes.</param>
 /// <param name="Obstacles">The most severe first.</param>
 public sealed record CheckResult(

@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 
-/// <summary>The obstacles inside one database of the source: the user's rights, and objects that replication does not carry.</summary>
+/// <summary>Checks one database of the source: the user's rights, and objects that replication does not carry.</summary>
 internal static class DatabaseChecks
 {
     private const string Table = "format('%I.%I', nspname, relname)", Me = "quote_ident(current_user)";

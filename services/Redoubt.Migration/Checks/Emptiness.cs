@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 
-/// <summary>Whether the target holds anything that the copy would destroy: it drops and recreates the databases that it fills.</summary>
+/// <summary>Checks whether the target holds data that the copy would destroy: it drops and recreates the databases that it fills.</summary>
 public static class Emptiness
 {
     private const string FirstObject = $"""
@@ -28,8 +28,10 @@ public static class Emptiness
         FROM pg_extension, unnest(extconfig, extcondition) u (relid, filter) JOIN pg_class c ON c.oid = relid WHERE relkind = 'r'
         """;
 
-    /// <summary>Such as <c>table public.orders</c>; null in a database that has only schemas and extensions.</summary>
-    /// <param name="connection">From <see cref="Server.OpenAsync"/>.</param>
+    /// <summary>
+    /// Describes a user's object, such as <c>table public.orders</c>; null if there are only schemas and extensions. The connection must
+    /// come from <see cref="Server.OpenAsync"/>.
+    /// </summary>
     public static async Task<string?> FirstObjectAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         string? first = await connection.ScalarAsync<string>(FirstObject, cancellation);

@@ -12,7 +12,7 @@ public sealed record Obstacle(Severity Severity, string Code, string? Database, 
     /// <summary>What the user can leave out to be rid of it, such as <c>view public.buyers</c>; null: nothing.</summary>
     public string? Subject { get; init; }
 
-    /// <summary>That, as <c>--skip</c> takes it.</summary>
+    /// <summary>The <see cref="Subject"/> as <c>--skip</c> takes it.</summary>
     public string? Skip => Subject is null ? null : Skips.NameOf(Database, Subject);
 
     /// <summary>Whether it is one of <see cref="Consents"/>, which still hold after the cutover.</summary>
@@ -25,7 +25,7 @@ public sealed record Obstacle(Severity Severity, string Code, string? Database, 
     public string Sentence => (Severity == Severity.ReverseBlocker ? "For reverse replication: " : "")
         + (Database is null ? "" : $"Database \"{Database}\": ") + Problem;
 
-    /// <summary>For an object that fails with its rows, which no rehearsal shows.</summary>
+    /// <summary>An obstacle for an object that fails because of its rows, which no rehearsal shows.</summary>
     internal static Obstacle Of(string database, string subject, string what) =>
         new(Severity.Blocker, "rows", database, $"The {subject} {what}.", "Correct that on the source.") { Subject = subject };
 }

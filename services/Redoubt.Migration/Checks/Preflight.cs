@@ -88,7 +88,8 @@ public static class Preflight
     }
 
     /// <summary>
-    /// Both directions. Redoubt's own side of the way back is set up with the import, so it is judged only after the start.
+    /// Checks replication in both directions. Redoubt's side of the reverse replication is set up with the import, so it is checked only
+    /// after the start.
     /// </summary>
     private static IEnumerable<Obstacle> Replication(CheckRequest request, ServerFacts source, ServerFacts? target, int databases)
     {

@@ -5,12 +5,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Checks;
 
 /// <summary>
-/// How replication finds a table's row for an UPDATE or DELETE. Once a table without a usable identity is published, those statements
-/// fail on the publisher, which is the target during reverse replication.
+/// A table's replica identity: how replication finds the row of an UPDATE or DELETE. Once a table without a usable identity is published,
+/// those statements fail on the publisher, which is the target during reverse replication.
 /// </summary>
 /// <param name="Table">With its schema, quoted.</param>
 /// <param name="Kind"><c>relreplident</c>: d, n, f or i.</param>
-/// <param name="Deferrable">Its primary key is, and so identifies nothing.</param>
+/// <param name="Deferrable">The primary key is deferrable, and so identifies nothing.</param>
 /// <param name="KeyIsGenerated">The index that the subscriber would search has a generated column. Null: there is none.</param>
 /// <param name="Generated">One of the table's generated columns.</param>
 /// <param name="Incomparable">One of the columns whose type has no equality, such as json.</param>
@@ -82,17 +82,20 @@ internal sealed record ReplicaIdentity(
             { Kind: "f", Scanned: true } => (Severity.Warning, "has no index, so the target scans it for each updated or deleted row"),
             _ => (Severity.Warning, null),
         };
-        string fix = Candidate is not null ? $"Run: ALTER TABLE {Table} REPLICA IDENTITY USING INDEX {Candidate};"
-            : !full && !generatedFails && Incomparable is null && !HasGeneratedPrimaryKey
-                ? $"Add a primary key that is not deferrable, or run: ALTER TABLE {Table} REPLICA IDENTITY FULL;"
-            : "Create a unique index on columns that are NOT NULL and not generated, adding an identity column if there are none, "
-                + "and name it in ALTER TABLE … REPLICA IDENTITY USING INDEX.";
+        string fix = this switch
+        {
+            { Candidate: not null } => $"Run: ALTER TABLE {Table} REPLICA IDENTITY USING INDEX {Candidate};",
+            { Incomparable: null, HasGeneratedPrimaryKey: false } when !full && !generatedFails =>
+                $"Add a primary key that is not deferrable, or run: ALTER TABLE {Table} REPLICA IDENTITY FULL;",
+            _ => "Create a unique index on columns that are NOT NULL and not generated, adding an identity column if there are none, "
+                + "and name it in ALTER TABLE … REPLICA IDENTITY USING INDEX.",
+        };
         return problem is null ? null : new Obstacle(severity, "replica-identity", database, $"Table {Table} {problem}.", fix)
         {
             Subject = severity == Severity.Blocker ? $"table {Table}" : null,
         };
     }
 
-    /// <summary>Under FULL the subscriber would search by it. With another identity index it is unknown, and assumed.</summary>
+    /// <summary>Under FULL the subscriber would search by such a key. With another identity index it is unknown, and assumed.</summary>
     private bool HasGeneratedPrimaryKey => KeyIsGenerated == true || (Kind == "i" && Generated is not null);
 }

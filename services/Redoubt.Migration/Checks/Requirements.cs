@@ -1,11 +1,11 @@
 using Npgsql;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 
 /// <summary>What one database of the source needs from the target's installation: extensions, locales and compression methods.</summary>
-internal sealed class Requirements
+internal sealed class Requirements(
+    string database, List<(string Name, string Version)> extensions, List<(string Kind, string Name)> locales)
 {
     /// <summary>The column with the locale of ICU has another name in 15 and in 17, and 14 has no provider for a database.</summary>
     private const string Locales = """
@@ -32,13 +32,6 @@ internal sealed class Requirements
     /// <summary>Extensions that cannot be created unless their library is preloaded.</summary>
     private static readonly string[] Preloaded = ["pg_cron", "pgaudit", "pglogical", "pg_squeeze"];
 
-    private readonly string _database;
-    private readonly List<(string Name, string Version)> _extensions;
-    private readonly List<(string Kind, string Name)> _locales;
-
-    private Requirements(string database, List<(string, string)> extensions, List<(string, string)> locales) =>
-        (_database, _extensions, _locales) = (database, extensions, locales);
-
     public static async Task<Requirements> ReadAsync(NpgsqlConnection source, CancellationToken cancellation)
     {
         const string Extensions = "SELECT extname::text, extversion FROM pg_extension WHERE extname <> 'plpgsql' ORDER BY 1";
@@ -48,20 +41,19 @@ internal sealed class Requirements
             await source.RowsAsync(Locales, row => (row.GetString(0), row.GetString(1)), cancellation));
     }
 
-    /// <summary>Those that the target does not meet.</summary>
-    /// <param name="connection">To any database of the target.</param>
+    /// <summary>The requirements that the target does not meet. The connection may be to any of its databases.</summary>
     public async Task<List<Obstacle>> UnmetAsync(
         NpgsqlConnection connection, ServerFacts source, ServerFacts target, CancellationToken cancellation)
     {
         List<Obstacle> found = [];
         string? subject = null;
         void Add(Severity severity, string code, string problem, string fix) =>
-            found.Add(new(severity, code, _database, problem, fix) { Subject = severity == Severity.Blocker ? subject : null });
+            found.Add(new(severity, code, database, problem, fix) { Subject = severity == Severity.Blocker ? subject : null });
         string Install(string what) => target.IsRedoubt
             ? $"Run the cluster on a PostgreSQL with {what}: spec.postgres.image on Kubernetes, REDOUBT_PG_BIN on one machine."
             : $"Install {what} on the target.";
 
-        foreach (var (name, version) in _extensions)
+        foreach (var (name, version) in extensions)
         {
             subject = $"extension {await connection.ScalarAsync<string>("SELECT quote_ident($1)", cancellation, name)}";
             var offered = await connection.RowsAsync(Available, row => (row.GetString(0), row.GetBoolean(1)), cancellation, name);
@@ -88,7 +80,7 @@ internal sealed class Requirements
         }
 
         subject = null;
-        foreach (var (kind, name) in _locales)
+        foreach (var (kind, name) in locales)
         {
             string? lack = kind switch
             {
@@ -108,7 +100,7 @@ internal sealed class Requirements
         foreach (var (kind, library) in new[] { ("c", "the C library"), ("i", "ICU") })
         {
             var (ours, theirs) = (source["version " + kind], target["version " + kind]);
-            if (ours != theirs && ours != "" && theirs != "" && _locales.Exists(one => one.Kind == kind && !IsBytewise(one.Name)))
+            if (ours != theirs && ours != "" && theirs != "" && locales.Exists(one => one.Kind == kind && !IsBytewise(one.Name)))
             {
                 Add(Severity.Warning, "collation-version",
                     $"The collations of {library} have version {ours} on the source and {theirs} on the target, so some text may sort "

@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Migration.Checks;
 
-/// <summary>The obstacles that concern a whole server. Each database takes one slot, WAL sender, worker and replication origin.</summary>
+/// <summary>Checks a whole server. Each database takes one slot, WAL sender, worker and replication origin.</summary>
 internal static partial class ServerChecks
 {
     private const int OldestMajor = 14;
@@ -28,23 +28,25 @@ internal static partial class ServerChecks
         SELECT slot_name::text FROM pg_replication_slots WHERE database = ANY ($1) AND slot_name NOT LIKE {Scope.OwnNames} ORDER BY 1
         """;
 
-    /// <summary>A server that is too old for any other check; null for one that is not.</summary>
+    /// <summary>The obstacle of a server that is too old for any other check; null if it is recent enough.</summary>
     public static Obstacle? TooOld(string role, int major) => major >= OldestMajor ? null : Blocker(
         "version", $"The {role} runs PostgreSQL {major}, and {OldestMajor} or later is needed.",
         $"Upgrade the {role}, or move the data with pg_dump and pg_restore.");
 
     /// <summary>
-    /// The cluster's <c>pg_dump</c> reads no newer server. An older server loads what it wrote, unless that is new to it.
+    /// Checks a move to an older version. The cluster's <c>pg_dump</c> reads no newer server. An older server loads a dump unless that uses
+    /// newer features.
     /// </summary>
-    public static Obstacle? Downgrade(int source, int target, bool export) =>
-        source <= target ? null
-        : export ? Warning("version", $"The target runs PostgreSQL {target}, so queries and function bodies with newer features fail.",
-            $"Test the application there, or export to PostgreSQL {source} or later.")
-        : Blocker("version", $"The source runs PostgreSQL {source}, which is newer than the cluster's PostgreSQL {target}.",
-            $"Import into a cluster of PostgreSQL {source}.");
+    public static Obstacle? Downgrade(int source, int target, bool export) => export switch
+    {
+        _ when source <= target => null,
+        true => Warning("version", $"The target runs PostgreSQL {target}, so queries and function bodies with newer features fail.",
+            $"Test the application there, or export to PostgreSQL {source} or later."),
+        false => Blocker("version", $"The source runs PostgreSQL {source}, which is newer than the cluster's PostgreSQL {target}.",
+            $"Import into a cluster of PostgreSQL {source}."),
+    };
 
-    /// <summary>What a server needs to send changes.</summary>
-    /// <param name="server">The source, or the target for reverse replication.</param>
+    /// <summary>Checks that a server can send changes: the source, or the target for reverse replication.</summary>
     /// <param name="slots">How many more slots it needs.</param>
     public static IEnumerable<Obstacle> Publisher(ServerFacts server, int slots, Severity severity)
     {
@@ -73,14 +75,14 @@ internal static partial class ServerChecks
 
         // A sender that has exported a snapshot, or lost its peer, lives on beside its successor for a while.
         int senders = slots == 0 ? 0 : slots + 1;
-        foreach (var lack in Room(server, severity, ("max_replication_slots", "slots", slots), ("max_wal_senders", "senders", senders)))
+        foreach (var lack in LowLimits(
+            server, severity, ("max_replication_slots", "slots", slots), ("max_wal_senders", "senders", senders)))
         {
             yield return lack;
         }
     }
 
-    /// <summary>What a server needs to apply changes.</summary>
-    /// <param name="server">The target, or the source for reverse replication.</param>
+    /// <summary>Checks that a server can apply changes: the target, or the source for reverse replication.</summary>
     /// <param name="subscriptions">How many more it must run.</param>
     public static IEnumerable<Obstacle> Subscriber(ServerFacts server, int subscriptions, Severity severity)
     {
@@ -93,7 +95,7 @@ internal static partial class ServerChecks
 
         // The launcher takes one background worker too.
         string origins = server.Major >= 18 ? "max_active_replication_origins" : "max_replication_slots";
-        foreach (var lack in Room(
+        foreach (var lack in LowLimits(
             server, severity, ("max_logical_replication_workers", "workers", subscriptions),
             ("max_worker_processes", "workers", subscriptions == 0 ? 0 : subscriptions + 1), (origins, "subscriptions", subscriptions)))
         {
@@ -183,7 +185,7 @@ internal static partial class ServerChecks
         }
     }
 
-    private static IEnumerable<Obstacle> Room(
+    private static IEnumerable<Obstacle> LowLimits(
         ServerFacts server, Severity severity, params (string Parameter, string Used, int More)[] needs) =>
         from need in needs
         let used = server.Number(need.Used)

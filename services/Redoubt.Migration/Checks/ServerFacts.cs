@@ -6,8 +6,8 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Checks;
 
-/// <summary>What is true of a whole server, and of the user who logs in there.</summary>
-internal sealed class ServerFacts
+/// <summary>A server's parameters, and the rights of the user who logs in there.</summary>
+internal sealed class ServerFacts(string role, bool isRedoubt, Dictionary<string, string> values)
 {
     /// <summary>The hosting services' administrator roles may create extensions and subscriptions, and end other users' sessions.</summary>
     private const string Query = $"""
@@ -34,19 +34,16 @@ internal sealed class ServerFacts
 
     private const string CollationVersion = "SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE oid < 16384 AND";
 
-    private readonly Dictionary<string, string> _values;
-
-    private ServerFacts(string role, bool isRedoubt, Dictionary<string, string> values) =>
-        (Role, IsRedoubt, _values) = (role, isRedoubt, values);
+    private readonly Dictionary<string, string> _values = values;
 
     /// <summary><c>source</c> or <c>target</c>.</summary>
-    public string Role { get; }
+    public string Role => role;
 
-    public bool IsRedoubt { get; }
+    public bool IsRedoubt => isRedoubt;
 
     public int Major => Number("server_version_num") / 10000;
 
-    /// <summary>Quoted where needed.</summary>
+    /// <summary>The user's name, quoted where needed.</summary>
     public string User => this["user"];
 
     /// <summary>A parameter or a fact of the query above; empty when the server lacks it or hides it from the user.</summary>

@@ -5,12 +5,13 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Fencing;
 
 /// <summary>
-/// A trigger on each table of an old server, for the sessions that pass its <see cref="LoginFence"/> (docs/decisions/0247). It does nothing
-/// once the read-only default is reset, nor for a replication worker. The sessions are in that database.
+/// Blocks writes on an old server with a trigger on each table, for sessions that pass its <see cref="LoginFence"/> (docs/decisions/0247).
+/// The trigger does nothing once the read-only default is reset, nor for a replication worker. Each method takes a session in the fenced
+/// database.
 /// </summary>
 internal static class Fence
 {
-    /// <summary>Removes it by hand.</summary>
+    /// <summary>The statement that removes the fence by hand.</summary>
     public const string Drop = $"DROP SCHEMA IF EXISTS {Scope.OwnSchema} CASCADE";
 
     /// <summary>Whether new sessions are read-only by the database's own setting.</summary>
@@ -54,8 +55,7 @@ internal static class Fence
           AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '{Scope.OwnSchema}')
         """;
 
-    /// <summary>Adds what is missing of it.</summary>
-    /// <param name="old">In no transaction.</param>
+    /// <summary>Creates the missing parts of the fence. The session must not be in a transaction.</summary>
     /// <param name="admitsAdministrators">The writes of superusers and of this user succeed, and are recorded.</param>
     public static async Task RaiseAsync(NpgsqlConnection old, bool admitsAdministrators, CancellationToken cancellation)
     {
@@ -95,7 +95,7 @@ internal static class Fence
     public static async Task<List<string>?> WrittenAsync(NpgsqlConnection old, CancellationToken cancellation) =>
         await old.ScalarAsync<bool>(Exists, cancellation) ? await old.TextsAsync($"SELECT DISTINCT * FROM {Writes}", cancellation) : null;
 
-    /// <summary>Takes tables off that list.</summary>
+    /// <summary>Removes tables from the list of <see cref="WrittenAsync"/>.</summary>
     public static Task ForgetAsync(NpgsqlConnection old, List<string> tables, CancellationToken cancellation) => tables.Count == 0
         ? Task.CompletedTask : old.ExecuteAsync($"DELETE FROM {Writes} WHERE name = ANY ($1)", cancellation, [tables.ToArray()]);
 

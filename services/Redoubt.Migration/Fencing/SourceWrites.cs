@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Fencing;
 
-/// <summary>Counts the rows that a database has written, by its statistics. They show the writes that no slot shows.</summary>
+/// <summary>Counts the rows written in a database, by its statistics. These show the writes that no slot shows.</summary>
 internal static class SourceWrites
 {
     private const string Sum = $"""

@@ -10,7 +10,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Keeps the target's roles, settings, owners and privileges those of the source, in either direction.</summary>
+/// <summary>Copies the source's roles, settings, owners and privileges to the target, in either direction.</summary>
 internal sealed class AccessCopy(ImportRun run)
 {
     /// <summary>By slot: <see cref="Securable.Fingerprint"/> from before the last copy that has left no difference.</summary>
@@ -61,7 +61,7 @@ internal sealed class AccessCopy(ImportRun run)
 
         await target.ExecuteAsync("COMMIT", cancellation);
 
-        // A dropped role goes only when every database has let go of it.
+        // A role can be dropped only when no database refers to it any more.
         bool drops = record.Stage != Stage.Copying && roles.Dropped.Any();
         List<Obstacle> found = [];
         foreach (var database in drops ? record.Databases : databases)
@@ -69,7 +69,11 @@ internal sealed class AccessCopy(ImportRun run)
             found.AddRange(await CopyPrivilegesAsync(database, roles, cancellation));
         }
 
-        await (drops && found.TrueForAll(one => one.Severity == Severity.Warning) ? roles.DropAsync(cancellation) : Task.CompletedTask);
+        if (drops && found.TrueForAll(one => one.Severity == Severity.Warning))
+        {
+            await roles.DropAsync(cancellation);
+        }
+
         var back = isFinal && !record.IsReversed ? Versions((await FactsAsync(target, names, cancellation)).Values) : null;
         await run.SaveCarriedAsync(carried, back, cancellation);
         record.Warnings = record.Warnings.FindAll(warning => !warning.StartsWith(RoleCopy.HiddenPasswords, StringComparison.Ordinal));
@@ -114,8 +118,9 @@ internal sealed class AccessCopy(ImportRun run)
     }
 
     /// <summary>
-    /// Release 0.3.0 has recorded only the roles that it created, which are brought up to date. On the way back the other roles only lose
-    /// the rights that the new server lacks, and no setting or password is removed: the copy may have failed to bring it.
+    /// The carried facts to begin with when none are recorded. Release 0.3.0 recorded only the roles that it created, which are brought up
+    /// to date. In the reverse direction the other roles only lose the rights that the new server lacks, and no setting or password is
+    /// removed: the copy may have failed to bring it.
     /// </summary>
     private async Task<Dictionary<string, string>> FirstCarriedAsync(
         NpgsqlConnection source, NpgsqlConnection target, string[] databases, CancellationToken cancellation)

@@ -8,7 +8,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Finds out whether the target still is a copy of the source.</summary>
+/// <summary>Compares the target's schema and rows with the source's.</summary>
 internal sealed class Comparison(ImportRun run)
 {
     /// <summary>A cutover relies on a comparison that took longer than this, if it ended within <see cref="ValidFor"/>.</summary>
@@ -20,12 +20,12 @@ internal sealed class Comparison(ImportRun run)
 
     private string Subject => FormattableString.Invariant($"{string.Concat(run.Record.Databases.Select(d => d.Slot))} {_match.Generation}");
 
-    /// <summary>The sentence for a slot that cannot go on.</summary>
+    /// <summary>The error message for a lost slot.</summary>
     public static string Lost(ImportRun run, DatabaseRecord database) =>
         $"The source has lost the replication slot of database \"{database.Name}\", and with it changes"
         + (run.Record.IsReversed ? "; cancel, and copy the data back anew." : ", so that database must be copied again.");
 
-    /// <summary>Answers the order's request.</summary>
+    /// <summary>Runs the verification that the order requests, and records its result.</summary>
     public async Task VerifyAsync(CancellationToken cancellation)
     {
         string? request = run.Order.VerifyRequest;
@@ -45,7 +45,6 @@ internal sealed class Comparison(ImportRun run)
         await run.SaveAsync(cancellation);
     }
 
-    /// <exception cref="CliException">It is not the same.</exception>
     public async Task RequireSameSchemaAsync(CancellationToken cancellation)
     {
         foreach (var database in run.Record.Databases)
@@ -56,9 +55,11 @@ internal sealed class Comparison(ImportRun run)
         }
     }
 
-    /// <summary>Takes up a migration that was run on both servers, and with <paramref name="waits"/> the rows of its tables.</summary>
-    /// <returns>Whether there was one.</returns>
-    /// <exception cref="CliException">The servers differ.</exception>
+    /// <summary>
+    /// Accepts a migration that was run on both servers, and fails if they differ. With <paramref name="waits"/>, it also waits for the
+    /// rows of the new tables.
+    /// </summary>
+    /// <returns>Whether there was a migration.</returns>
     public async Task<bool> FollowSchemaAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool waits, CancellationToken cancellation)
     {
@@ -71,13 +72,16 @@ internal sealed class Comparison(ImportRun run)
         await _match.RequireAsync(database, source, target, cancellation);
         var tables = new NewTables(run, database, source, target);
         _costlyAndEqual = await tables.AddAsync(cancellation) ? null : _costlyAndEqual;
-        await (waits ? tables.AwaitAsync(cancellation) : Task.CompletedTask);
+        if (waits)
+        {
+            await tables.AwaitAsync(cancellation);
+        }
+
         return _match.Generation != before;
     }
 
-    /// <summary>A worker skips the update of a row that it does not find, and says nothing.</summary>
+    /// <summary>Fails if the rows differ. A worker silently skips the update of a row that it does not find.</summary>
     /// <remarks>The tables that cannot be proved equal now are left for <see cref="RequireSameRestAsync"/>.</remarks>
-    /// <exception cref="CliException">They are not the same.</exception>
     public async Task RequireSameRowsAsync(CancellationToken cancellation)
     {
         var only = _costlyAndEqual is var (of, at, changing) && of == Subject && Stopwatch.GetElapsedTime(at) < ValidFor ? changing : null;
@@ -87,8 +91,7 @@ internal sealed class Comparison(ImportRun run)
             database.UnprovedTables = [.. result.Changing.Where(one => one.Database == database.Name).Select(one => one.Table)]);
     }
 
-    /// <summary>The source is locked, and the target has all its commits.</summary>
-    /// <exception cref="CliException">They are not the same.</exception>
+    /// <summary>Fails if the remaining tables differ. The source must be locked, and the target must have all its commits.</summary>
     public async Task RequireSameRestAsync(CancellationToken cancellation)
     {
         var tables = run.Record.Databases.SelectMany(database => (database.UnprovedTables ?? []).Select(table => (database.Name, table)));
@@ -100,8 +103,7 @@ internal sealed class Comparison(ImportRun run)
         }
     }
 
-    /// <summary>Returns when the target shows all that the source has committed so far.</summary>
-    /// <exception cref="CliException">It never will.</exception>
+    /// <summary>Waits until the target shows all that the source has committed so far, and fails if it never will.</summary>
     public async Task CatchUpAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         await using var source = await run.Source.OpenAsync(database.Name, cancellation);

@@ -10,15 +10,15 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The steps from a target that follows to one that takes the writes (docs/decisions/0192).</summary>
+/// <summary>The steps of a cutover, which moves the writes from the source to the target (docs/decisions/0192).</summary>
 internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated unreplicated, AccessCopy access)
 {
     private const string NextXid = "SELECT pg_current_xact_id()::text::bigint";
 
-    /// <summary>Nothing may keep the source locked by waiting for a lock.</summary>
-    private const string Impatient = "SET lock_timeout = '2s'";
+    /// <summary>A wait for a lock must not keep the source locked.</summary>
+    private const string ShortLockTimeout = "SET lock_timeout = '2s'";
 
-    /// <summary>The pause begins only when catching up takes less.</summary>
+    /// <summary>The pause begins only when catching up takes less than this.</summary>
     private static readonly TimeSpan CaughtUp = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(20);
@@ -35,7 +35,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     /// <summary>A cancel must reach the cluster's slots even if the other server never answers again.</summary>
     private bool IsCancelled => run.Order.Goal == ImportGoal.Cancel;
 
-    /// <summary>All that can be done, or can refuse the cutover, while the source takes writes.</summary>
+    /// <summary>Does all that can be done, or can refuse the cutover, while the source still takes writes.</summary>
     /// <param name="reverse">The reverse replication is set up too, and does not run yet.</param>
     public async Task PrepareAsync(bool reverse, CancellationToken cancellation)
     {
@@ -82,14 +82,14 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await run.SaveAsync(Stage.Locked, cancellation);
     }
 
-    /// <summary>The pause begins. Readers of the target go too: their locks would prolong it.</summary>
+    /// <summary>Begins the pause. It also ends the target's readers, whose locks would prolong it.</summary>
     public async Task LockAsync(CancellationToken cancellation)
     {
         run.Message = "Locking the source's writers out.";
         await using var server = await run.Source.OpenAsync(null, cancellation);
         await Sessions.RequireLockableAsync(server, Names, cancellation);
         await EachAsync(run.Source, (database, source) =>
-            source.CommitAsync(database.SourceLock.Select(hold => hold.Apply).Prepend(Impatient), cancellation), cancellation);
+            source.CommitAsync(database.SourceLock.Select(hold => hold.Apply).Prepend(ShortLockTimeout), cancellation), cancellation);
 
         // A session that was logging in has read the old settings.
         await WithinAsync(token => Sessions.AwaitLoginsAsync(server, Names, token), cancellation);
@@ -98,7 +98,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await EndReadersAsync(cancellation);
     }
 
-    /// <summary>Brings the rest over, and proves that the source has committed nothing since.</summary>
+    /// <summary>Copies the last changes, and proves that the source has committed nothing since.</summary>
     public async Task DrainAsync(CancellationToken cancellation)
     {
         run.Message = "Copying the last changes.";
@@ -129,13 +129,13 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         }
     }
 
-    /// <summary>The source comes first: the target may be why the cutover is given up.</summary>
+    /// <summary>Gives up the cutover. The source is unlocked first, because the target may be the cause.</summary>
     public async Task UnlockAsync(CancellationToken cancellation)
     {
         run.Message = "Unlocking the source.";
         await EachAsync(run.Source, async (database, source) =>
         {
-            // Who has connected meanwhile would stay read-only.
+            // Sessions that have connected meanwhile would stay read-only.
             bool wasLocked = (await Holds.ReadOnlyAsync(source, cancellation)).Release != database.SourceLock[0].Release;
             await source.CommitAsync(Holds.Release(database.SourceLock), cancellation);
             if (wasLocked)
@@ -157,7 +157,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await run.SaveAsync(next, cancellation);
     }
 
-    /// <summary>The pause ends. A database whose subscription is gone is open already.</summary>
+    /// <summary>Ends the pause by opening the target. A database whose subscription is gone is open already.</summary>
     public async Task OpenAsync(CancellationToken cancellation)
     {
         run.Message = "Opening the target.";
@@ -171,7 +171,11 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         {
             if (await Subscriber.DropStatementsAsync(target, database.Slot, cancellation) is [_, ..] unsubscribe)
             {
-                await (run.Record.IsReversed ? Fence.RemoveAsync(target, cancellation) : Task.CompletedTask);
+                if (run.Record.IsReversed)
+                {
+                    await Fence.RemoveAsync(target, cancellation);
+                }
+
                 List<Hold> holds = [.. database.TargetLock.Where(h => !Holds.IsOfJob(h)), .. database.SourceLock.Where(Holds.IsOfJob)];
                 await target.CommitAsync(
                     [.. unsubscribe, .. Holds.Release(database.Holds), .. database.Unpin, .. Holds.Release(holds)], cancellation);
@@ -183,7 +187,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await run.SaveAsync(Stage.Opened, cancellation);
     }
 
-    /// <summary>Takes a last look through each slot, and removes it. The source stays fenced.</summary>
+    /// <summary>Checks each slot for late writes, and removes it. The source stays fenced.</summary>
     public async Task ReleaseSourceAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Removing the slots from the source.";
@@ -215,11 +219,15 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await Publisher.RemoveAsync(run.Source, database, cancellation);
         }
 
-        await (run.Record.HasReverse ? Task.CompletedTask : run.ForgetDigestsAsync(cancellation));
+        if (!run.Record.HasReverse)
+        {
+            await run.ForgetDigestsAsync(cancellation);
+        }
+
         await run.SaveAsync(Stage.Released, cancellation);
     }
 
-    /// <summary>The two servers change places.</summary>
+    /// <summary>Starts the reverse replication: source and target change places.</summary>
     public async Task ReverseAsync(CancellationToken cancellation)
     {
         run.Message = "The target takes writes. Starting the reverse replication.";
@@ -240,7 +248,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
 
         var record = run.Record;
         Databases.ForEach(d => (d.Slot, d.TargetLock, d.SourceLock, d.Marker) = (ReverseName(d), d.SourceLock, [], null));
-        (record.ClusterIsSource, record.IsReversed, record.HasReverse, record.Roles) = (!record.ClusterIsSource, true, false, []);
+        record.ClusterIsSource = !record.ClusterIsSource;
+        record.IsReversed = true;
+        record.HasReverse = false;
+        record.Roles = [];
         await run.SaveAsync(next, cancellation);
     }
 
@@ -275,7 +286,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     /// <summary>A slot of an earlier attempt would send back what the target has applied since.</summary>
     private static async Task CreateReverseSlotAsync(DatabaseRecord database, NpgsqlConnection target, CancellationToken cancellation)
     {
-        await target.ExecuteAsync(Impatient, cancellation);
+        await target.ExecuteAsync(ShortLockTimeout, cancellation);
         await target.ExecuteAsync(
             "SELECT count(pg_drop_replication_slot(slot_name)::text) FROM pg_replication_slots WHERE slot_name = $1",
             cancellation, ReverseName(database));
@@ -343,8 +354,8 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
     private async Task DrainAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
     {
         await using var target = await run.Target.OpenAsync(database.Name, cancellation);
-        await source.ExecuteAsync(Impatient, cancellation);
-        await target.ExecuteAsync($"{Impatient}; ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
+        await source.ExecuteAsync(ShortLockTimeout, cancellation);
+        await target.ExecuteAsync($"{ShortLockTimeout}; ALTER SUBSCRIPTION {database.Slot} ENABLE", cancellation);
         database.UnreplicatedWrites = await SourceWrites.CountUnreplicatedAsync(source, cancellation);
         string marker = database.Marker = await Publisher.MarkAsync(source, cancellation);
         await WithinAsync(token => Subscriber.AwaitAsync(run, target, database, marker, token), cancellation);
@@ -394,7 +405,10 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await using var old = await run.Source.OpenIfThereAsync(database.Name, cancellation);
         try
         {
-            await (old is null ? Task.CompletedTask : Fence.RaiseAsync(old, admitsAdministrators: run.Record.HasReverse, cancellation));
+            if (old is not null)
+            {
+                await Fence.RaiseAsync(old, admitsAdministrators: run.Record.HasReverse, cancellation);
+            }
         }
         catch (PostgresException e) when (!Failures.IsOutage(e))
         {

@@ -38,7 +38,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         ) t (what, age) ORDER BY age DESC LIMIT 1
         """;
 
-    /// <summary>Of the slot whose rows this process has copied.</summary>
+    /// <summary>The dump for the slot whose rows this process has copied.</summary>
     private (string Slot, SchemaDump Dump)? _indexes;
 
     /// <summary>Takes the database's name on the target. From then on the import may drop what has that name.</summary>
@@ -66,7 +66,11 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
     {
         run.Message = $"Copying the schema of database \"{database.Name}\".";
         run.Progress = new CopyProgress();
-        await (database.Slot.Length > 0 ? Subscriber.RemoveAsync(run.Target, database, cancellation) : Task.CompletedTask);
+        if (database.Slot.Length > 0)
+        {
+            await Subscriber.RemoveAsync(run.Target, database, cancellation);
+        }
+
         await Publisher.RemoveAsync(run.Source, database, cancellation);
         database.Slot = database.Prefix + RandomNumberGenerator.GetHexString(6, lowercase: true);
         await run.SaveAsync(cancellation);
@@ -155,8 +159,8 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
     }
 
     /// <summary>
-    /// Whether a claimed database may have commits of its own. A copy is empty or read-only until its cutover, of which a record that has
-    /// gone back in time knows nothing.
+    /// Whether a claimed database may have commits of its own. A copy is empty or read-only until its cutover, but a record that was
+    /// restored from before the cutover does not show it.
     /// </summary>
     public async Task<bool> IsInUseAsync(DatabaseRecord database, CancellationToken cancellation)
     {

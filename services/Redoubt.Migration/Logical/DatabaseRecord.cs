@@ -9,18 +9,21 @@ internal sealed class DatabaseRecord
 {
     public required string Name { get; set; }
 
-    /// <summary>How the names of its slots, publications, subscriptions and replication roles begin, in both directions.</summary>
+    /// <summary>The prefix of the names of its slots, publications, subscriptions and replication roles, in both directions.</summary>
     public required string Prefix { get; set; }
 
-    /// <summary>The name of all four. Each copy of the rows gets a new one, so that no slot ever continues under older rows.</summary>
+    /// <summary>
+    /// The name of its slot, publication, subscription and role. Each copy of the rows gets a new one, so that no slot ever continues under
+    /// older rows.
+    /// </summary>
     public string Slot { get; set; } = "";
 
     public Copy Copy { get; set; }
 
-    /// <summary>Creates the empty database that the target had under this name; null when it had none.</summary>
+    /// <summary>The statement that recreates the empty database that the target had under this name; null when it had none.</summary>
     public string? Original { get; set; }
 
-    /// <summary>Lets the functions that were given a <c>search_path</c> for the copy have none again.</summary>
+    /// <summary>The statements that reset the <c>search_path</c> which functions were given for the copy.</summary>
     public List<string> Unpin { get; set; } = [];
 
     /// <summary>What the target needs while it follows; null until that is known.</summary>

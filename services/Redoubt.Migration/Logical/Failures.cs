@@ -3,10 +3,10 @@ using Npgsql;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Sorts and words the errors of steps.</summary>
+/// <summary>Classifies and describes the errors of import steps.</summary>
 internal static class Failures
 {
-    /// <summary>Whether a server was away, so that the same step may succeed in a moment.</summary>
+    /// <summary>Whether a server was unreachable, so that a retry may succeed.</summary>
     public static bool IsOutage(Exception error) => error switch
     {
         CliException { InnerException: { } cause } => IsOutage(cause),

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The end of a reverse replication. Users keep the old server, so it gets all commits so far, or they are told.</summary>
+/// <summary>Ends a reverse replication. Users keep the old server, so it gets all commits so far, or they get a warning.</summary>
 internal static class Fallback
 {
     /// <summary>A cancel must end although the old server never answers. Once a limit is reached, no other database is tried.</summary>
@@ -32,8 +32,10 @@ internal static class Fallback
         }
     }
 
-    /// <summary>Looks for late writes before the old server's large objects are replaced, which would count as such.</summary>
-    /// <exception cref="CliException">That would erase one.</exception>
+    /// <summary>
+    /// Ends the watch for late writes before the old server's large objects are replaced, which would count as such. Fails if the
+    /// replacement would erase a late write.
+    /// </summary>
     public static async Task EndWatchAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation)
     {
         if (run.Record.IsReversed)
@@ -54,12 +56,13 @@ internal static class Fallback
         run.Warn($"Database \"{database.Name}\" of the old server may lack commits from before the cancel, because {reason}; "
             + "copy it again before you go back to it.", isUrgent: true);
 
-    /// <returns>Why it has failed, or null.</returns>
+    /// <returns>Why the database has not caught up; null: it has.</returns>
     private static async Task<string?> TryAsync(
         ImportRun run, Comparison comparison, Unreplicated unreplicated, DatabaseRecord database, bool enables,
         CancellationTokenSource clock)
     {
-        var (limit, hasCaughtUp) = (clock.Token, false);
+        var limit = clock.Token;
+        bool hasCaughtUp = false;
         clock.CancelAfter(Limit);
         try
         {
@@ -93,9 +96,12 @@ internal static class Fallback
         }
         catch (Exception e) when (e is CliException or NpgsqlException or OperationCanceledException)
         {
-            return limit.IsCancellationRequested ? FormattableString.Invariant($"it did not catch up within {Limit.TotalSeconds} s")
-                : Failures.IsOutage(e) ? "a server could not be reached"
-                : "its replication has failed";
+            if (limit.IsCancellationRequested)
+            {
+                return FormattableString.Invariant($"it did not catch up within {Limit.TotalSeconds} s");
+            }
+
+            return Failures.IsOutage(e) ? "a server could not be reached" : "its replication has failed";
         }
     }
 }

@@ -6,11 +6,12 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Watches slots and workers beside the steps. It changes nothing.</summary>
+/// <summary>Monitors the slots and replication workers of an import in the background. It changes nothing.</summary>
 internal sealed class Follower(ImportRun run)
 {
-    /// <summary>A worker needs a moment to start, and a database that is being replaced a moment to return.</summary>
-    private const int LooksBeforeProblem = 4;
+    /// <summary>A worker takes a while to start, and a database that is being replaced takes a while to return.</summary>
+    private const int PollsBeforeProblem = 4;
+    private const long CaughtUpBytes = 1 << 20;
 
     private const string Slots = """
         SELECT slot_name::text, coalesce(wal_status = 'lost', false), coalesce(pg_current_wal_flush_lsn() - confirmed_flush_lsn, 0)::int8,
@@ -23,12 +24,12 @@ internal sealed class Follower(ImportRun run)
 
     /// <summary>By slot: its position when its worker first failed, and that time.</summary>
     private Dictionary<string, (string? Position, long At)> _stalledAt = [];
-    private long _lookedAt;
-    private int _badLooks;
+    private long _polledAt;
+    private int _badPolls;
 
     public long? LagBytes { get; private set; }
 
-    /// <summary>Until the lag is gone; null while it does not shrink.</summary>
+    /// <summary>The estimated time until the lag is gone; null while it does not shrink.</summary>
     public long? SecondsLeft { get; private set; }
 
     /// <summary>Why the target does not follow.</summary>
@@ -58,7 +59,7 @@ internal sealed class Follower(ImportRun run)
                 Note(Failures.Describe(e, "Watching the replication"));
             }
 
-            await Task.Delay(_badLooks > LooksBeforeProblem ? 4 * Period : Period, cancellation);
+            await Task.Delay(_badPolls > PollsBeforeProblem ? 4 * Period : Period, cancellation);
         }
     }
 
@@ -74,12 +75,12 @@ internal sealed class Follower(ImportRun run)
         await using var target = await run.Target.OpenAsync(null, cancellation);
         while (IsWanted && uri == run.Uri && isReversed == run.Record.IsReversed)
         {
-            await LookAsync(source, target, isReversed, cancellation);
+            await PollAsync(source, target, isReversed, cancellation);
             await Task.Delay(Period, cancellation);
         }
     }
 
-    private async Task LookAsync(NpgsqlConnection source, NpgsqlConnection target, bool isReversed, CancellationToken cancellation)
+    private async Task PollAsync(NpgsqlConnection source, NpgsqlConnection target, bool isReversed, CancellationToken cancellation)
     {
         // Taken first, so that each slot that is expected has been created before the source is asked.
         var record = run.Record;
@@ -93,7 +94,7 @@ internal sealed class Follower(ImportRun run)
         var lost = filled.Find(d => d.Copy >= Copy.Filled && !slots.Exists(slot => slot.Name == d.Slot && !slot.IsLost));
         Failure = lost is null || !IsWanted || isReversed != run.Record.IsReversed ? null : Comparison.Lost(run, lost);
         var stalled = filled.FindAll(d => d.Copy == Copy.Subscribed
-            && (workers.GetValueOrDefault(d.Slot) is var pid && (pid == 0 || pid != _workers.GetValueOrDefault(d.Slot))));
+            && (workers.GetValueOrDefault(d.Slot) == 0 || workers[d.Slot] != _workers.GetValueOrDefault(d.Slot)));
         _workers = workers;
         _stalledAt = (
             from slot in slots
@@ -103,14 +104,20 @@ internal sealed class Follower(ImportRun run)
         Note(stalled is [var first, ..] ? Subscriber.Stalled(run, first) : null);
 
         long lag = slots.Where(slot => record.Databases.Exists(d => d.Slot == slot.Name)).Select(slot => slot.Lag).Append(0).Max();
-        double seconds = Stopwatch.GetElapsedTime(_lookedAt).TotalSeconds;
-        SecondsLeft = lag < (1 << 20) ? 0 : lag < LagBytes ? (long)Math.Ceiling(seconds * lag / (LagBytes.Value - lag)) : null;
-        (LagBytes, _lookedAt) = (lag, Stopwatch.GetTimestamp());
+        double seconds = Stopwatch.GetElapsedTime(_polledAt).TotalSeconds;
+        SecondsLeft = lag switch
+        {
+            < CaughtUpBytes => 0,
+            _ when lag < LagBytes => (long)Math.Ceiling(seconds * lag / (LagBytes.Value - lag)),
+            _ => null,
+        };
+        LagBytes = lag;
+        _polledAt = Stopwatch.GetTimestamp();
     }
 
     private void Note(string? problem)
     {
-        _badLooks = problem is null ? 0 : _badLooks + 1;
-        Problem = _badLooks >= LooksBeforeProblem ? problem : null;
+        _badPolls = problem is null ? 0 : _badPolls + 1;
+        Problem = _badPolls >= PollsBeforeProblem ? problem : null;
     }
 }

@@ -6,9 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>
-/// Finds what must be different in a database while it is a target, or a locked source. The sessions are in that database.
-/// </summary>
+/// <summary>Finds the temporary changes that a database needs as a target or a locked source. Sessions must be in that database.</summary>
 internal static class Holds
 {
     /// <summary>
@@ -97,7 +95,7 @@ internal static class Holds
     public static async Task<List<Hold>> OfSchemaAsync(NpgsqlConnection target, CancellationToken cancellation) =>
         [.. await ReadAsync(target, OfSchema, cancellation), .. (await PinsAsync(target, null, cancellation)).Values];
 
-    /// <summary>The settings that it needs.</summary>
+    /// <summary>The settings that the worker needs.</summary>
     public static async Task<List<Hold>> OfWorkerAsync(NpgsqlConnection target, CancellationToken cancellation)
     {
         List<Hold> holds = [];
@@ -133,7 +131,6 @@ internal static class Holds
     public static Task<Hold> ReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         SettingAsync(connection, "default_transaction_read_only=on", ofUser: false, cancellation);
 
-    /// <summary>Whether <see cref="ReadOnlyAsync"/> is applied.</summary>
     public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ScalarAsync<bool>($"SELECT {Fence.IsReadOnly}", cancellation);
 

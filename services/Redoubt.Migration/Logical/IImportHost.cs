@@ -7,7 +7,7 @@ namespace Redoubt.Migration.Logical;
 /// <summary>What an import needs of the process that runs beside the cluster's primary.</summary>
 public interface IImportHost
 {
-    /// <summary>Npgsql's, for a superuser whose statements are not logged. It is valid after <see cref="OpenAsync"/>.</summary>
+    /// <summary>Npgsql's connection string for a superuser whose statements are not logged. Valid after <see cref="OpenAsync"/>.</summary>
     string ConnectionString { get; }
 
     /// <summary>The error with which a logical replication worker of the cluster ended last; null when none is known.</summary>
@@ -16,10 +16,10 @@ public interface IImportHost
     /// <summary>Logs in as that superuser, to any database.</summary>
     Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation);
 
-    /// <exception cref="FormatException">It is no order.</exception>
+    /// <exception cref="FormatException">The order is malformed.</exception>
     ImportOrder? ReadOrder();
 
-    /// <exception cref="FormatException">It is no URI.</exception>
+    /// <exception cref="FormatException">The URI is malformed.</exception>
     Conninfo? ReadUri();
 
     /// <summary>Runs the cluster's <c>pg_dump</c> in the data directory, with the password. Its status is not 0 if it is missing.</summary>

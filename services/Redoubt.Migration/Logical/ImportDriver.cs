@@ -4,7 +4,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Runs the workflow of one import for as long as it is ordered. It repeats a step whose error may pass.</summary>
+/// <summary>Runs the workflow of one import for as long as it is ordered, and retries steps after transient errors.</summary>
 internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance maintenance)
 {
     /// <summary>After so many errors of its own in a row, a step of the copy fails the import.</summary>
@@ -20,7 +20,8 @@ internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance
     /// <summary>Ends only by the cancellation, after which it can be called again.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        for (bool isStale = true; ;)
+        bool isStale = true;
+        while (true)
         {
             long began = Stopwatch.GetTimestamp();
             try
@@ -33,7 +34,8 @@ internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance
                 }
 
                 await Workflow.RunAsync(Plan, steps, cancellation);
-                (_failures, run.Problem) = (0, null);
+                _failures = 0;
+                run.Problem = null;
                 await RestAsync(cancellation);
             }
             catch (Exception e)
@@ -55,7 +57,8 @@ internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance
             && (!isOutage || steps.Current == Step.Check || Stopwatch.GetElapsedTime(_failingSince) > OutageTolerated))
         {
             steps.Refuse(sentence);
-            (_failures, run.Problem) = (0, null);
+            _failures = 0;
+            run.Problem = null;
             return TimeSpan.Zero;
         }
 
@@ -71,7 +74,7 @@ internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance
         return TimeSpan.FromMilliseconds(100 << Math.Min(_failures, 5));
     }
 
-    /// <summary>Returns when there is a step to take.</summary>
+    /// <summary>Runs maintenance until there is a step to take.</summary>
     private async Task RestAsync(CancellationToken cancellation)
     {
         while (Plan(steps.ViewOf(run.Order)) is [])

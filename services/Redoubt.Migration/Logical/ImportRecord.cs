@@ -66,13 +66,15 @@ internal sealed partial class ImportRecord
     [JsonIgnore]
     public ImportMilestone Milestone => MilestoneOf(Stage, IsReversed, HasReverse);
 
-    /// <summary>Null when the cluster has none.</summary>
+    /// <summary>Reads the record; null when the cluster has none.</summary>
     /// <exception cref="CliException">It is of a newer release.</exception>
     public static async Task<ImportRecord?> LoadAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
         await ReadAsync(cluster, "pg_global", cancellation) is { } json
             ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
 
-    /// <summary>No cancel ends a commit that waits for storage, so a save that was given up can still take effect.</summary>
+    /// <summary>
+    /// Waits for running saves. No cancel ends a commit that waits for storage, so an abandoned save can still take effect.
+    /// </summary>
     public static async Task AwaitWritersAsync(NpgsqlConnection cluster, CancellationToken cancellation)
     {
         const string IsWritten = """
@@ -89,7 +91,7 @@ internal sealed partial class ImportRecord
     public static async Task<Dictionary<string, string>> LoadDigestsAsync(NpgsqlConnection cluster, CancellationToken cancellation) =>
         Decode(await ReadAsync(cluster, "pg_default", cancellation) ?? "{}");
 
-    /// <summary>Null removes them.</summary>
+    /// <summary>Saves the digests; null removes them.</summary>
     public static Task SaveDigestsAsync(NpgsqlConnection cluster, Dictionary<string, string>? digests, CancellationToken cancellation) =>
         WriteAsync(cluster, "pg_default", digests is null ? null : Encode(digests), cancellation);
 
@@ -104,8 +106,13 @@ internal sealed partial class ImportRecord
     {
         string? text = await cluster.ScalarAsync<string>(
             "SELECT shobj_description(oid, 'pg_tablespace') FROM pg_tablespace WHERE spcname = $1", cancellation, tablespace);
-        return text?.StartsWith(Mark, StringComparison.Ordinal) != true ? null
-            : text[..Math.Min(text.Length, Format.Length)] is FirstFormat or Format ? text[Format.Length..]
+        if (text?.StartsWith(Mark, StringComparison.Ordinal) != true)
+        {
+            return null;
+        }
+
+        return text[..Math.Min(text.Length, Format.Length)] is FirstFormat or Format
+            ? text[Format.Length..]
             : throw new CliException("The cluster's import was recorded by a newer release", "go on with that release.");
     }
 

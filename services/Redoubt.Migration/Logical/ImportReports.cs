@@ -4,12 +4,12 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Words the state of an import.</summary>
+/// <summary>Builds the status report of a logical import.</summary>
 internal static class ImportReports
 {
     /// <summary>
-    /// Null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too. A cancel after the cutover
-    /// is answered only with a last look for late writes.
+    /// Returns null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too. A cancel after the
+    /// cutover is answered only after a last check for late writes.
     /// </summary>
     public static ImportReport? Of(ImportRun run, ImportSteps steps, Follower follower, Maintenance maintenance)
     {

@@ -27,19 +27,18 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 
     public IImportHost Host => host;
 
-    /// <inheritdoc cref="ImportRunner.StallLimit"/>
     public required TimeSpan StallLimit { get; init; }
 
-    /// <summary>As of the last step.</summary>
+    /// <summary>The skipped objects, as of the last step.</summary>
     public Skips Skips { get; set; } = Skips.None;
 
-    /// <summary>The latest; its id never changes.</summary>
+    /// <summary>The latest order; its id never changes.</summary>
     public ImportOrder Order { get; set; } = order;
 
-    /// <summary>Null while there is none.</summary>
+    /// <summary>The other server's URI; null while there is none.</summary>
     public Conninfo? Uri { get; set; }
 
-    /// <summary>Why the given URI is none.</summary>
+    /// <summary>Why the given URI is invalid.</summary>
     public string? UriProblem { get; set; }
 
     /// <summary>Its stage is <see cref="Stage.None"/> until the import begins.</summary>
@@ -73,11 +72,11 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
 
     private string CarriedKey => Record.IsReversed ? Backward : Forward;
 
-    /// <summary>Tells one time that the user asked for something from another.</summary>
+    /// <summary>A key that distinguishes one request of the user from another.</summary>
     public static string RequestOf(ImportOrder order) =>
         $"{order.Goal} {order.Reverse} {order.Request}{(order.Skip is [_, ..] names ? " " + Hash(string.Join('\n', names)) : "")}";
 
-    /// <summary>Forgets what is not recorded.</summary>
+    /// <summary>Reloads the record from the cluster, and discards unsaved changes.</summary>
     public async Task LoadAsync(CancellationToken cancellation)
     {
         await using var cluster = await host.OpenAsync(cancellation);
@@ -122,7 +121,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     /// <summary>The versions of the source's facts about roles, as they were last carried over; null before that.</summary>
     public Dictionary<string, string>? Carried() => _digests.TryGetValue(CarriedKey, out string? json) ? ImportRecord.Decode(json) : null;
 
-    /// <param name="back">With which the other direction will begin; null: as before.</param>
+    /// <param name="back">The facts with which the other direction will begin; null: as before.</param>
     public Task SaveCarriedAsync(Dictionary<string, string> carried, Dictionary<string, string>? back, CancellationToken cancellation)
     {
         Dictionary<string, string> digests = new(_digests) { [CarriedKey] = ImportRecord.Encode(carried) };
@@ -167,7 +166,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    /// <summary>It is recorded with the next save. The list is replaced, because the report reads it at any time.</summary>
+    /// <summary>Adds a warning, which the next save records. The list is replaced, because the report reads it at any time.</summary>
     /// <param name="isUrgent">It is about data, so that no number of others may crowd it out. The caller bounds these.</param>
     public void Warn(string sentence, bool isUrgent = false)
     {
@@ -180,8 +179,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         }
     }
 
-    /// <summary>Warns of those that block nothing.</summary>
-    /// <exception cref="CliException">There are others.</exception>
+    /// <summary>Warns of the obstacles that block nothing, and throws a <see cref="CliException"/> if there are others.</summary>
     public void Require(List<Obstacle> obstacles)
     {
         obstacles.FindAll(obstacle => obstacle.Severity == Severity.Warning).ForEach(obstacle => Warn(obstacle.Sentence));
@@ -206,7 +204,10 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     private static ImportRecord New(ImportOrder order) =>
         new() { Id = order.Id, ClusterIsSource = order.Direction == ImportDirection.Export };
 
-    private Endpoint EndpointOf(string role, bool isCluster) => isCluster ? new Endpoint(role, host.ConnectionString, null, Skips)
-        : Uri is { } uri ? new Endpoint(role, uri.ToConnectionString(), uri, Skips)
-        : throw new CliException(UriProblem ?? $"The URI of the {role} has not arrived; check the file or Secret that holds it.");
+    private Endpoint EndpointOf(string role, bool isCluster) => Uri switch
+    {
+        _ when isCluster => new Endpoint(role, host.ConnectionString, null, Skips),
+        { } uri => new Endpoint(role, uri.ToConnectionString(), uri, Skips),
+        _ => throw new CliException(UriProblem ?? $"The URI of the {role} has not arrived; check the file or Secret that holds it."),
+    };
 }

@@ -6,9 +6,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>
-/// Carries out the logical imports and exports that a host is ordered, while one PostgreSQL runs (docs/internals/import.md).
-/// </summary>
+/// <summary>Runs the logical imports and exports that a host is given, while one PostgreSQL runs (docs/internals/import.md).</summary>
 public sealed class ImportRunner(IImportHost host)
 {
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(1);
@@ -65,7 +63,7 @@ public sealed class ImportRunner(IImportHost host)
         source.Dispose();
     }
 
-    /// <summary>Returns when the order is withdrawn or another.</summary>
+    /// <summary>Runs one import until its order is withdrawn or replaced.</summary>
     private async Task ServeAsync(ImportRun run, CancellationToken cancellation)
     {
         IsBusy = true;
@@ -87,7 +85,9 @@ public sealed class ImportRunner(IImportHost host)
                 {
                     await EndAsync(driving, drive);
                     steps.ForgetCheck();
-                    (run.Order, run.Problem, driving) = (order, null, new CancellationTokenSource());
+                    run.Order = order;
+                    run.Problem = null;
+                    driving = new CancellationTokenSource();
                     drive = driver.RunAsync(driving.Token);
                 }
 
@@ -113,7 +113,7 @@ public sealed class ImportRunner(IImportHost host)
         }
     }
 
-    /// <returns>Whether it has changed.</returns>
+    /// <returns>Whether the URI has changed.</returns>
     private bool TakeUri(ImportRun run)
     {
         var (uri, problem) = Read(host.ReadUri);
@@ -129,21 +129,22 @@ public sealed class ImportRunner(IImportHost host)
     }
 
     /// <summary>
-    /// In the subscription the password would be in the WAL, and so in every backup and branch. libpq takes only its own user's key.
+    /// Writes the password and TLS files. In the subscription the password would be in the WAL, and so in every backup and branch. libpq
+    /// takes only a key that its own user owns.
     /// </summary>
     /// <returns>Whether one has changed, as a renewed certificate does.</returns>
     private bool WriteFiles(Conninfo? uri)
     {
         var wanted = (uri?.Files ?? []).ToDictionary(file => file.Parameter, file => Read(() => File.ReadAllText(file.Path)).Value ?? "");
         wanted[Publisher.PasswordFile] = uri?.Password is { } secret ? $"*:*:*:*:{secret.Replace("\\", @"\\").Replace(":", @"\:")}\n" : "";
-        var changed = wanted.Keys.Union(_files.Keys).Where(name => wanted.GetValueOrDefault(name, "") != _files.GetValueOrDefault(name));
-        bool hasChanged = false;
-        foreach (string name in changed.ToList())
+        var changed = wanted.Keys.Union(_files.Keys)
+            .Where(name => wanted.GetValueOrDefault(name, "") != _files.GetValueOrDefault(name)).ToList();
+        foreach (string name in changed)
         {
-            host.WritePrivateFile(Endpoint.PrivateFile(name), _files[name] = wanted.GetValueOrDefault(name, ""));
-            hasChanged = true;
+            _files[name] = wanted.GetValueOrDefault(name, "");
+            host.WritePrivateFile(Endpoint.PrivateFile(name), _files[name]);
         }
 
-        return hasChanged;
+        return changed.Count > 0;
     }
 }

@@ -10,7 +10,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Carries the steps of <see cref="Orchestration.Imports.LogicalImport"/> out, and keeps what a kill may lose.</summary>
+/// <summary>Runs the steps of <see cref="Orchestration.Imports.LogicalImport"/>, and holds the state that a restart may lose.</summary>
 internal sealed class ImportSteps : IPlatform<View, Step>
 {
     /// <summary>A database whose turn comes later is checked again before its tables are published.</summary>
@@ -54,7 +54,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     /// <summary>The step that runs, or that has failed; null while there is none.</summary>
     public Step? Current { get; private set; }
 
-    /// <summary>Whether the request that it has seen last ends with an error of the present step.</summary>
+    /// <summary>Whether an error of the present step refuses the latest request.</summary>
     public bool CanRefuse => Current is Step.Check or Step.Prepare or Step.RecordLock or Step.Lock or Step.Drain;
 
     /// <summary>The databases that would move, by the last check.</summary>
@@ -86,23 +86,27 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         };
     }
 
-    public string? RefusalOf(ImportOrder order) => ImportRun.RequestOf(order) is var request && _refusal?.Request == request
-        ? _refusal.Value.Reason
-        : _run.Record.Refused == request ? _run.Record.Refusal : null;
+    public string? RefusalOf(ImportOrder order) => ImportRun.RequestOf(order) switch
+    {
+        var request when _refusal?.Request == request => _refusal.Value.Reason,
+        var request when _run.Record.Refused == request => _run.Record.Refusal,
+        _ => null,
+    };
 
-    /// <summary>Ends the request that it has seen last. The next save records that.</summary>
+    /// <summary>Refuses the latest request. The next save records that.</summary>
     public void Refuse(string reason) => _refusal = (Request, reason);
 
     /// <summary>Stops the copy until the next request. The next save records that.</summary>
     public void Fail(string reason) => _failure = new(
         reason, Request, (DateTimeOffset.UtcNow + (_copyTook < LongestHold ? _copyTook : LongestHold)).ToUnixTimeMilliseconds());
 
-    /// <summary>A start that was refused is checked again, because the URI is another.</summary>
+    /// <summary>Makes a refused start be checked again, after the URI has changed.</summary>
     public void ForgetCheck() => (_checked, _refusal) = (null, _run.Record.Stage == Stage.None ? null : _refusal);
 
     public async Task<View> ObserveAsync(CancellationToken cancellation)
     {
-        (_order, Current) = (_run.Order, null);
+        _order = _run.Order;
+        Current = null;
         if (_refusal is var (request, reason) && _run.Record is { Stage: not Stage.None } record && record.Refused != request)
         {
             (record.Refused, record.Refusal) = (request, reason);
@@ -161,7 +165,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         Done++;
     }
 
-    /// <summary>After an error, what was true a moment ago has to be established again.</summary>
+    /// <summary>Forgets the preparation and the drain, which must be repeated after an error.</summary>
     public void Interrupt() => (_prepared, _drained) = (null, null);
 
     private static ImportFinding Finding(Obstacle obstacle, bool reverse) => new(
@@ -202,7 +206,8 @@ internal sealed class ImportSteps : IPlatform<View, Step>
 
     private async Task CheckAsync(CancellationToken cancellation)
     {
-        (_run.Message, _run.Findings) = ("Checking the source and the target.", null);
+        _run.Message = "Checking the source and the target.";
+        _run.Findings = null;
         if ((await _run.Host.DumpAsync(["--version"], null, cancellation)).Status != 0)
         {
             throw new CliException("This cluster's PostgreSQL has no pg_dump", "run it on a build that has the client programs.");
@@ -244,7 +249,9 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         }
 
         // If the same rows fail again, their slot goes at once, so that the next attempt sees corrections on the source.
-        (_run.Record.Failure, _checkedAt, _copyTook) = (null, 0, TimeSpan.Zero);
+        _run.Record.Failure = null;
+        _checkedAt = 0;
+        _copyTook = TimeSpan.Zero;
         await _run.SaveAsync(Stage.Copying, cancellation);
     }
 
@@ -288,7 +295,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         await _cutover.PrepareAsync(reverse, cancellation);
     }
 
-    /// <summary>For what the source has gained since the start.</summary>
+    /// <summary>Asks for the consents to what the source has gained since the start.</summary>
     private async Task RequireConsentsAsync(CancellationToken cancellation)
     {
         var (source, skips) = (_run.Source.Server, _run.Skips);

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Makes one database's large objects those of the source. After the first time it copies only those that have changed.</summary>
+/// <summary>Copies one database's large objects from the source. After the first time it copies only those that have changed.</summary>
 internal sealed class LargeObjects
 {
     private const int ChunkBytes = 4 << 20;

@@ -2,7 +2,7 @@ using Redoubt.Migration.Fencing;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Keeps the old server's writes after the cutover in the <see cref="DatabaseRecord"/>, and warns of them.</summary>
+/// <summary>Records the old server's writes after the cutover in the <see cref="DatabaseRecord"/>, and warns of them.</summary>
 internal static class LateWrites
 {
     private const int MostNamed = 100;

@@ -5,7 +5,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>What an import does while it has no step to take.</summary>
+/// <summary>The periodic work between an import's steps: it finds late writes, drops unused slots, and follows schema and roles.</summary>
 internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower follower)
 {
     /// <summary>Large catalogs are read less often, so that they take about a fiftieth of the source's time.</summary>
@@ -17,13 +17,12 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
     private long _lookedAt, _followedAt;
     private (TimeSpan Last, TimeSpan Before) _work;
 
-    /// <summary>What of the source the target lacks, and would refuse a cutover.</summary>
+    /// <summary>What the target lacks of the source, which would refuse a cutover.</summary>
     public string? Warning { get; private set; }
 
     /// <summary>The request under which it has last looked for late writes.</summary>
     public string? LookedFor { get; private set; }
 
-    /// <summary>Does what is due.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var (record, request) = (run.Record, ImportRun.RequestOf(run.Order));
@@ -53,7 +52,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         }
     }
 
-    /// <summary>A step may have removed the warning's cause.</summary>
+    /// <summary>Clears the warning, because a step may have removed its cause.</summary>
     public void Reset() => (Warning, _followedAt) = (null, 0);
 
     private bool HasNoStep => Plan(steps.ViewOf(run.Order)) is [];

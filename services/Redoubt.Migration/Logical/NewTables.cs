@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Adds the tables that a migration has created on both servers to one database's replication. The schemas are the same.</summary>
+/// <summary>Adds the tables that a migration has created on both servers to one database's replication. The schemas must match.</summary>
 internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target)
 {
     private const string OfSubscription = "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = $1";
@@ -23,9 +23,11 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
         WHERE srsubstate NOT IN ('s', 'r')
         """;
 
-    /// <summary>A table that is empty on the target is copied, and one with the same rows only follows. No row is ever deleted.</summary>
-    /// <returns>Whether there were any.</returns>
-    /// <exception cref="CliException">A table is neither, or cannot be published.</exception>
+    /// <summary>
+    /// Adds the new tables. One that is empty on the target is copied, one with the same rows only follows, and any other is an error, as
+    /// is one that cannot be published. No row is ever deleted.
+    /// </summary>
+    /// <returns>Whether there were new tables.</returns>
     public async Task<bool> AddAsync(CancellationToken cancellation)
     {
         var published = (await source.TableAsync(Tables, cancellation, database.Slot)).ToDictionary(row => row[0], row => row[1] == "true");
@@ -49,11 +51,21 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
         List<string> empty = [], equal = [];
         foreach (string table in tables.Except(unfit.Keys))
         {
-            bool hasRows = await target.ScalarAsync<bool>($"SELECT EXISTS (SELECT FROM ONLY {table})", cancellation);
-            (hasRows ? equal : empty).AddRange(!hasRows || await IsEqualAsync(table, cancellation) ? [table] : []);
+            if (!await target.ScalarAsync<bool>($"SELECT EXISTS (SELECT FROM ONLY {table})", cancellation))
+            {
+                empty.Add(table);
+            }
+            else if (await IsEqualAsync(table, cancellation))
+            {
+                equal.Add(table);
+            }
         }
 
-        await (run.Record.ClusterIsSource ? Publisher.AllowCopyAsync(source, database.Slot, cancellation) : Task.CompletedTask);
+        if (run.Record.ClusterIsSource)
+        {
+            await Publisher.AllowCopyAsync(source, database.Slot, cancellation);
+        }
+
         await ChangeAsync("ADD", equal, copies: false, cancellation);
         await ChangeAsync("ADD", empty, copies: true, cancellation);
         run.Require([.. tables.Except(equal).Except(empty).Select(table => unfit.GetValueOrDefault(table) ?? new(
@@ -62,8 +74,7 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
         return true;
     }
 
-    /// <summary>Waits until the target has copied them.</summary>
-    /// <exception cref="CliException">It keeps failing.</exception>
+    /// <summary>Waits until the target has copied the new tables, and fails if its workers keep failing.</summary>
     public async Task AwaitAsync(CancellationToken cancellation)
     {
         const int MostAttempts = 3;

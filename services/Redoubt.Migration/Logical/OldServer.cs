@@ -7,7 +7,7 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>A database that the writers have left. The sessions are in it.</summary>
+/// <summary>Watches and fences a database of the old server after a cutover. Sessions must be in that database.</summary>
 internal static class OldServer
 {
     /// <summary>
@@ -57,7 +57,7 @@ internal static class OldServer
                 + string.Join("; ", statements.Append(Fence.Drop));
     }
 
-    /// <summary>Before its large objects and unlogged tables are replaced, which no comparison of rows covers.</summary>
+    /// <summary>Checks for late writes before large objects and unlogged tables are replaced, which no comparison of rows covers.</summary>
     /// <exception cref="CliException">That would erase a late write, and the user has not consented.</exception>
     public static async Task RequireUnwrittenAsync(
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, CancellationToken cancellation)

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Npgsql;
-using Redoubt.Control.Imports;
 using Redoubt.Migration.Checks;
 using Redoubt.Migration.Servers;
 using Redoubt.Orchestration.Imports;
@@ -11,7 +10,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The publication, the slot and the login on the side that the rows come from. The sessions are in that database.</summary>
+/// <summary>Manages the publication, the slot and the login on the side that sends rows. Sessions must be in that database.</summary>
 internal static class Publisher
 {
     /// <summary>One of <see cref="Endpoint.PrivateFile"/>.</summary>

@@ -8,7 +8,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Takes the steps of the copy without the rows, and throws the result away (docs/decisions/0245).</summary>
+/// <summary>Rehearses the copy without the rows to find obstacles, and discards the result (docs/decisions/0245).</summary>
 internal sealed class Rehearsal(ImportRun run)
 {
     /// <summary>The obstacles with which no schema can be read, or no database created.</summary>
@@ -110,7 +110,7 @@ internal sealed class Rehearsal(ImportRun run)
         _found.AddRange(await ReorderedAsync(source, copy, cancellation));
         await RefreshAsync(dump, load, source, copy, cancellation);
 
-        // Who skips a table skips its indexes, so they are not named beside it.
+        // Skipping a table skips its indexes, so they are not reported beside it.
         var parts = await Skips.FindAsync(source, failed, cancellation);
         _found.AddRange(load.Found.Where(one => parts[one.Address].All(name => name == one.Obstacle.Subject)).Select(one => one.Obstacle));
     }

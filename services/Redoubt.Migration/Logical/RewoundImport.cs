@@ -6,11 +6,10 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 namespace Redoubt.Migration.Logical;
 
 /// <summary>
-/// An import or export whose cluster has gone back to before a milestone that it had passed (docs/decisions/0231). One that had ended stays
+/// An import or export whose cluster was restored to before a milestone that it had passed (docs/decisions/0231). One that had ended stays
 /// so, and any other has failed. Either server may have the only copy of some commits, so no database is dropped, locked or unlocked.
 /// </summary>
-/// <param name="run">Has the order and the servers.</param>
-/// <param name="reached">What the platform has seen.</param>
+/// <param name="reached">The last milestone that the platform has seen.</param>
 internal sealed class RewoundImport(ImportRun run, ImportRecord stale, ImportMilestone reached)
 {
     public bool IsAbandoned { get; private set; }

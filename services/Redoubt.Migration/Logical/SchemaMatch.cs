@@ -9,7 +9,7 @@ using Redoubt.Postgres.Catalogs;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Accepts a change of one server's schema if the other has had the same (docs/decisions/0194).</summary>
+/// <summary>Accepts a change of one server's schema if the other server has had the same change (docs/decisions/0194).</summary>
 internal sealed partial class SchemaMatch(ImportRun run)
 {
     /// <summary>By database: the last pair of digests that did not match, and why.</summary>
@@ -18,8 +18,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
     /// <summary>Counts the accepted changes. Each may have changed rows too.</summary>
     public int Generation { get; private set; }
 
-    /// <summary>Also keeps the target's holds in step with its schema.</summary>
-    /// <exception cref="CliException">The schemas differ.</exception>
+    /// <summary>Fails if the schemas differ, and keeps the target's holds in step with its schema.</summary>
     public async Task RequireAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)
     {

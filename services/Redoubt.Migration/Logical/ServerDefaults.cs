@@ -8,10 +8,10 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The parameters of a server's configuration that change what statements mean. No dump carries them.</summary>
+/// <summary>Copies the parameters of a server's configuration that change what statements mean. No dump carries them.</summary>
 internal static partial class ServerDefaults
 {
-    /// <summary>One that a database sets is copied with that.</summary>
+    /// <summary>Leaves out a parameter that the database sets, which is copied with the database.</summary>
     private const string Known = """
         pg_catalog.pg_settings s WHERE NOT EXISTS (
           SELECT FROM pg_catalog.pg_db_role_setting LEFT JOIN pg_catalog.pg_database d ON d.oid = setdatabase, unnest(setconfig) own

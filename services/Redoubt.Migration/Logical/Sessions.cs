@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The clients of the databases that move. The statements work in any database of that server.</summary>
+/// <summary>Finds and ends the client sessions of the databases that move. The statements work in any database of that server.</summary>
 internal static class Sessions
 {
     /// <summary>

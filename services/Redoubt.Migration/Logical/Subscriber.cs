@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>The subscription on the side that the rows go to. The sessions are in that database.</summary>
+/// <summary>Manages the subscription on the side that receives rows. Sessions must be in that database.</summary>
 internal static class Subscriber
 {
     public const string BypassesPolicies = "(SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)";
@@ -78,7 +78,9 @@ internal static class Subscriber
 
             if (pid != worker)
             {
-                (worker, workerSince, changes) = (pid, Stopwatch.GetTimestamp(), changes + 1);
+                worker = pid;
+                workerSince = Stopwatch.GetTimestamp();
+                changes++;
             }
 
             if (worker == 0 && (changes > 6 || Stopwatch.GetElapsedTime(workerSince) > WorkerTimeout))
@@ -92,8 +94,10 @@ internal static class Subscriber
 
     /// <summary>The sentence for a worker that does not stay up.</summary>
     public static string Stalled(ImportRun run, DatabaseRecord database) =>
-        $"The target does not apply the changes of database \"{database.Name}\""
-            + (run.Record.ClusterIsSource ? "; its server log says why, such as a row that was inserted on both servers."
-            : run.Host.WorkerError is { } error ? $": {error.TrimEnd('.')}."
-            : $"; check that subscription {database.Slot} is enabled, and that max_logical_replication_workers has a worker for it.");
+        $"The target does not apply the changes of database \"{database.Name}\"" + run switch
+        {
+            { Record.ClusterIsSource: true } => "; its server log says why, such as a row that was inserted on both servers.",
+            { Host.WorkerError: { } error } => $": {error.TrimEnd('.')}.",
+            _ => $"; check that subscription {database.Slot} is enabled, and that max_logical_replication_workers has a worker for it.",
+        };
 }

@@ -39,7 +39,7 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
 
     /// <summary>Adds the source's rows, in the transactions that the two sessions are in.</summary>
     /// <param name="freeze">The target's transaction has truncated the table, so no later vacuum has to write its pages again.</param>
-    /// <param name="progress">Is told <see cref="Bytes"/> in parts.</param>
+    /// <param name="progress">Gets <see cref="Bytes"/> added in parts.</param>
     public async Task RunAsync(
         NpgsqlConnection source, NpgsqlConnection target, bool freeze, CopyProgress? progress, CancellationToken cancellation)
     {
@@ -52,19 +52,19 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
         var writer = await target.BeginTextImportAsync($"COPY {table} FROM STDIN ({encoding}{(freeze ? ", FREEZE" : "")})", cancellation);
         Stream from = reader.BaseStream, to = writer.BaseStream;
         byte[] buffer = new byte[1 << 16];
-        long told = 0;
+        long reported = 0;
         double done = 0;
         for (int length; (length = await from.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation)) > 0;)
         {
             await to.WriteAsync(buffer.AsMemory(0, length), cancellation);
             done += Rows > 0 ? buffer.AsSpan(0, length).Count((byte)'\n') * Bytes / Rows : length;
             long now = Math.Min((long)done, Bytes);
-            progress?.Add(now - told);
-            told = now;
+            progress?.Add(now - reported);
+            reported = now;
         }
 
         await from.DisposeAsync();
         await to.DisposeAsync();
-        progress?.Add(Bytes - told);
+        progress?.Add(Bytes - reported);
     }
 }

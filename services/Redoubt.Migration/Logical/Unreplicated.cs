@@ -63,7 +63,7 @@ internal sealed class Unreplicated(ImportRun run)
             return;
         }
 
-        // Triggers and foreign keys have had their say on the source. A user who cannot turn them off may go on only where there are none.
+        // Triggers and foreign keys have already run on the source. A user who cannot turn them off may go on only without any.
         string? refusal = await target.TryAsync("SET session_replication_role = replica", cancellation);
         await target.ExecuteAsync("BEGIN", cancellation);
         foreach (var table in tables)
@@ -106,11 +106,11 @@ internal sealed class Unreplicated(ImportRun run)
         }
     }
 
-    /// <summary>Each after those that it reads.</summary>
+    /// <summary>The populated materialized views, each after those that it reads.</summary>
     public static async Task<IEnumerable<string>> PopulatedViewsAsync(NpgsqlConnection source, CancellationToken cancellation) =>
         (await source.RowsAsync(Views, row => row.GetBoolean(1) ? row.GetString(0) : null, cancellation)).OfType<string>();
 
-    /// <summary>While the source takes writes.</summary>
+    /// <summary>The early copy, while the source takes writes.</summary>
     public async Task CopyEarlyAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         run.Message = $"Copying the large objects and refreshing the materialized views of database \"{database.Name}\".";
@@ -121,7 +121,9 @@ internal sealed class Unreplicated(ImportRun run)
         await RefreshAsync(database, source, target, all: true, cancellation);
     }
 
-    /// <summary>When the target has applied all commits. Only a locked source has jobs that would not run on both sides.</summary>
+    /// <summary>
+    /// The last copy, after all commits are applied. Jobs are copied only from a locked source, or both sides would run them.
+    /// </summary>
     public async Task CopyLastAsync(
         DatabaseRecord database, NpgsqlConnection source, NpgsqlConnection target, bool withJobs, CancellationToken cancellation)
     {

@@ -1,7 +1,6 @@
 using System.Data;
 using System.Globalization;
 using Npgsql;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Queries;
 using Redoubt.Wal;
 
@@ -93,8 +92,7 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
         return _chunk.AsMemory(0, count * Size);
     }
 
-    /// <summary>Ends the backup.</summary>
-    /// <returns>The files are consistent once the WAL is applied up to here.</returns>
+    /// <summary>Ends the backup. The files are consistent once the WAL is applied up to the returned LSN.</summary>
     public async Task<Lsn> StopAsync(CancellationToken cancellation) =>
         Lsn.Parse(await session.ScalarAsync<string>("SELECT lsn::text FROM pg_backup_stop(false)", cancellation));
 

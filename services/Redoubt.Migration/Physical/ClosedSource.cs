@@ -23,10 +23,7 @@ internal static class ClosedSource
     /// <summary>Whether a warning is a <see cref="SourceClosure.Notice"/> whose statements undo all this.</summary>
     public static bool IsAnnouncedIn(string warning) => warning.Contains(State, StringComparison.Ordinal);
 
-    /// <summary>Looks for writes. It does nothing once the user has reopened the source.</summary>
-    /// <returns>What the user must know.</returns>
-    /// <exception cref="CliException">The source cannot be reached.</exception>
-    /// <exception cref="NpgsqlException">A statement fails.</exception>
+    /// <summary>Looks for writes, and returns the warnings. It does nothing once the user has reopened the source.</summary>
     public static async Task<List<string>> TendAsync(PhysicalSource source, CancellationToken cancellation)
     {
         List<string> warnings = [];

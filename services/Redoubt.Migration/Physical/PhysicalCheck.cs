@@ -72,7 +72,6 @@ public sealed class PhysicalCheck
     /// <summary>Those that admit connections; all are copied.</summary>
     public IReadOnlyList<string> Databases { get; private set; } = [];
 
-    /// <summary>The size of all databases.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether the import's slot exists, because an earlier agent has begun the copy.</summary>
@@ -160,7 +159,7 @@ public sealed class PhysicalCheck
             FROM pg_replication_slots
             """;
         var slots = await session.RowsAsync(Slots, row => (row.GetBoolean(0), row.GetBoolean(1)), cancellation, source.Name);
-        (HasBegun, bool hasRoom) = slots[0];
+        (HasBegun, bool hasFreeSlot) = slots[0];
         if (HasBegun)
         {
             return;
@@ -168,7 +167,7 @@ public sealed class PhysicalCheck
 
         // Later, the import's own cutover may have closed them.
         _findings.AddRange(await UnloggedData.ClosedAsync(session, cancellation) is { } closed ? [closed] : []);
-        if (!hasRoom)
+        if (!hasFreeSlot)
         {
             _findings.Add(new(true, "The source has no free replication slot.", "Drop one, or raise max_replication_slots there."));
         }

@@ -1,6 +1,5 @@
 using Npgsql;
 using Npgsql.Replication;
-using Redoubt.Control.Imports;
 using Redoubt.Migration.Servers;
 using Redoubt.Postgres.Libpq;
 using Redoubt.Postgres.Queries;
@@ -23,7 +22,7 @@ public sealed class PhysicalSource
         Server = new Server("source", _connectionString);
     }
 
-    /// <summary>Of the slot, and of every session.</summary>
+    /// <summary>The name of the slot, and of every session.</summary>
     public string Name { get; }
 
     public Server Server { get; }
@@ -49,23 +48,25 @@ public sealed class PhysicalSource
     }
 
     /// <summary>A connection for the WAL stream.</summary>
-    /// <exception cref="NpgsqlException">It is refused.</exception>
     public async Task<PhysicalReplicationConnection> OpenReplicationAsync(CancellationToken cancellation)
     {
         var connection = new PhysicalReplicationConnection(_connectionString) { WalReceiverStatusInterval = TimeSpan.FromSeconds(1) };
         return await connection.SetUpAsync(() => connection.Open(cancellation));
     }
 
-    /// <summary>Ends all other sessions of this import, so that no earlier agent holds the slot or commits a cutover.</summary>
-    /// <exception cref="CliException">One does not end.</exception>
+    /// <summary>Ends all other sessions of this import, so that no earlier agent holds the slot or commits a cutover, or throws.</summary>
     public async Task EndOtherSessionsAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         const string Others = "FROM pg_stat_activity WHERE split_part(application_name, ' ', 1) = $1 AND pid <> pg_backend_pid()";
         await session.ExecuteAsync($"SELECT pg_terminate_backend(pid) {Others}", cancellation, Name);
-        for (int looks = 0; await session.ScalarAsync<bool>($"SELECT EXISTS (SELECT {Others})", cancellation, Name); looks++)
+        for (int polls = 0; await session.ScalarAsync<bool>($"SELECT EXISTS (SELECT {Others})", cancellation, Name); polls++)
         {
-            await (looks < 1000 ? Task.Delay(5, cancellation)
-                : throw new CliException($"An earlier session of the import does not end on {Server}", "look at pg_stat_activity."));
+            if (polls == 1000)
+            {
+                throw new CliException($"An earlier session of the import does not end on {Server}", "look at pg_stat_activity.");
+            }
+
+            await Task.Delay(5, cancellation);
         }
     }
 

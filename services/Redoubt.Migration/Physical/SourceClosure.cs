@@ -12,7 +12,7 @@ namespace Redoubt.Migration.Physical;
 /// The one transaction that closes the source's databases, also to superusers (docs/decisions/0198). The volume's WAL ends right before its
 /// commit record, so the volume has every earlier commit, and its databases stay open. Until that commit, any failure reopens the source.
 /// </summary>
-/// <param name="Database">The one that stays open; it has no tables.</param>
+/// <param name="Database">The database that stays open; it has no tables.</param>
 /// <param name="Reopen">The statements that undo it.</param>
 public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<string> Reopen)
 {

@@ -45,7 +45,6 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
 
     /// <summary>Reads until the taker declines a record.</summary>
     /// <param name="control">The end of the WAL so far. The taker applies each record to it.</param>
-    /// <param name="take">Gets the records.</param>
     /// <param name="flush">Called before each wait for the source; it may block.</param>
     /// <exception cref="ImportFailedException">The source does not have the WAL that comes next.</exception>
     public async Task RunAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)

@@ -1,13 +1,12 @@
 using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Migration.Catalogs;
-using Redoubt.Migration.Servers;
 using Redoubt.Postgres;
 using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Physical;
 
-/// <summary>What the source's files need of the programs that will run on them: the build, libraries, extensions and collations.</summary>
+/// <summary>Checks that the cluster's programs can run the source's files: the build, libraries, extensions and collations.</summary>
 internal sealed class TargetNeeds
 {
     private const string OtherImage = "Give the cluster the source's image or programs, or import without --physical.";
@@ -72,9 +71,12 @@ internal sealed class TargetNeeds
             _needs.TryAdd(
                 $"SELECT default_version FROM pg_available_extensions WHERE name = {Quote.Literal(name)} "
                 + $"AND {Quote.Literal(version)} <> ''",
-                here => here is null ? new(true, $"{where} has the extension {name}, which the cluster lacks.", OtherImage)
-                    : IsNewer(version, here) ? new(true, $"{where} has {name} {version}, but the cluster only {here}.", OtherImage)
-                    : null);
+                here => here switch
+                {
+                    null => new(true, $"{where} has the extension {name}, which the cluster lacks.", OtherImage),
+                    _ when IsNewer(version, here) => new(true, $"{where} has {name} {version}, but the cluster only {here}.", OtherImage),
+                    _ => null,
+                });
         }
 
         foreach (string library in await session.TextsAsync(Libraries, cancellation))
@@ -91,7 +93,6 @@ internal sealed class TargetNeeds
         }
     }
 
-    /// <summary>Asks the target.</summary>
     public async Task<List<ImportFinding>> UnmetAsync(PhysicalTarget target, CancellationToken cancellation)
     {
         var needs = _needs.ToList();
@@ -137,10 +138,13 @@ internal sealed class TargetNeeds
                 version is null ? $"SELECT set_config('lc_time', {name}, true)"
                 : $"UPDATE pg_database SET datlocprovider = '{provider}', datcollate = {name}, datlocale = {name} WHERE oid = 1;"
                     + "SELECT coalesce(pg_database_collation_actual_version(1), '')",
-                here => here is null ? new(true, $"The source uses the locale {locale}, which the cluster lacks.", OtherImage)
-                    : version is null || here == version ? null
-                    : new(true, $"The collation {locale} has version {version} on the source and {here} in the cluster, so copied indexes "
-                        + "could miss rows.", OtherImage));
+                here => here switch
+                {
+                    null => new(true, $"The source uses the locale {locale}, which the cluster lacks.", OtherImage),
+                    _ when version is null || here == version => null,
+                    _ => new(true, $"The collation {locale} has version {version} on the source and {here} in the cluster, so copied "
+                        + "indexes could miss rows.", OtherImage),
+                });
         }
     }
 }

@@ -46,7 +46,7 @@ internal sealed class UnloggedData : IAsyncDisposable
             $"Run there: {string.Join(' ', names.Select(name => $"ALTER DATABASE {name} ALLOW_CONNECTIONS true;"))}");
     }
 
-    /// <summary>An obstacle for each one in the session's database.</summary>
+    /// <summary>An obstacle for each unlogged relation with data in the session's database.</summary>
     public static async Task<List<ImportFinding>> FindAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         List<ImportFinding> found = [];

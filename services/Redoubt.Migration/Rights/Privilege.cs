@@ -1,6 +1,6 @@
 namespace Redoubt.Migration.Rights;
 
-/// <summary>One bit of an access control list.</summary>
+/// <summary>One privilege in an access control list.</summary>
 /// <param name="Type">Such as <c>SELECT</c>.</param>
 /// <param name="Grantee">Empty: the owner.</param>
 /// <param name="Grantor">Empty: the owner.</param>

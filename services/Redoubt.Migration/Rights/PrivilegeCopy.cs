@@ -12,12 +12,13 @@ namespace Redoubt.Migration.Rights;
 /// </summary>
 /// <param name="source">In no transaction.</param>
 /// <param name="target">In no transaction, unless <see cref="IsNested"/>.</param>
-/// <param name="skips">What the user leaves out.</param>
 internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection target, Skips skips)
 {
     private const int MostRounds = 12, ChangesPerCommit = 50;
 
-    /// <summary>The objects through which others act with a role's rights: functions, and views of what it may be kept from.</summary>
+    /// <summary>
+    /// Selects the objects through which others act with a role's rights: functions, and views of data that it may not read.
+    /// </summary>
     private const string Lender = $"""
         WITH me AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = $1),
         objects (class, id) AS (

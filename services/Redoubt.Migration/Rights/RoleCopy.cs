@@ -8,12 +8,9 @@ using static Redoubt.Migration.Rights.RoleFact;
 namespace Redoubt.Migration.Rights;
 
 /// <summary>
-/// Carries over what has changed about the source's roles since it was last carried (docs/decisions/0246). A right, setting or
-/// limit that cannot be made the same is an obstacle.
+/// Copies the changes of the source's roles since the last copy (docs/decisions/0246). A right, setting or limit that cannot be made the
+/// same is an obstacle. The sessions may be in any database.
 /// </summary>
-/// <param name="source">In any database.</param>
-/// <param name="target">In any database.</param>
-/// <param name="policy">What may change.</param>
 /// <param name="carried">The version of each of the source's facts when it was last carried. It is brought up to date.</param>
 internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target, RolePolicy policy, Dictionary<string, string> carried)
 {
@@ -45,11 +42,11 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         (_sourceShows, _targetShows) = (await SeesPasswordsAsync(source, cancellation), await SeesPasswordsAsync(target, cancellation));
         _wanted = await ReadAsync(source, policy.Databases, _sourceShows, cancellation);
         await target.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '10s'", cancellation);
-        await LookAsync(cancellation);
+        await ReadTargetAsync(cancellation);
         Foreign = [.. Roles(_present).Where(role => !_wanted.ContainsKey(KeyOf(role)) && !carried.ContainsKey(KeyOf(role)))];
         await CreateAsync(cancellation);
 
-        // Rights go before others come: a membership that was turned round would be a circle.
+        // Revoke before granting: a membership that was reversed would otherwise form a cycle.
         var differing = _present.Values.Where(fact => !_wanted.ContainsKey(fact.Key)).Concat(_wanted.Values)
             .Where(fact => fact.Kind != Exists && !IsLeftOut(fact) && IsDue(fact)).ToList();
         List<RoleFact> changed = [];
@@ -59,7 +56,11 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         }
 
         // REVOKE only warns of another's grant, and a membership has no options before 16.
-        await (changed.Count > 0 ? LookAsync(cancellation) : Task.CompletedTask);
+        if (changed.Count > 0)
+        {
+            await ReadTargetAsync(cancellation);
+        }
+
         foreach (var fact in changed.Where(fact => Present(fact)?.Exceeds(Wanted(fact)) == true))
         {
             _ = await target.AttemptAsync(Present(fact)!.Undo(), cancellation);
@@ -77,7 +78,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         Remember();
     }
 
-    /// <summary>After the databases have let go of them. One that must stay has lost its login and its memberships.</summary>
+    /// <summary>Drops roles once no database refers to them. One that must stay has lost its login and its memberships.</summary>
     public async Task DropAsync(CancellationToken cancellation)
     {
         foreach (string role in Dropped.Where(role => !_open.Contains(KeyOf(role)) && !Waits(role)).ToList())
@@ -130,7 +131,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         && (Wanted(fact)?.Version != carried.GetValueOrDefault(fact.Key) || (IsNew(fact.Role) && (fact.IsRight || Wanted(fact) is not null))
             || _renamed.Contains(fact.Role));
 
-    private async Task LookAsync(CancellationToken cancellation)
+    private async Task ReadTargetAsync(CancellationToken cancellation)
     {
         _present = await ReadAsync(target, policy.IsTrial ? [] : policy.Databases, _targetShows, cancellation);
         _names = await NamesAsync(target, cancellation);
@@ -164,7 +165,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             _renamed.UnionWith(before is null ? [] : [role]);
         }
 
-        await LookAsync(cancellation);
+        await ReadTargetAsync(cancellation);
     }
 
     /// <returns>Whether the target was changed.</returns>
@@ -202,7 +203,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         return false;
     }
 
-    /// <summary>For a fact of the whole server. If not, the user is told as far as it matters.</summary>
+    /// <summary>Whether a server-wide fact may be changed. If not, it adds an obstacle or a warning where that matters.</summary>
     private bool MayChange(RoleFact fact, bool takes, List<string> statements)
     {
         string role = fact.Role;

@@ -10,11 +10,11 @@ using static System.StringComparison;
 
 namespace Redoubt.Migration.Rights;
 
-/// <summary>One thing that is true of a role on a server, in a form that every version shares.</summary>
+/// <summary>One property of a role on a server, in a form that every PostgreSQL version shares.</summary>
 /// <param name="Role">Empty: all roles.</param>
 /// <param name="Database">Empty: the whole server.</param>
-/// <param name="Name">Tells it from the role's others of that kind.</param>
-/// <param name="Value">A password's is the verifier.</param>
+/// <param name="Name">Distinguishes it from the role's other facts of that kind.</param>
+/// <param name="Value">For a password, the verifier.</param>
 /// <param name="Detail">A membership's grantors, a clause in each line. For a password, what changes with it and is no secret.</param>
 internal sealed record RoleFact(string Kind, string Role, string Database, string Name, string Value, string Detail)
 {
@@ -99,7 +99,7 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
         || (await session.ScalarAsync<bool>("SELECT has_table_privilege('pg_authid', 'SELECT')", cancellation)
             && await session.TryAsync("SELECT rolpassword FROM pg_authid LIMIT 0", cancellation) is null);
 
-    /// <summary>Those of the whole server and of some databases, by <see cref="Key"/>.</summary>
+    /// <summary>Reads the server-wide facts and those of some databases, by <see cref="Key"/>.</summary>
     public static async Task<Dictionary<string, RoleFact>> ReadAsync(
         NpgsqlConnection session, string[] databases, bool seesPasswords, CancellationToken cancellation)
     {
@@ -111,7 +111,7 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
     public static Task<List<string>> NamesAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         session.TextsAsync("SELECT rolname::text FROM pg_roles", cancellation);
 
-    /// <summary>Whoever is no superuser can give objects only to the roles that he is a member of.</summary>
+    /// <summary>The statements that create a role. A user who is no superuser must be its member to give it objects.</summary>
     public static IEnumerable<string> Create(string role, NpgsqlConnection session) =>
         new[] { $"CREATE ROLE {Quote.Name(role)}", $"GRANT {Quote.Name(role)} TO SESSION_USER" }
             .Take(session.IsSuperuser() ? 1 : 2);

@@ -47,7 +47,7 @@ internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry
     /// <summary>What follows the name in <c>CREATE DATABASE</c>.</summary>
     public required string Definition { get; init; }
 
-    /// <summary>Of <see cref="Comparisons.Uses"/>.</summary>
+    /// <summary>The result of <see cref="Comparisons.Uses"/>.</summary>
     public required List<((uint Class, uint Id) Address, string Name, string Operators)> Uses { get; init; }
 
     public IEnumerable<DumpEntry> Entries => Tables.Concat(Indexes);

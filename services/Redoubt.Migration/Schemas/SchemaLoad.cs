@@ -7,7 +7,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Schemas;
 
-/// <summary>Loads a dump, in a rehearsal or for good. It goes on after an entry that fails, so that one run names them all.</summary>
+/// <summary>Loads a schema dump, in a rehearsal or for real. It goes on after a failed entry, so that one run reports them all.</summary>
 /// <param name="target">In the new database. Its settings are those of a restore afterwards.</param>
 internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection target)
 {
@@ -34,9 +34,17 @@ internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection targe
         const string SetPath = "SELECT pg_catalog.set_config('search_path', $1, false)";
         foreach (var entry in entries.Where(entry => target.PostgreSqlVersion.Major >= 17 || entry.Tag != "SET transaction_timeout = 0"))
         {
-            await (entry.Path.Length > 0 ? target.ExecuteAsync(SetPath, cancellation, entry.Path) : Task.CompletedTask);
+            if (entry.Path.Length > 0)
+            {
+                await target.ExecuteAsync(SetPath, cancellation, entry.Path);
+            }
+
             var error = await FailureAsync(entry, cancellation);
-            await (entry.Path.Length > 0 ? target.ExecuteAsync(SetPath, cancellation, "") : Task.CompletedTask);
+            if (entry.Path.Length > 0)
+            {
+                await target.ExecuteAsync(SetPath, cancellation, "");
+            }
+
             if (error is not null)
             {
                 Add(entry, "cannot be created", error);

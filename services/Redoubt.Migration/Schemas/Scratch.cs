@@ -6,7 +6,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Schemas;
 
-/// <summary>Throwaway databases, one at a time, and the roles that their objects name.</summary>
+/// <summary>Creates throwaway databases, one at a time, and the roles that their objects name.</summary>
 /// <param name="mark">
 /// On a server that is used otherwise too: the name of the database, and the comment of the roles. Null: the whole server is thrown away.
 /// </param>

@@ -1,14 +1,13 @@
 using System.Globalization;
 using Npgsql;
-using Redoubt.Control.Imports;
 using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Migration.Servers;
 
-/// <summary>The cluster or the other server, as the source or the target.</summary>
+/// <summary>Opens the import's sessions on one side: the cluster or the other server, as the source or the target.</summary>
 internal sealed class Endpoint
 {
-    /// <summary>Of the import's own sessions, which a cutover does not end.</summary>
+    /// <summary>The application name of the import's own sessions, which a cutover does not end.</summary>
     public const string ApplicationName = "redoubt_import";
 
     private const string Options = "-c role=none -c synchronous_commit=local -c xmloption=content" + Cents;
@@ -19,8 +18,6 @@ internal sealed class Endpoint
     private readonly NpgsqlConnectionStringBuilder _settings;
 
     /// <param name="role"><c>source</c> or <c>target</c>.</param>
-    /// <param name="connectionString">Npgsql's.</param>
-    /// <param name="uri">Null for the cluster.</param>
     /// <param name="skips">What its sessions do not count as the user's.</param>
     public Endpoint(string role, string connectionString, Conninfo? uri, Skips skips)
     {

@@ -7,7 +7,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Servers;
 
-/// <summary>One side of an import or export.</summary>
+/// <summary>Connects to the source or the target of an import or export, and explains connection errors.</summary>
 /// <param name="role">What messages call it: <c>source</c> or <c>target</c>.</param>
 /// <param name="connectionString">Npgsql's. Its database is the one for questions about the whole server.</param>
 public sealed class Server(string role, string connectionString)
@@ -27,13 +27,13 @@ public sealed class Server(string role, string connectionString)
     private const string TransactionTimedOut = "25P04";
 
     /// <summary>
-    /// By address. A short transaction_timeout can end even the SET that lifts it, but servers before 17 refuse it as an option.
+    /// By address: whether the server knows transaction_timeout. A short one can end even the SET that lifts it, but servers before 17
+    /// refuse it as an option.
     /// </summary>
     private static readonly ConcurrentDictionary<(string? Host, int Port), bool> KnowsTransactionTimeout = new();
 
     private readonly NpgsqlConnectionStringBuilder _settings = new(connectionString);
 
-    /// <summary><c>source</c> or <c>target</c>.</summary>
     public string Role => role;
 
     internal Skips Skips { get; init; } = Skips.None;

@@ -27,7 +27,7 @@ internal sealed class Skips(IReadOnlyList<string> names)
 
     public IReadOnlyList<string> Names => names;
 
-    /// <summary>Those that nothing has matched so far.</summary>
+    /// <summary>The names that nothing has matched so far.</summary>
     public IEnumerable<string> Unused => names.Except(_used.Keys);
 
     public static string NameOf(string? database, string subject) => database is null ? subject : $"{database}:{subject}";
@@ -43,10 +43,9 @@ internal sealed class Skips(IReadOnlyList<string> names)
 
     public bool Has(string? database, string subject) => Use(names.Where(name => name == subject || name == NameOf(database, subject)));
 
-    /// <returns>Whether there are any.</returns>
+    /// <returns>Whether any name matched. All of them are marked as used.</returns>
     public bool Use(IEnumerable<string> matched) => matched.Aggregate(false, (_, name) => _used[name] = true);
 
-    /// <summary>Sets <see cref="Parameter"/>.</summary>
     public Task MarkAsync(NpgsqlConnection session, CancellationToken cancellation) => names.Count == 0 ? Task.CompletedTask
         : session.ExecuteAsync(
             $"""

@@ -12,7 +12,7 @@ internal static partial class Statements
     public static Task RunAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
         connection.ExecuteAsync(sql, cancellation, 0);
 
-    /// <summary>Runs all or none.</summary>
+    /// <summary>Runs the statements in one transaction.</summary>
     public static async Task CommitAsync(this NpgsqlConnection connection, IEnumerable<string> statements, CancellationToken cancellation)
     {
         await using var transaction = await connection.BeginTransactionAsync(cancellation);

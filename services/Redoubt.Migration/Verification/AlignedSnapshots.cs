@@ -1,4 +1,3 @@
-
 namespace Redoubt.Migration.Verification;
 
 /// <summary>

@@ -77,7 +77,6 @@ internal sealed record ComparedTable(
     private string Bucket => $"pg_catalog.hashtext({Text(Key.Count == 0 ? Columns : Key.Select(column => column.Name))}) & $1";
 
     /// <summary>The tables of a database whose rows are replicated, by name.</summary>
-    /// <param name="encoding">In which the text of values is hashed.</param>
     /// <param name="unlike">What the two versions may compute differently, without quotes. Such a generated column is left out.</param>
     public static async Task<List<ComparedTable>> ListAsync(
         NpgsqlConnection connection, string encoding, string[] unlike, CancellationToken cancellation)

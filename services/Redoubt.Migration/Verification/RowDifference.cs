@@ -5,7 +5,6 @@ namespace Redoubt.Migration.Verification;
 /// <param name="Row">Such as <c>(id)=(42)</c>. Without a key, the start of the row's text. Empty for a whole table.</param>
 public sealed record RowDifference(string Database, string Table, string Row, DifferenceKind Kind)
 {
-    /// <summary>One sentence.</summary>
     public override string ToString() => $"Database \"{Database}\", table {Table}: " + Kind switch
     {
         DifferenceKind.Missing => $"row {Row} is missing on the target.",

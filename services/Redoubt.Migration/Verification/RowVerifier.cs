@@ -13,7 +13,7 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
     /// <summary>How many differences are named.</summary>
     public const int Limit = 100;
 
-    /// <summary>Is told the tables and rows that are done, after each table.</summary>
+    /// <summary>Called after each table with the numbers of tables and rows that are done.</summary>
     public Action<int, long>? Progress { get; init; }
 
     /// <summary>How many rows' keys are in memory at once. More are read in further scans.</summary>
@@ -22,7 +22,7 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
     /// <summary>A table that is being written is compared in <see cref="AlignedSnapshots"/>, or else only listed as changing.</summary>
     internal bool Aligns { get; init; }
 
-    /// <summary>Null: all tables.</summary>
+    /// <summary>The tables to compare; null: all.</summary>
     internal IReadOnlyCollection<(string Database, string Table)>? Only { get; init; }
 
     /// <exception cref="CliException">A server is lost, or refuses to show all rows.</exception>
@@ -66,7 +66,8 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
                     changing.Add((database, table.Name));
                 }
 
-                (tables, rows) = (tables + 1, rows + comparison.Rows);
+                tables++;
+                rows += comparison.Rows;
                 Progress?.Invoke(tables, rows);
             }
 

@@ -26,13 +26,12 @@ internal sealed class Suspect(byte[][] key)
         _ => _seenOnTarget ? DifferenceKind.Unsettled : DifferenceKind.Missing,
     };
 
-    /// <param name="sample">What the source has now.</param>
-    /// <param name="room">How many versions may be remembered in one round.</param>
-    public void OnSource(Sample sample, int room)
+    /// <param name="maxVersions">How many versions may be remembered in one round.</param>
+    public void OnSource(Sample sample, int maxVersions)
     {
         _changed |= _source is { } earlier && earlier != sample;
         _source = sample;
-        if (_versions.Count < room)
+        if (_versions.Count < maxVersions)
         {
             _versions.Add((sample.Count, sample.Sum));
         }

@@ -17,9 +17,7 @@ internal sealed class TableComparison(
     /// <summary>A bucket takes 24 bytes, so these take 48 MiB.</summary>
     private const int MostBuckets = 1 << 21, RowsInBucket = 4;
 
-    /// <summary>
-    /// A row that is deleted and inserted again leaves no trace between two reads, so one quiet round does not convict it.
-    /// </summary>
+    /// <summary>A row that is deleted and inserted again leaves no trace between two reads, so one quiet round proves nothing.</summary>
     private const int QuietRounds = 3, MostRounds = 40, SamplesInRound = 16;
 
     private readonly int _buckets =
@@ -50,7 +48,12 @@ internal sealed class TableComparison(
             }
         }
 
-        return found.Count > 0 ? await NameAsync(found) : !any || await CountsAgreeAsync() ? [] : [("", DifferenceKind.RowCount)];
+        if (found.Count > 0)
+        {
+            return await NameAsync(found);
+        }
+
+        return !any || await CountsAgreeAsync() ? [] : [("", DifferenceKind.RowCount)];
     }
 
     /// <summary>For each bucket, its rows on both sides; 0 where they are equal. A bulk write gets time to arrive.</summary>
@@ -197,7 +200,7 @@ internal sealed class TableComparison(
         {
             if (side == source)
             {
-                suspect.OnSource(samples[i], room: Math.Max(2, batchRows / suspects.Count));
+                suspect.OnSource(samples[i], maxVersions: Math.Max(2, batchRows / suspects.Count));
             }
             else
             {

@@ -1,7 +1,6 @@
 namespace Redoubt.Migration.Verification;
 
 /// <summary>What a comparison found.</summary>
-/// <param name="Tables">How many tables were compared.</param>
 /// <param name="Rows">How many rows they had on the source.</param>
 /// <param name="Differences">At most <see cref="RowVerifier.Limit"/>.</param>
 /// <param name="More">There are more differences, and the comparison ended early.</param>
