@@ -5,12 +5,13 @@ using Redoubt.Simulation.Volume;
 namespace Redoubt.Simulation;
 
 /// <summary>
-/// Takes a snapshot of all disks among the faults of a schedule, and puts them all back when the schedule has ended. A replica runs from
-/// the snapshot on. An archive keeps its URL, and the copies no longer keep WAL for it, as when their budget for that is used up.
+/// Simulates disaster recovery: it takes a snapshot of all disks during the faults, and restores them when the schedule has ended. A
+/// replica runs from the snapshot on. An archive keeps its URL, and the copies no longer keep WAL for it, as when their budget for that is
+/// used up.
 /// </summary>
 internal sealed class Disaster
 {
-    private const int PatienceSeconds = 90;
+    private const int TimeoutSeconds = 90;
 
     /// <summary>Longer than an archiver pauses after a refusal, and then takes for a base backup.</summary>
     private const int ArchiverSeconds = 20;
@@ -28,7 +29,8 @@ internal sealed class Disaster
             if (schedule.IsStill && schedule.AcknowledgedEnd >= VdlRecovery.FirstRecord
                 && schedule.Nodes.All(n => !(n.IsDamaged && n.WasPutBack)))
             {
-                (_backup, _replica) = (schedule.BackUp(), schedule.StartReplica());
+                _backup = schedule.BackUp();
+                _replica = schedule.StartReplica();
             }
         });
     }
@@ -59,7 +61,7 @@ internal sealed class Disaster
 
         var writer = _schedule.StartWriter();
         ulong before = _schedule.AcknowledgedEnd;
-        if (!_schedule.RunUntil(() => writer.Serves && _schedule.AcknowledgedEnd > before, PatienceSeconds))
+        if (!_schedule.RunUntil(() => writer.Serves && _schedule.AcknowledgedEnd > before, TimeoutSeconds))
         {
             return _schedule.Violation ?? "nothing commits after all disks were put back";
         }
@@ -73,7 +75,7 @@ internal sealed class Disaster
         writer.FallSilent();
         _schedule.Network.CutOff(Replica.Number, false);
         string? wrong = "the writer is not idle";
-        for (int second = 0; second < PatienceSeconds && wrong is not null && _schedule.Violation is null; second++)
+        for (int second = 0; second < TimeoutSeconds && wrong is not null && _schedule.Violation is null; second++)
         {
             _schedule.RunFor(1);
             wrong = writer.IsIdle ? _schedule.WhatCopyIsNotWhole() ?? _replica!.WhatDiffers : wrong;
@@ -92,7 +94,7 @@ internal sealed class Disaster
     private void Outrun(ulong undoneEnd)
     {
         _schedule.RunUntil(
-            () => _schedule.Nodes.Any(node => node.Groups.All(copy => copy.Ledger.Chain.LogStart > undoneEnd)), PatienceSeconds);
+            () => _schedule.Nodes.Any(node => node.Groups.All(copy => copy.Ledger.Chain.LogStart > undoneEnd)), TimeoutSeconds);
         foreach (var node in _schedule.Nodes.Where(_ => _random.Next(3) == 0))
         {
             node.Crash(power: false);

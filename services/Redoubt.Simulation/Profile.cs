@@ -1,6 +1,6 @@
 namespace Redoubt.Simulation;
 
-/// <summary>What kind of schedule a seed makes.</summary>
+/// <summary>The kind of schedule that a seed produces.</summary>
 /// <param name="Name">As in <c>--profile</c>.</param>
 /// <param name="Faults">For how long faults are injected.</param>
 /// <param name="LastWrites">For how long the last writer writes afterwards.</param>

@@ -93,7 +93,6 @@ public sealed partial class Schedule
     }
 
     /// <summary>Runs events, with all checks after each, until a condition holds, a promise is broken, or the time is over.</summary>
-    /// <returns>Whether the condition holds.</returns>
     internal bool RunUntil(Func<bool> condition, double seconds)
     {
         var end = _time.Now + TimeSpan.FromSeconds(seconds);

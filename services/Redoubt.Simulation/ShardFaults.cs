@@ -4,9 +4,9 @@ using Redoubt.Simulation.Volume;
 
 namespace Redoubt.Simulation;
 
-/// <summary>A user who keeps changing the layout of pages, and the loss of a zone and one more disk.</summary>
-/// <param name="processes">Of the schedule, as the next three.</param>
-/// <param name="issuer">Gets the layout.</param>
+/// <summary>
+/// Injects the faults of <see cref="Profile.Shards"/>: changes of the page layout, and the loss of a zone and one more disk.
+/// </summary>
 /// <param name="mayStrike">True while faults are injected, and no copy moves.</param>
 internal sealed class ShardFaults(
     StorageNodes processes, Issuer issuer, SimulatedTime time, Random random, Func<bool> mayStrike, Action<StorageNode> start)

@@ -4,8 +4,8 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// Lets a step in the making of a branch reach a minority only: the first copy that stores it is cut off for longer than the reapers
-/// wait, and the process that has the request dies.
+/// A fault that lets one step of a branch's creation reach only a minority. The first copy that stores the step is cut off for longer than
+/// the reapers wait, and the process that has the request dies.
 /// </summary>
 internal sealed class Ambush(World world, CatalogClient client)
 {
@@ -20,7 +20,6 @@ internal sealed class Ambush(World world, CatalogClient client)
 
     private readonly List<(string Volume, Func<BranchData, bool> Step)> _armed = [];
 
-    /// <summary>The faults are over.</summary>
     public void Disarm() => _armed.Clear();
 
     /// <summary>Waits for a step of a request, and often for one of the ballot that settles it too.</summary>
@@ -33,7 +32,7 @@ internal sealed class Ambush(World world, CatalogClient client)
         }
     }
 
-    /// <summary>After every event.</summary>
+    /// <summary>Injects the fault once an armed step is stored. Called after every event.</summary>
     public void Look()
     {
         for (int i = _armed.Count - 1; i >= 0; i--)

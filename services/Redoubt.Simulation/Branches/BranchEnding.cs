@@ -7,8 +7,8 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// What must become true of branches after the faults, in this order: all copies catch up without a compute, every branch opens with all
-/// its commits and equals the model on every copy, deleted ones leave nothing, and all close.
+/// Checks the branches after the faults, in this order: all copies catch up without a compute, every branch opens with all its commits and
+/// equals the model on every copy, deleted ones leave nothing, and all close.
 /// </summary>
 internal sealed class BranchEnding(BranchTree tree)
 {
@@ -22,7 +22,7 @@ internal sealed class BranchEnding(BranchTree tree)
 
     private List<ModelBranch> Live => [.. tree.All.Where(b => b.Fate == BranchFate.Live)];
 
-    /// <param name="requests">To the catalog, under way.</param>
+    /// <param name="requests">The running requests to the catalog.</param>
     public async Task RunAsync(IEnumerable<Task> requests)
     {
         try
@@ -60,7 +60,8 @@ internal sealed class BranchEnding(BranchTree tree)
             {
                 for (int group = 0; group < _world.Shape.Groups; group++)
                 {
-                    if (node.Holding(group, branch.Volume).Scl is var scl && scl < branch.Truth.Durable(group).End)
+                    ulong scl = node.Holding(group, branch.Volume).Scl;
+                    if (scl < branch.Truth.Durable(group).End)
                     {
                         return $"storage-{node.Index} has group {group} of {branch} up to {scl:X} of {branch.Truth.Durable(group).End:X}";
                     }
@@ -123,13 +124,16 @@ internal sealed class BranchEnding(BranchTree tree)
         {
             string volume = branch.Volume;
             bool hasChild = host.Catalog.View.ChildrenOf(volume).Any();
-            string? left = host.Catalog.Find(volume) is { IsHidden: false } ? "its name"
-                : hasChild ? null
-                : !host.Catalog.IsGone(volume) ? "its entry"
-                : node.BranchDisk.Has(volume) ? "its folder"
-                : node.Groups.Any(g => g.Ledger.Members.Standings?.ContainsKey(volume) == true) ? "its standing"
-                : HasPin(node, branch) ? "its pin in the parent"
-                : null;
+            string? left = host.Catalog.Find(volume) switch
+            {
+                { IsHidden: false } => "its name",
+                _ when hasChild => null,
+                _ when !host.Catalog.IsGone(volume) => "its entry",
+                _ when node.BranchDisk.Has(volume) => "its folder",
+                _ when node.Groups.Any(g => g.Ledger.Members.Standings?.ContainsKey(volume) == true) => "its standing",
+                _ when HasPin(node, branch) => "its pin in the parent",
+                _ => null,
+            };
             if (left is not null)
             {
                 return $"{branch} was deleted, and storage-{node.Index} keeps {left}";

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Branches;
 
-/// <summary>The client's side of branches: its requests to the catalog, the model that follows from the answers, and writers.</summary>
+/// <summary>The simulated client of branches: it sends requests to the catalog, keeps a model of the answers, and starts writers.</summary>
 internal sealed partial class BranchTree(World world, Truth root)
 {
     private const int FirstWriter = 500;
@@ -31,7 +31,6 @@ internal sealed partial class BranchTree(World world, Truth root)
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<ModelBranch> All => _branches;
 
-    /// <inheritdoc cref="_open"/>
     public IReadOnlyList<Creation> Open => _open;
 
     public CatalogClient Client { get; } = new(world);
@@ -49,7 +48,7 @@ internal sealed partial class BranchTree(World world, Truth root)
 
     public int Reads => _writers.Sum(w => w.Reads);
 
-    /// <summary>On the network: the client, and the writers that live.</summary>
+    /// <summary>The network numbers of the client and of the live writers.</summary>
     public IEnumerable<int> WriterNumbers => _writers.Where(w => !w.IsDead).Select(w => w.Number).Append(CatalogClient.Number);
 
     private Probes Probes => world.Processes.Probes;
@@ -89,7 +88,7 @@ internal sealed partial class BranchTree(World world, Truth root)
     /// <param name="parent">Null: the root.</param>
     /// <param name="replaces">The branch to reset; null: none.</param>
     /// <param name="past">The snapshot to begin at, or without a name an LSN that is durable; null: now.</param>
-    /// <param name="attempts">Then the client gives up.</param>
+    /// <param name="attempts">The number of attempts after which the client gives up.</param>
     /// <param name="isAmbushed">One of its steps reaches only a minority.</param>
     /// <returns>Null: it was refused, or nobody knows.</returns>
     public async Task<ModelBranch?> CreateAsync(
@@ -152,7 +151,6 @@ internal sealed partial class BranchTree(World world, Truth root)
         return branch;
     }
 
-    /// <summary>Deletes a branch.</summary>
     public async Task DeleteAsync(ModelBranch branch, int attempts = 10)
     {
         branch.IsBeingDeleted = true;

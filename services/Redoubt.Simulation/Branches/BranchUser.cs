@@ -20,7 +20,6 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
     /// <summary>What is not yet as it must be after the faults; null: nothing.</summary>
     public string? WhatIsLeft => _ending is null ? "branches are in use" : _ending.WhatIsLeft;
 
-    /// <summary>Begins to work.</summary>
     public void Start() => _world.Time.After(TimeSpan.FromMilliseconds(_random.Next(everyMs)), () =>
     {
         if (_ending is null)
@@ -30,7 +29,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
         }
     });
 
-    /// <summary>The faults are over.</summary>
+    /// <summary>Ends the faults, and begins the final checks.</summary>
     public void MakePeace()
     {
         tree.Ambush.Disarm();
@@ -80,8 +79,6 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
             case >= 13 and < 16:
                 Damage(tree.All[_random.Next(tree.All.Count)].Volume, _world.Processes.Configured[_random.Next(_world.Shape.Copies)]);
                 break;
-            default:
-                break;
         }
     }
 
@@ -100,7 +97,12 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
         }
 
         bool isAmbushed = _random.Next(replaces is null ? 8 : 2) == 0;
-        var past = kind is 1 or 2 ? AnyEdge(parent) : kind == 3 && parent is null ? snapshots.Any() : null;
+        var past = kind switch
+        {
+            1 or 2 => AnyEdge(parent),
+            3 when parent is null => snapshots.Any(),
+            _ => null,
+        };
         return tree.CreateAsync(parent, replaces, past, isAmbushed && _random.Next(4) != 0 ? 1 : Attempts(), isAmbushed);
     }
 

@@ -17,8 +17,8 @@ internal sealed class CatalogClient(World world)
     public StorageNode? LastAsked { get; private set; }
 
     /// <summary>Asks one process after another, until one answers or refuses for good.</summary>
-    /// <param name="attempts">Then the client gives up.</param>
-    /// <param name="deadline">Of an attempt; null: none.</param>
+    /// <param name="attempts">The number of attempts after which the client gives up.</param>
+    /// <param name="deadline">The limit for one attempt; null: none.</param>
     /// <returns>The answer, or the sentence of a final refusal. With neither, the outcome is open.</returns>
     public async Task<(T? Answer, string? Refusal)> AskAsync<T>(
         Func<RootBranches, CancellationToken, Task<T>> ask, int attempts, TimeSpan? deadline = null)

@@ -2,7 +2,7 @@ using Redoubt.Simulation.Volume;
 
 namespace Redoubt.Simulation.Branches;
 
-/// <summary>A branch that clients were told of, as they know it.</summary>
+/// <summary>The client's model of a branch whose creation was answered.</summary>
 internal sealed record ModelBranch(string Volume, string Name, string Parent, Truth Truth)
 {
     public BranchFate Fate => IsGone ? BranchFate.Deleted : IsBeingDeleted || OpenResets > 0 ? BranchFate.Doubtful : BranchFate.Live;

@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// What copies say of a volume's past, from which branches, snapshots and point-in-time replicas begin: the position in each group, the
-/// counters and the pages are those of the model, or the copy refuses.
+/// Checks what copies report of a volume's past, where branches, snapshots and point-in-time replicas begin. The position in each group,
+/// the counters and the pages must be the model's, unless the copy refuses.
 /// </summary>
 internal sealed class PointCheck(World world)
 {

@@ -9,10 +9,9 @@ internal sealed record World(
     VolumeShape Shape, SimulatedTime Time, SimulatedNetwork Network, Random Random, StorageNodes Processes, Issuer Issuer,
     Action<string>? Trace)
 {
-    /// <summary>Adds a line to the trace.</summary>
     public void Say(string what) => Trace?.Invoke($"{Time.Now.TotalSeconds:00.0000} {what}");
 
-    /// <summary>Fails the schedule with the promise, unless the condition holds.</summary>
+    /// <summary>Fails the schedule with the given message unless the condition holds.</summary>
     public void Require(bool condition, string promise)
     {
         if (!condition)

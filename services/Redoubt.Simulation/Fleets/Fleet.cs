@@ -5,13 +5,13 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Simulation.Fleets;
 
-/// <summary>A large pool as its planner sees it: which node has which copy. There is no data and no protocol.</summary>
+/// <summary>A model of a large pool for its planner: which node has which copy. There is no data and no protocol.</summary>
 internal sealed class Fleet
 {
     public const long GiB = 1L << 30;
     private const long DiskBytes = 4096 * GiB, LargestBytes = 200 * GiB;
 
-    /// <summary>Of the logarithm of the sizes, whose median is 1 GiB.</summary>
+    /// <summary>The standard deviation of the logarithm of the sizes, whose median is 1 GiB.</summary>
     private const double Deviation = 1.5;
     private static readonly string[] Zones = ["a", "b", "c"];
 
@@ -48,7 +48,7 @@ internal sealed class Fleet
 
     public IEnumerable<WantedMove> Repairs => _lost.SelectMany(node => _nodes[node].Status.Tenants).Select(tenant => MoveOf(tenant, false));
 
-    /// <summary>Of each zone, more than can start at once.</summary>
+    /// <summary>The moves that would balance the pool: in each zone, more than can start at once.</summary>
     public IEnumerable<WantedMove> Evening => Members.GroupBy(node => node.Zone)
         .SelectMany(zone => new Placement([.. zone], overcommit: 1).WorthMoving().Take(100)).Select(tenant => MoveOf(tenant, true));
 
@@ -81,7 +81,8 @@ internal sealed class Fleet
             QuotaBytes = (ulong)volume.QuotaBytes,
         };
         _nodes.GetValueOrDefault(move.From ?? "")?.Status.Tenants.Remove(tenant);
-        _nodes[volume.Nodes[move.Copy] = granted.To].Status.Tenants.Add(tenant);
+        volume.Nodes[move.Copy] = granted.To;
+        _nodes[granted.To].Status.Tenants.Add(tenant);
     }
 
     /// <summary>The least and the most that a node has of something, as parts of its zone's mean.</summary>

@@ -8,7 +8,7 @@ internal static class FleetMoves
     /// <summary>What a node sends, and what it receives: about what <c>bench repair</c> measures.</summary>
     private const double BytesPerSecond = 150e6;
 
-    /// <summary>Between two plans. A move also takes so long before it copies.</summary>
+    /// <summary>The time between two plans. A move also takes this long before it copies.</summary>
     private const int RoundSeconds = 5;
 
     /// <summary>Runs until none is under way, and none starts.</summary>

@@ -15,7 +15,7 @@ internal sealed class MemoryRows : IRowStore
     private readonly string _folder;
     private List<Entry> _rows = [];     // copied on write: iterators keep the list that they began with
 
-    /// <summary>Opens what was flushed last to a folder. An observer's does not touch the disk, and must not be flushed.</summary>
+    /// <summary>Opens what was last flushed to a folder. An observer's instance does not touch the disk, and must not be flushed.</summary>
     public MemoryRows(SimulatedDisk disk, string folder, bool isObserver = false)
     {
         (_disk, _folder) = (disk, folder);

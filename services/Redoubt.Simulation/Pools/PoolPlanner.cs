@@ -7,17 +7,17 @@ using Redoubt.Simulation.Volume;
 namespace Redoubt.Simulation.Pools;
 
 /// <summary>
-/// The pool's operator: it carries out what the production's <see cref="MoveOrder"/> and <see cref="NodeRoll"/> decide, and checks each
-/// decision against the processes. A volume's id is its place in the list.
+/// The simulated operator of a pool. It carries out what the production <see cref="MoveOrder"/> and <see cref="NodeRoll"/> decide, and
+/// checks each decision against the processes. A volume's id is its index in the list.
 /// </summary>
 internal sealed class PoolPlanner(PoolMachine[] machines, List<Schedule> volumes, Random random)
 {
     private readonly List<(GrantedMove Granted, Task Ended)> _moves = [];
 
-    /// <summary>As of the last plan; null: nothing is left to do.</summary>
+    /// <summary>What the pool waited for at the last plan; null: nothing is left to do.</summary>
     public string? WaitsFor { get; private set; }
 
-    /// <summary>With the successors, and the copies that have left and are not deleted yet.</summary>
+    /// <summary>A node's processes, including successors and copies that have left and are not deleted yet.</summary>
     public List<(Schedule Volume, StorageNode Process)> TenantsOf(PoolMachine machine) =>
         [.. volumes.SelectMany(v => v.Processes.All.Where(p => p.Address == machine.Address && !p.IsRetired).Select(p => (v, p)))];
 

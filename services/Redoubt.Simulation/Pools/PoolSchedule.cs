@@ -5,9 +5,9 @@ using Redoubt.Simulation.Machine;
 namespace Redoubt.Simulation.Pools;
 
 /// <summary>
-/// One history of a pool, from a seed: the schedules of several volumes on one clock, each with its own truth and faults. Further faults
-/// hit all tenants of a node, while nodes are drained and restarted. A node keeps its address, so a caller may find there a copy that has
-/// returned, or another one of its volume.
+/// Simulates a pool from a seed: the schedules of several volumes on one clock, each with its own truth and faults. Further faults hit all
+/// tenants of a node, while nodes are drained and restarted. A node keeps its address, so a caller may find there a copy that has returned,
+/// or another copy of its volume.
 /// </summary>
 internal sealed class PoolSchedule
 {
@@ -16,7 +16,7 @@ internal sealed class PoolSchedule
     /// <summary>On average, a copy parks after so many events.</summary>
     private const int EventsPerParking = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(60);
 
     private readonly SimulatedTime _time = new();
     private readonly Random _random;
@@ -44,7 +44,7 @@ internal sealed class PoolSchedule
 
     public List<Schedule> Volumes { get; } = [];
 
-    private bool IsPeace => _time.Now >= Profile.Pools.Faults;
+    private bool AreFaultsOver => _time.Now >= Profile.Pools.Faults;
 
     /// <returns>What promise was broken; null: none.</returns>
     public string? Run()
@@ -58,7 +58,7 @@ internal sealed class PoolSchedule
             {
                 ParkByChance();
                 Volumes.ForEach(volume => volume.CheckEvent());
-                left.RemoveAll(volume => IsPeace && _planner.WaitsFor is null && volume.IsOver());
+                left.RemoveAll(volume => AreFaultsOver && _planner.WaitsFor is null && volume.IsOver());
             }
         }
         catch (SimulationException e)
@@ -73,7 +73,7 @@ internal sealed class PoolSchedule
     /// <summary>A real copy must be idle, but any call may arrive between that check and the parking.</summary>
     private void ParkByChance()
     {
-        if (IsPeace || _random.Next(EventsPerParking) != 0)
+        if (AreFaultsOver || _random.Next(EventsPerParking) != 0)
         {
             return;
         }
@@ -89,9 +89,9 @@ internal sealed class PoolSchedule
     private void Plan()
     {
         _planner.Plan();
-        if (_time.Now > Profile.Pools.Faults + Patience && _planner.WaitsFor is { } what)
+        if (_time.Now > Profile.Pools.Faults + SettleTimeout && _planner.WaitsFor is { } what)
         {
-            throw new SimulationException($"{Patience.TotalSeconds} s after faults ended, the pool waits for {what}");
+            throw new SimulationException($"{SettleTimeout.TotalSeconds} s after faults ended, the pool waits for {what}");
         }
 
         _time.After(TimeSpan.FromMilliseconds(_random.Next(50, 300)), Plan);
@@ -99,7 +99,7 @@ internal sealed class PoolSchedule
 
     private void NextFault(int everyMs) => _time.After(TimeSpan.FromMilliseconds(_random.Next(2 * everyMs)), () =>
     {
-        if (!IsPeace)
+        if (!AreFaultsOver)
         {
             int any = _random.Next(_machines.Length);
 

@@ -2,19 +2,20 @@ using Redoubt.Simulation.Machine;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>The faults of <see cref="Profile.Archives"/>.</summary>
-internal sealed class ArchiveFaults(SimulatedStore store, SimulatedTime time, Random random, Func<bool> isPeace)
+/// <summary>Injects the faults of <see cref="Profile.Archives"/>.</summary>
+internal sealed class ArchiveFaults(SimulatedStore store, SimulatedTime time, Random random, Func<bool> areFaultsOver)
 {
     private bool _hidesWriters;
 
     public Probes Probes { get; private set; } = new();
 
     /// <summary>Copies deny that they write the archive, so that all of them do.</summary>
-    public bool HidesWriters => _hidesWriters && !isPeace();
+    public bool HidesWriters => _hidesWriters && !areFaultsOver();
 
     public void Begin(StorageNode[] nodes, Probes probes)
     {
-        (Probes, store.Speed) = (probes, 20);
+        Probes = probes;
+        store.Speed = 20;
         store.Lateness = name => name.Split('/')[1] is "packs" or "base" or "drafts" && Strikes(Goal.LateRequest, 40)
             ? TimeSpan.FromMilliseconds(random.Next(20_000))
             : null;
@@ -26,14 +27,14 @@ internal sealed class ArchiveFaults(SimulatedStore store, SimulatedTime time, Ra
 
     private bool Strikes(Goal goal, int oneIn)
     {
-        bool strikes = !isPeace() && random.Next(oneIn) == 0;
+        bool strikes = !areFaultsOver() && random.Next(oneIn) == 0;
         Probes.Reach(goal, strikes);
         return strikes;
     }
 
     private void Next(StorageNode[] nodes) => time.After(TimeSpan.FromMilliseconds(random.Next(4000)), () =>
     {
-        if (isPeace())
+        if (areFaultsOver())
         {
             return;
         }

@@ -9,7 +9,7 @@ namespace Redoubt.Simulation.Volume;
 /// <param name="UndoTruth">Takes back what clients were told since.</param>
 internal sealed record Backup(IReadOnlyList<DiskSnapshot> Disks, Action UndoTruth)
 {
-    /// <summary>The newest on these disks. The issuer may have had a newer one, which no copy had heard of yet.</summary>
+    /// <summary>The newest configuration on these disks. The issuer may have had a newer one, which no copy had heard of yet.</summary>
     public VolumeConfiguration? Configuration => Disks
         .SelectMany(disk => disk.DiskIds.Select((_, group) =>
             SegmentFile.Read(new SimulatedDisk(disk.Image, new Random(0)), $"/data/group-{group}")?.Configuration))

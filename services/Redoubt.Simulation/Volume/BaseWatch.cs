@@ -5,8 +5,8 @@ using Redoubt.Simulation.Machine;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// Checks each write and delete of the archive. No object is ever asked to be deleted that a manifest names, earlier or later, unless
-/// that is retired. Only a base backup that is confirmed and truly older than the retention retires others.
+/// Checks each write and delete of the archive. No object may be deleted that any manifest names, earlier or later, unless that manifest is
+/// retired. Only a base backup that is confirmed and truly older than the retention may retire others.
 /// </summary>
 internal sealed class BaseWatch(string volume, SimulatedTime time, TimeSpan retention, Action<Goal, bool> reach, Action<string> violated)
 {

@@ -16,7 +16,6 @@ internal sealed class BranchDisk(DiskImage image)
     /// <summary>Branches in whose WAL a bit has flipped, until a scrub finds all of it good.</summary>
     public SortedSet<string> Rotten { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Counts lost folders.</summary>
     public int FoldersLost { get; private set; }
 
     /// <summary>What a group held when it was last open.</summary>

@@ -13,8 +13,8 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// The branches in one life of a storage process: the production's catalog, membership, seeding and read-through. It models only who
-/// opens, closes and removes them.
+/// The branches of one run of a storage process, with the production catalog, membership, seeding and read-through. Only the opening,
+/// closing and removing of branches is modelled.
 /// </summary>
 internal sealed class BranchHost
 {
@@ -34,7 +34,7 @@ internal sealed class BranchHost
 
     /// <summary>The groups of branches that apply their parent's WAL now.</summary>
     private readonly List<(BranchEntry Entry, int Group)> _seeding = [];
-    private CancellationToken _life;
+    private CancellationToken _stopping;
 
     public BranchHost(
         StorageNode node, IReadOnlyList<GroupCopy> root, Peer[] peers, Peer self, SimulatedTime time, StorageNodes processes, MakeCopy make)
@@ -69,12 +69,11 @@ internal sealed class BranchHost
 
     private SimulatedDisk Disk => _node.Disk!;
 
-    /// <summary>Starts the background tasks.</summary>
-    public void Run(CancellationToken life)
+    public void Run(CancellationToken stopping)
     {
-        _life = life;
-        _ = Root.RunAsync(life);
-        _ = Members.RunAsync(life);
+        _stopping = stopping;
+        _ = Root.RunAsync(stopping);
+        _ = Members.RunAsync(stopping);
     }
 
     /// <summary>The groups of a branch; null while it is closed.</summary>
@@ -99,7 +98,8 @@ internal sealed class BranchHost
         }
         finally
         {
-            (branch.Users, branch.UsedAt) = (branch.Users - 1, _time.Now);
+            branch.Users--;
+            branch.UsedAt = _time.Now;
         }
     }
 
@@ -210,13 +210,13 @@ internal sealed class BranchHost
             throw;
         }
 
-        var branch = new OpenBranch(entry.Volume, entry.Parent, [.. groups], CancellationTokenSource.CreateLinkedTokenSource(_life));
+        var branch = new OpenBranch(entry.Volume, entry.Parent, [.. groups], CancellationTokenSource.CreateLinkedTokenSource(_stopping));
         branch.UsedAt = _time.Now;
         _open.Add(_byVolume[branch.Volume] = branch);
         foreach (var group in groups)
         {
-            _ = group.RunGossipAsync(branch.Life.Token);
-            _ = group.RunPinSyncAsync(branch.Life.Token);
+            _ = group.RunGossipAsync(branch.Stopping.Token);
+            _ = group.RunPinSyncAsync(branch.Stopping.Token);
         }
 
         return branch;
@@ -237,7 +237,7 @@ internal sealed class BranchHost
         {
             await BranchSeeding.SeedAsync(
                 options, group, stores, folder, parent, entry.At,
-                (g, after, upTo, ct) => Root.ReadParentLogAsync(entry, g, after, upTo, ct), _life).ConfigureAwait(false);
+                (g, after, upTo, ct) => Root.ReadParentLogAsync(entry, g, after, upTo, ct), _stopping).ConfigureAwait(false);
             _processes.Probes.Reach(Goal.BranchAboveItsPin);
         }
         catch (Exception e) when (e is SegmentNotReadyException or CrashException or IOException || disk.IsDead)
@@ -273,7 +273,7 @@ internal sealed class BranchHost
 
     private void Close(OpenBranch branch)
     {
-        branch.Life.Cancel();
+        branch.Stopping.Cancel();
         Note(branch);
         _open.Remove(branch);
         _byVolume.Remove(branch.Volume);
@@ -285,7 +285,7 @@ internal sealed class BranchHost
     private void Note(OpenBranch branch) =>
         Array.ForEach(branch.Groups, g => _node.BranchDisk.Note(branch.Volume, g.Group, g.Ledger.Scl, g.Ledger.Epochs.TruncationEpoch));
 
-    private sealed record OpenBranch(string Volume, string Parent, GroupCopy[] Groups, CancellationTokenSource Life)
+    private sealed record OpenBranch(string Volume, string Parent, GroupCopy[] Groups, CancellationTokenSource Stopping)
     {
         public int Users { get; set; }
 

@@ -5,9 +5,9 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// What the simulated database holds. Each group has a relation of two pages with four cells each; the model calls a cell a page. A
-/// record is a generic WAL record that sets one cell in each of its groups, so a page is right only if redo has seen all its changes.
-/// A row beyond the last cell stands for a record that truncates the relation of its one group, or drops its database.
+/// The data of the simulated database. Each group has a relation of two pages with four cells each; the model calls a cell a page. A record
+/// is a generic WAL record that sets one cell in each of its groups, so a page is right only if redo has seen all its changes. A row beyond
+/// the last cell stands for a record that truncates the relation of its one group, or drops its database.
 /// </summary>
 internal static class Cells
 {

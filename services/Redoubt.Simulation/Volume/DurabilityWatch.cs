@@ -4,13 +4,12 @@ using Redoubt.Protocol.Recovery;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// After every event: what a writer has acknowledged or recovered, and what a snapshot has pinned, is on a write quorum of the members
-/// of the newest configuration. It reads the disks and counts by itself, without the production's quorum code.
+/// Checks after every event that a write quorum of the newest configuration's members has what a writer has acknowledged or recovered, and
+/// what a snapshot has pinned. It reads the disks and counts by itself, without the production quorum code.
 /// </summary>
 internal sealed class DurabilityWatch(
     VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth, string volume = StorageNodes.Root)
 {
-    /// <exception cref="SimulationException">Too few members have it.</exception>
     public void Look()
     {
         for (int group = 0; group < shape.Groups; group++)

@@ -8,7 +8,7 @@ internal sealed class FollowedProcess(StorageNode configured, StorageNodes proce
 {
     private readonly MemberAddress _address = new(configured.Index, configured.Address);
 
-    /// <summary>The one that the caller means. In a pool, <see cref="Node"/> may hold another by now.</summary>
+    /// <summary>The copy that the caller means. In a pool, <see cref="Node"/> may hold another by now.</summary>
     public int Copy { get; } = configured.Index;
 
     public StorageNode Node => processes.At(_address.Current);

@@ -6,7 +6,7 @@ using Redoubt.Storage;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>The operator or supervisor: the production issuer, with its record in memory.</summary>
+/// <summary>Stands in for the operator or supervisor: it runs the production issuer of configurations, with its record in memory.</summary>
 internal sealed class Issuer(
     VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth,
     Action<string>? trace) : IConfigurationStore
@@ -26,7 +26,7 @@ internal sealed class Issuer(
     /// <summary>How far its record has seen the disks come; null: it has no record.</summary>
     public IReadOnlyList<Sighting>? Seen => _record?.Seen;
 
-    /// <summary>Of pages, as the user wants it.</summary>
+    /// <summary>The page layout that the user wants.</summary>
     public PageLayout? Layout { get; set => (field, _changes) = (value, _changes + 1); }
 
     /// <summary>It begins no round.</summary>
@@ -65,7 +65,6 @@ internal sealed class Issuer(
 
     /// <summary>Issues for as long as the schedule runs.</summary>
     /// <param name="wanted">The process that is to hold a copy.</param>
-    /// <param name="violated">Gets a failure.</param>
     public async Task RunAsync(Func<int, StorageNode> wanted, Action<string> violated)
     {
         var issuer = new ConfigurationIssuer("volume", shape, this);
@@ -128,7 +127,8 @@ internal sealed class Issuer(
         probes.Reach(Goal.RecordRebuilt, _record is null && Newest is not null);
         probes.Reach(Goal.ChangeGivenUp, endsJoint && isKept);
         probes.Reach(_leaving.Count > 0 ? Goal.CopyMoved : Goal.DiskReplaced, endsJoint && !isKept);
-        (Newest, _record) = (configuration, record);
+        Newest = configuration;
+        _record = record;
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} issuer: {configuration.Describe()}");
         probes.Pass(Goal.FaultAfterIssue, Number);
         return Task.FromResult(true);

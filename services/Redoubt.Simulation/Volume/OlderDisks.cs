@@ -6,7 +6,7 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>Takes snapshots of single disks and puts them back, in the cases that docs/concepts/durability.md promises to notice.</summary>
+/// <summary>Takes snapshots of single disks and restores them, in the cases that docs/concepts/durability.md promises to detect.</summary>
 internal sealed class OlderDisks(StorageNodes processes, Issuer issuer, Random random, TimeProvider time)
 {
     private readonly Dictionary<StorageNode, DiskSnapshot> _snapshots = [];

@@ -3,8 +3,8 @@ using Redoubt.Protocol;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// Follows one request for a snapshot or a branch. Once that is confirmed, each shard has a holder with its pin, and two if the point is
-/// in the past. It reads the copies, and uses none of the production's rules.
+/// Checks one request for a snapshot or a branch. Once it is confirmed, each shard must have a holder with its pin, and two if the point is
+/// in the past. It reads the copies, and uses none of the production rules.
 /// </summary>
 /// <param name="isPast">Otherwise it pins the present, which a holder that is behind or being rebuilt still gets.</param>
 internal sealed class PinWatch(StorageNodes processes, bool isPast)
@@ -13,8 +13,6 @@ internal sealed class PinWatch(StorageNodes processes, bool isPast)
 
     /// <summary>The client has the answer.</summary>
     /// <param name="what">Names the snapshot or the branch in a violation.</param>
-    /// <param name="volume">The volume that has the pin.</param>
-    /// <param name="at">Its LSN.</param>
     public void Confirmed(string what, string volume, string id, ulong at)
     {
         // A disk that cannot be read now, or was lost since the request, may have held it.

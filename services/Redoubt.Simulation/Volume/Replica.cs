@@ -4,20 +4,22 @@ using Redoubt.Storage;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>A replica's agent: it keeps looking at storage, and restarts when its <see cref="ReplicaRun"/> has ended.</summary>
+/// <summary>A simulated replica's agent: it polls storage, and restarts when its <see cref="ReplicaRun"/> has ended.</summary>
 internal sealed class Replica(
     VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth)
 {
-    /// <summary>On the network.</summary>
+    /// <summary>The replica's number on the network.</summary>
     public const int Number = 9_000;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private ReplicaRun? _run;
 
     /// <summary>How it differs from what clients were told; null: it has all of that and nothing else.</summary>
-    public string? WhatDiffers => _run is { HasEnded: false } run
-        ? run.WhatDiffers(truth) is { } difference ? $"the replica {difference}" : null
-        : "the replica restarts";
+    public string? WhatDiffers => _run switch
+    {
+        not { HasEnded: false } => "the replica restarts",
+        _ => _run.WhatDiffers(truth) is { } difference ? $"the replica {difference}" : null,
+    };
 
     public async Task RunAsync()
     {
@@ -25,7 +27,8 @@ internal sealed class Replica(
         {
             while (true)
             {
-                for (_run = NewRun(); !_run.HasEnded;)
+                _run = NewRun();
+                while (!_run.HasEnded)
                 {
                     await _run.LookAsync().ConfigureAwait(false);
                     await Pause.ForAsync(LookEvery, time, CancellationToken.None).ConfigureAwait(false);

@@ -10,31 +10,20 @@ namespace Redoubt.Simulation.Volume;
 /// A replica from one start to the next. The production's <see cref="HistoryWatch"/> decides which copies it reads from and when it must
 /// restart. The looks of <c>VolumeWatch</c> and the tails are modelled, and instead of replaying records it keeps their rows.
 /// </summary>
-internal sealed class ReplicaRun
+/// <param name="copies">By group and copy.</param>
+internal sealed class ReplicaRun(VolumeShape shape, SimulatedSegment[][] copies, TimeProvider time, Random random)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
-    private readonly SimulatedSegment[][] _copies;
-    private readonly TimeProvider _time;
-    private readonly Random _random;
-    private readonly HistoryWatch _history;
+    private readonly HistoryWatch _history =
+        new(shape, [.. copies.Select(group => group.ToArray<ILogSource>())], time, CancellationToken.None);
     private readonly Dictionary<SimulatedSegment, SegmentState> _heard = [];
 
     // By group.
-    private readonly ulong?[] _ends;
-    private readonly Task[] _tails;
-    private readonly List<Row>[] _rows;
+    private readonly ulong?[] _ends = new ulong?[shape.Groups];
+    private readonly Task[] _tails = [.. copies.Select(_ => Task.CompletedTask)];
+    private readonly List<Row>[] _rows = [.. copies.Select(_ => new List<Row>())];
     private bool _isBlank = true;
     private bool _isTooLate;
-
-    /// <param name="copies">By group and copy.</param>
-    public ReplicaRun(VolumeShape shape, SimulatedSegment[][] copies, TimeProvider time, Random random)
-    {
-        (_copies, _time, _random) = (copies, time, random);
-        _history = new HistoryWatch(shape, [.. copies.Select(group => group.ToArray<ILogSource>())], time, CancellationToken.None);
-        _ends = new ulong?[shape.Groups];
-        _tails = [.. copies.Select(_ => Task.CompletedTask)];
-        _rows = [.. copies.Select(_ => new List<Row>())];
-    }
 
     /// <summary>Storage has another history, or no longer the WAL that it needs next.</summary>
     public bool HasEnded => _history.Forked.IsCompleted || _isTooLate;
@@ -50,7 +39,7 @@ internal sealed class ReplicaRun
     public async Task LookAsync()
     {
         var newest = _history.Newest;
-        var answers = Task.WhenAll(_copies.SelectMany(group => group).Select(AskAsync));
+        var answers = Task.WhenAll(copies.SelectMany(group => group).Select(AskAsync));
         await _history.JudgeAsync(newest, answers).ConfigureAwait(false);
         await answers.ConfigureAwait(false);
         if (_isBlank && _heard.Values.Select(state => state.Vdl).DefaultIfEmpty().Max() is >= VdlRecovery.FirstRecord and var vdl)
@@ -77,8 +66,8 @@ internal sealed class ReplicaRun
 
     private async Task<SegmentState?> AskAsync(SimulatedSegment copy)
     {
-        var state = await TimedCalls.TryAsync(copy.GetStateAsync, CallTimeout, _time, CancellationToken.None).ConfigureAwait(false);
-        Array.ForEach(_copies[copy.Group], each => each.Follow(state?.Configuration));
+        var state = await TimedCalls.TryAsync(copy.GetStateAsync, CallTimeout, time, CancellationToken.None).ConfigureAwait(false);
+        Array.ForEach(copies[copy.Group], each => each.Follow(state?.Configuration));
 
         // The groups of a process share one check, and a task continues only one of its awaiters on this thread.
         if (state is not null && (await Task.WhenAny(_history.AdmitsAsync(copy.Copy, state.Run, _isBlank)).ConfigureAwait(false)).Result)
@@ -95,13 +84,13 @@ internal sealed class ReplicaRun
 
     private async Task FollowAsync(int group)
     {
-        var ahead = _copies[group].Where(c => _heard.TryGetValue(c, out var s) && s.GroupVdl > _ends[group].GetValueOrDefault()).ToList();
+        var ahead = copies[group].Where(c => _heard.TryGetValue(c, out var s) && s.GroupVdl > _ends[group].GetValueOrDefault()).ToList();
         if (ahead.Count == 0)
         {
             return;
         }
 
-        var copy = ahead[_random.Next(ahead.Count)];
+        var copy = ahead[random.Next(ahead.Count)];
         var state = _heard[copy];
         _ends[group] ??= state.LogStart;
         _isTooLate |= ahead.TrueForAll(each => _heard[each].LogStart > _ends[group]);
@@ -113,7 +102,7 @@ internal sealed class ReplicaRun
                 return true;
             },
             CallTimeout,
-            _time,
+            time,
             CancellationToken.None).ConfigureAwait(false);
 
         void Take(in LogEntry entry)

@@ -5,8 +5,8 @@ using Redoubt.Protocol.Recovery;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// After every event: whichever tolerated set of disks is lost now, a survivor has each shard's flushed pages, and the survivors have all
-/// acknowledged WAL after them. It reads the disks, and uses none of the production's rules.
+/// Checks after every event that any tolerated loss of disks leaves a survivor with each shard's flushed pages, and survivors with all
+/// acknowledged WAL after them. It reads the disks, and uses none of the production rules.
 /// </summary>
 internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth truth)
 {
@@ -56,9 +56,12 @@ internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth tr
     private static bool Has(int copies, int copy) => (copies >> copy & 1) != 0;
 
     /// <summary>Any two disks, or a zone and one more. Without space, the third holder of a shard is not counted on.</summary>
-    private bool IsTolerated(int lost) => BitOperations.PopCount((uint)lost) is var count && processes.AreTight
-        ? count <= 1
-        : count <= 2 || (count == 3 && (lost & (lost >> 1) & 0b010101) != 0);
+    private bool IsTolerated(int lost)
+    {
+        int count = BitOperations.PopCount((uint)lost);
+        bool hasWholeZone = (lost & (lost >> 1) & 0b010101) != 0;
+        return processes.AreTight ? count <= 1 : count <= 2 || (count == 3 && hasWholeZone);
+    }
 
     private void Require(DiskPages[] disks, int survivors, int complete)
     {

@@ -84,8 +84,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>As the same group of a branch sees it.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier);
 
-    /// <summary>Applies the log that is durable.</summary>
-    /// <exception cref="SimulationException">It cannot be applied.</exception>
+    /// <summary>Applies the durable log, or fails the schedule.</summary>
     public void Apply()
     {
         _applier.ApplySome();
@@ -95,8 +94,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         }
     }
 
-    /// <summary>One slice of the collector's walk.</summary>
-    /// <exception cref="SimulationException">It finds a damaged page.</exception>
+    /// <summary>Runs one slice of the collector's walk. A damaged page fails the schedule.</summary>
     public void Collect()
     {
         ulong horizon = _ledger.Positions().Horizon;

@@ -10,8 +10,8 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>
-/// The snapshot that the root is restored from, and the pages that follow from it. Besides the pages of <see cref="Cells"/>, each group
-/// has cold ones that no record changes, before and after them in key order.
+/// The model of the snapshot that the root is restored from, and of the pages that follow from it. Besides the pages of
+/// <see cref="Cells"/>, each group has cold ones that no record changes, before and after them in key order.
 /// </summary>
 internal sealed class BaseModel
 {

@@ -11,9 +11,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume.Restores;
 
-/// <summary>
-/// Reads and scans a restored root and its branches through <see cref="PageReads"/>. Each answer is the model's, or a refusal.
-/// </summary>
+/// <summary>Reads and scans a restored root and its branches through <see cref="PageReads"/>. Answers must match the model.</summary>
 internal sealed class BaseReads(World world, BaseModel model)
 {
     private Probes Probes => world.Processes.Probes;

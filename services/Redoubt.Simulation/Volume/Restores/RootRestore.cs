@@ -11,7 +11,9 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Simulation.Volume.Restores;
 
-/// <summary>The restore of the root: it seeds each copy, copies its remote base in small steps, and releases the source.</summary>
+/// <summary>
+/// Simulates the restore of the root: it seeds each copy, copies its remote base in small steps, and releases the source.
+/// </summary>
 internal sealed class RootRestore(World world, BaseModel model)
 {
     /// <summary>Enough for the base to end, the horizon to rise and the collector to remove cuts.</summary>
@@ -25,7 +27,7 @@ internal sealed class RootRestore(World world, BaseModel model)
 
     /// <summary>Some restores end within a second, and some outlast the faults.</summary>
     private readonly int _copiesEvery = 1 << world.Random.Next(4);
-    private bool _isPeace;
+    private bool _areFaultsOver;
     private TimeSpan _lastAnswerAt;
 
     private Probes Probes => world.Processes.Probes;
@@ -67,7 +69,7 @@ internal sealed class RootRestore(World world, BaseModel model)
     /// <summary>One turn of a process's copying and of its readers.</summary>
     public void KeepHouse(StorageNode node)
     {
-        if (!_isPeace && world.Random.Next(15 * world.Shape.Copies) == 0)
+        if (!_areFaultsOver && world.Random.Next(15 * world.Shape.Copies) == 0)
         {
             _sources[world.Random.Next(_sources.Length)].AwayUntil = world.Time.Now + TimeSpan.FromMilliseconds(world.Random.Next(2500));
         }
@@ -75,7 +77,7 @@ internal sealed class RootRestore(World world, BaseModel model)
         node.Do(copy =>
         {
             _reads.Begin(node, copy.Group);
-            if (copy.Pages.Slot.Base is RemoteBase remote && (_isPeace || world.Random.Next(_copiesEvery) == 0))
+            if (copy.Pages.Slot.Base is RemoteBase remote && (_areFaultsOver || world.Random.Next(_copiesEvery) == 0))
             {
                 CopySome(node, copy, remote);
             }
@@ -86,8 +88,7 @@ internal sealed class RootRestore(World world, BaseModel model)
         }
     }
 
-    /// <summary>A disk that has reported all pages never needs the source again.</summary>
-    /// <exception cref="SimulationException">One does.</exception>
+    /// <summary>Fails if a disk that has reported all pages needs the source again.</summary>
     public void Look()
     {
         foreach (var node in world.Processes.All)
@@ -108,7 +109,7 @@ internal sealed class RootRestore(World world, BaseModel model)
 
     public void MakePeace()
     {
-        _isPeace = true;
+        _areFaultsOver = true;
         Array.ForEach(_sources, source => source.HasFaults = false);
 
         // During the faults, few processes live long enough to get so late an answer.
@@ -116,7 +117,8 @@ internal sealed class RootRestore(World world, BaseModel model)
         {
             if (copy.Pages.Slot.Base is RemoteBase remote && remote.Store.Cuts != CutTable.Empty)
             {
-                (_sources[copy.Group].Delay, _lastAnswerAt) = (LastAnswerDelay, world.Time.Now + LastAnswerDelay);
+                _sources[copy.Group].Delay = LastAnswerDelay;
+                _lastAnswerAt = world.Time.Now + LastAnswerDelay;
                 _ = remote.FetchAsync(model.Keys(copy.Group), new FetchedPages(), CancellationToken.None);
                 _sources[copy.Group].Delay = null;
             }
@@ -129,7 +131,6 @@ internal sealed class RootRestore(World world, BaseModel model)
             ? $"{copy.Context.Name} has not copied its base"
             : null;
 
-    /// <inheritdoc cref="BaseReads.WhatIsWrong"/>
     public string? WhatIsWrong() => world.Time.Now <= _lastAnswerAt ? "the source has not answered" : _reads.WhatIsWrong();
 
     private static bool IsWhole(StorageNode node, int group) =>
@@ -147,7 +148,7 @@ internal sealed class RootRestore(World world, BaseModel model)
     /// <summary>As <see cref="RestoreJob"/>, but an attempt ends after a chunk or two.</summary>
     private void CopySome(StorageNode node, GroupCopy copy, RemoteBase remote)
     {
-        if (!_isPeace && world.Random.Next(10) == 0)
+        if (!_areFaultsOver && world.Random.Next(10) == 0)
         {
             node.Disk!.DiesAfter = world.Random.Next(12);
         }

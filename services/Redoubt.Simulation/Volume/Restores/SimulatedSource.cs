@@ -17,7 +17,7 @@ internal sealed class SimulatedSource(World world, BaseModel model, int group) :
 
     public TimeSpan AwayUntil { get; set; }
 
-    /// <summary>Of fetches that begin now; null: by chance.</summary>
+    /// <summary>The delay of fetches that begin now; null: random.</summary>
     public TimeSpan? Delay { get; set; }
 
     /// <summary>The snapshot is deleted, because all copies were whole.</summary>
