@@ -19,7 +19,7 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
 
     public FailureCode Code => code;
 
-    public string Cause => cause;
+    public string Cause => advice is null ? cause : cause.TrimEnd('.');
 
     /// <summary>What to do about it; null: the cause says all.</summary>
     public string? Advice => advice;

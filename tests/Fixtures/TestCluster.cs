@@ -120,7 +120,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <param name="process">Whose PostgreSQL; null: the primary's.</param>
     public string ConnectionString(string database = "postgres", string? process = null) => new NpgsqlConnectionStringBuilder
     {
-        Host = "127.0.0.1", Port = ReplicaSet.PortOf(_supervisor.Drills.Find(process ?? "primary")[0]), Username = "postgres",
+        Host = "127.0.0.1", Port = _supervisor.Drills.Find(process ?? "primary")[0].Is.Port, Username = "postgres",
         Database = database, Pooling = false, Timeout = 600, CommandTimeout = 0, KeepAlive = 0,
         SslMode = SslMode.Disable, GssEncryptionMode = GssEncryptionMode.Disable,
     }.ConnectionString;

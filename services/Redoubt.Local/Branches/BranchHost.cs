@@ -1,5 +1,5 @@
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
+using Redoubt.Local.Hosting;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;

@@ -1,8 +1,8 @@
 using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;

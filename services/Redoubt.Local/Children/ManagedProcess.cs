@@ -44,6 +44,9 @@ internal class ManagedProcess(ManagedProcess.Definition definition, Spawner spaw
         /// <summary>The moment that it shows; null: it is no replica of the past.</summary>
         public string? AsOf => Environment.GetValueOrDefault(Variables.AsOf) is { Length: > 0 } moment ? moment : null;
 
+        /// <summary>Where a compute's PostgreSQL listens.</summary>
+        public int Port => int.Parse(Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture);
+
         /// <summary>Of a storage copy in a pool, whose <see cref="Http"/> has a path behind the port; else null.</summary>
         public TenantClaim? Claim { get; init; }
 

@@ -75,6 +75,12 @@ internal sealed class StatusReader : IDisposable
         return new Inventory(await Task.WhenAll(asked), writeQuorum);
     }
 
+    /// <summary>What the copies of any volume report. A process whose folder is gone lives on its open files, and does not count.</summary>
+    public Task<InventoryCopy[]> AskCopiesAsync(IEnumerable<ManagedProcess> copies) => Task.WhenAll(copies.Select(async copy =>
+        new InventoryCopy(copy.Is.Name, copy.Is.Zone, HasFolder(copy) && await IsListeningAsync(copy) ? await AskStorageAsync(copy) : null)));
+
+    public static bool HasFolder(ManagedProcess process) => Directory.Exists(Path.Combine(process.Is.DataDir, "group-0"));
+
     /// <summary>A process that has no part in the cluster's phase.</summary>
     public async Task<ClusterStatus.Member> DescribeAsync(ManagedProcess process) => Describe(await ObserveAsync(process), []);
 

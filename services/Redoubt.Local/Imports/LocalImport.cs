@@ -3,9 +3,9 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
-using Redoubt.Local.Supervision;
 using Redoubt.Postgres.Libpq;
 
 namespace Redoubt.Local.Imports;

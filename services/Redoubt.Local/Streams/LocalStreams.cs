@@ -3,8 +3,8 @@ using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration.Streams;
 

@@ -3,7 +3,7 @@ using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Streams;

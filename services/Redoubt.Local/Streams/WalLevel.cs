@@ -3,7 +3,7 @@ using Npgsql;
 using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
-using Redoubt.Local.Supervision;
+using Redoubt.Local.Hosting;
 
 namespace Redoubt.Local.Streams;
 

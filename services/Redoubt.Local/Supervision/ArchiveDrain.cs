@@ -4,6 +4,8 @@ using Redoubt.Archive.Stores;
 using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
+using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Wal;
@@ -16,38 +18,11 @@ internal static class ArchiveDrain
     /// <summary>The supervisor's answer when it stops with all WAL archived.</summary>
     public const string Done = "archived";
 
-    /// <summary>Storage retries a failing store every ten seconds at least.</summary>
-    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(12), StallTimeout = TimeSpan.FromSeconds(45);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), UsualUpload = TimeSpan.FromSeconds(3);
-
-    /// <summary>Waits for as long as the archive advances.</summary>
-    /// <returns>What it still lacks; null: nothing.</returns>
-    public static async Task<ArchiveBacklog?> AwaitAsync(Func<Task<ArchiveBacklog?>> observe, CancellationToken cancellation)
-    {
-        var stalled = Stopwatch.StartNew();
-        long progress = 0;
-        while (await observe() is { } backlog)
-        {
-            if (backlog.Progress > progress)
-            {
-                stalled.Restart();
-                progress = backlog.Progress;
-            }
-
-            if (stalled.Elapsed > (backlog.IsStalled ? FailureTimeout : StallTimeout))
-            {
-                return backlog;
-            }
-
-            await Task.Delay(PollInterval, cancellation);
-        }
-
-        return null;
-    }
+    private static readonly TimeSpan UsualUpload = TimeSpan.FromSeconds(3);
 
     /// <summary>Stops the writers of a running cluster, and returns when the archive has all WAL of all its volumes.</summary>
     /// <exception cref="CliException">It does not get there; the cluster serves again.</exception>
-    public static async Task RunningAsync(ClusterHost host)
+    public static async Task RunningAsync(SupervisedCluster host)
     {
         var stop = host.Stopping;
 
@@ -63,11 +38,11 @@ internal static class ArchiveDrain
 
         foreach (var volume in host.Spec.Kept ?? [])
         {
-            Require(host.Spec, await AwaitAsync(() => host.Kept.BacklogAsync(volume.Volume), stop));
+            Require(host.Spec, await ArchiveBacklog.AwaitAsync(() => host.Kept.BacklogAsync(volume.Volume), stop));
         }
 
         // No session is ended for a refusal that is certain.
-        Require(host.Spec, await AwaitAsync(FailingAsync, stop));
+        Require(host.Spec, await ArchiveBacklog.AwaitAsync(FailingAsync, stop));
         using var turn = await host.Changing.EnterAsync(stop);
         var writers = host.Branches.Computes.All.Select(branch => branch.Process).Append(host.Primary).OfType<ManagedProcess>()
             .Where(process => process.Pid is not null).ToList();
@@ -83,7 +58,7 @@ internal static class ArchiveDrain
         }
 
         async Task<ArchiveBacklog?> FailingAsync() =>
-            ArchiveBacklog.Of(await KeptStorage.AskAsync(host.Status, host.Storage), host.Spec.WriteQuorum) is { IsStalled: true } failing
+            ArchiveBacklog.Of(await host.Status.AskCopiesAsync(host.Storage), host.Spec.WriteQuorum) is { IsStalled: true } failing
                 ? failing
                 : null;
     }
@@ -127,11 +102,11 @@ internal static class ArchiveDrain
         bool hadDatabase = File.Exists(paths.For(spec.Kept?.FirstOrDefault(kept => kept.Volume == volume)?.In(spec) ?? spec).VolumeMarker);
         var clock = Stopwatch.StartNew();
         Lsn? last = null;
-        Require(spec, await AwaitAsync(ObserveAsync, cancellation));
+        Require(spec, await ArchiveBacklog.AwaitAsync(ObserveAsync, cancellation));
 
         async Task<ArchiveBacklog?> ObserveAsync()
         {
-            var reports = await KeptStorage.AskAsync(status, copies);
+            var reports = await status.AskCopiesAsync(copies);
             if (clock.Elapsed > UsualUpload && reports.Count(copy => copy.IsIntact) >= spec.WriteQuorum)
             {
                 last ??= await FindEndAsync(client, volume.ToString("D"), cancellation);

@@ -3,7 +3,9 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Pools;
+using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
@@ -12,7 +14,7 @@ namespace Redoubt.Local.Supervision;
 /// Replaces storage processes, one at a time, by new ones with another address and disk (docs/decisions/0115). That is also how a
 /// cluster enters a storage pool, leaves it, or leaves one of its nodes (docs/decisions/0279).
 /// </summary>
-internal sealed class CopyMoves(ClusterHost host)
+internal sealed class CopyMoves(SupervisedCluster host)
 {
     /// <summary>A sleeping agent has polled storage within this time, even if a copy is silent.</summary>
     private const int SleepingPollMs = 15_000;
@@ -179,7 +181,7 @@ internal sealed class CopyMoves(ClusterHost host)
     }
 
     private async Task<bool> HasQuorumAsync(Func<InventoryCopy, bool> counts) =>
-        (await KeptStorage.AskAsync(host.Status, host.Storage)).Count(counts) >= host.Spec.WriteQuorum;
+        (await host.Status.AskCopiesAsync(host.Storage)).Count(counts) >= host.Spec.WriteQuorum;
 
     private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage, string? node = null) =>
         new(holder, stage, host.StorageAndSuccessor, host.Volume.Issuer, host.Status, host.Paths.For(host.Spec))

@@ -8,7 +8,7 @@ using Redoubt.Local.Upgrades;
 namespace Redoubt.Local.Supervision;
 
 /// <summary>Injects the faults of <c>./redoubt drill</c> into a cluster's processes.</summary>
-internal sealed class Drills(ClusterHost host)
+internal sealed class Drills(SupervisedCluster host)
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
 

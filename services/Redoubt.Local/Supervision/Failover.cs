@@ -4,13 +4,14 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Computes;
 
 namespace Redoubt.Local.Supervision;
 
 /// <summary>Gives a cluster another primary on the same port: by failover, by switchover, or by promotion of a standby cluster.</summary>
-internal sealed class Failover(ClusterHost host, ReplicaSet replicas)
+internal sealed class Failover(SupervisedCluster host, ReplicaSet replicas)
 {
     /// <summary>A replica that does not report its lag within this time is not waited for.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(300);

@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net.Sockets;
 using Npgsql;
-using Redoubt.Control.Environments;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 
 namespace Redoubt.Local.Supervision;
 
@@ -16,8 +15,6 @@ internal sealed class ReplicaSet(ClusterHost host)
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(10);
     private readonly ConcurrentDictionary<ManagedProcess, bool> _draining = new();
-
-    public static int PortOf(ManagedProcess compute) => int.Parse(compute.Is.Environment[Variables.Port], CultureInfo.InvariantCulture);
 
     /// <summary>Whether a replica is about to be removed, and so gets no new clients.</summary>
     public bool IsDraining(ManagedProcess replica) => _draining.ContainsKey(replica);
@@ -30,7 +27,7 @@ internal sealed class ReplicaSet(ClusterHost host)
     {
         var lags = await Task.WhenAll(
             host.Processes.Followers.Select(async each => (Replica: each, Ms: await host.Status.LagMsAsync(each))));
-        return [.. lags.Where(lag => lag.Ms < ReplicaChoice.MaxReadLagMs && !IsDraining(lag.Replica)).Select(lag => PortOf(lag.Replica))];
+        return [.. lags.Where(lag => lag.Ms < ReplicaChoice.MaxReadLagMs && !IsDraining(lag.Replica)).Select(lag => lag.Replica.Is.Port)];
     }
 
     /// <summary>Adds a replica, and waits until it answers.</summary>
@@ -48,7 +45,7 @@ internal sealed class ReplicaSet(ClusterHost host)
             {
                 replica.MarkReady();
                 var logins = new ClusterLogins(host.Paths);
-                string uri = LocalDatabase.As(LocalDatabase.Uri($"{PortOf(replica)}"), ClusterLogins.Superuser, logins.Shown);
+                string uri = LocalDatabase.As(LocalDatabase.Uri($"{replica.Is.Port}"), ClusterLogins.Superuser, logins.Shown);
                 string shows = asOf is null ? "" : $"shows {asOf} and ";
                 return $"{name} {shows}answers at {LocalDatabase.InDatabase(uri, host.Spec.AppDatabase, logins.PassFile)}";
             }
@@ -133,7 +130,7 @@ internal sealed class ReplicaSet(ClusterHost host)
     {
         try
         {
-            string server = LocalDatabase.ConnectionString(PortOf(replica), passFile: new ClusterLogins(host.Paths).PassFile);
+            string server = LocalDatabase.ConnectionString(replica.Is.Port, passFile: new ClusterLogins(host.Paths).PassFile);
             await using var connection = new NpgsqlConnection(server);
             await connection.OpenAsync(cancellation);
             await using var command = new NpgsqlCommand(ReplicaDrain.BusySessions, connection);

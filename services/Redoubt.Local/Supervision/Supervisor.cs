@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Hosting;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Toolchain;
 using Redoubt.Local.Upgrades;
@@ -24,7 +25,7 @@ internal sealed class Supervisor : IAsyncDisposable
     private readonly Task _hydration;
     private readonly ReadPort _reads;
 
-    private Supervisor(ClusterHost host, FileStream held, ZoneLinks? zones)
+    private Supervisor(SupervisedCluster host, FileStream held, ZoneLinks? zones)
     {
         Host = host;
         _lock = held;
@@ -40,7 +41,7 @@ internal sealed class Supervisor : IAsyncDisposable
             : Task.CompletedTask;
     }
 
-    public ClusterHost Host { get; }
+    public SupervisedCluster Host { get; }
 
     public ReplicaSet Replicas { get; }
 
@@ -94,7 +95,7 @@ internal sealed class Supervisor : IAsyncDisposable
         var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
         var zones = spec.Router is null ? ZoneLinks.FromEnvironment() : null;
         spec = zones is null ? spec : spec with { Router = zones.NewRouter() };
-        var host = new ClusterHost(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port);
+        var host = new SupervisedCluster(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port);
         var supervisor = new Supervisor(host, held, zones);
         host.ChangeProcesses(now => now with { Replicas = [.. replicas.Select(supervisor.Replicas.NewProcess)] });
         if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas) || spec.BuildOf(spec.Postgres) != pgBin)

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Supervision;
 using Redoubt.Orchestration.Upgrades;
 
 namespace Redoubt.Local.Upgrades;
@@ -12,7 +11,7 @@ internal static class BranchRehearsal
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    public static async Task<UpgradeResult> RunAsync(ClusterHost host, UpgradeProgress progress, CancellationToken stop)
+    public static async Task<UpgradeResult> RunAsync(SupervisedCluster host, UpgradeProgress progress, CancellationToken stop)
     {
         string name = progress.Request.Branch!;
         var checks = new UpgradeChecks(host);

@@ -4,14 +4,13 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Supervision;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>The supervisor's part in major upgrades: one at a time, each in the background, whatever becomes of its command.</summary>
-internal sealed class LocalUpgrades(ClusterHost host) : IAsyncDisposable
+internal sealed class LocalUpgrades(SupervisedCluster host) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private readonly CancellationTokenSource _stop = new();

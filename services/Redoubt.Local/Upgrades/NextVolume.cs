@@ -2,7 +2,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
+using Redoubt.Local.Hosting;
 
 namespace Redoubt.Local.Upgrades;
 
@@ -13,7 +13,7 @@ internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.De
 {
     /// <summary>Starts the new storage ahead of the pause. It waits for its source, and writes nothing meanwhile.</summary>
     /// <param name="bin">The programs of its version.</param>
-    public static async Task<NextVolume> StartAsync(ClusterHost host, ClusterSpec next, string bin)
+    public static async Task<NextVolume> StartAsync(SupervisedCluster host, ClusterSpec next, string bin)
     {
         var definitions = ClusterDefinition.Define(next, host.Paths, bin, host.Primary.Is.Environment[Variables.Shim], host.Port);
         VolumeSwitch.Point(host.Paths, next, host.Storage);
@@ -28,7 +28,7 @@ internal sealed record NextVolume(List<ManagedProcess> Copies, ManagedProcess.De
     /// <summary>Records the new volume, and starts its primary. The computes have stopped; the old storage goes on.</summary>
     /// <param name="change">Gives the cluster that volume.</param>
     /// <returns>The rest of the work, for which no client waits.</returns>
-    public async Task<Func<Task>> SwitchAsync(ClusterHost host, Func<ClusterSpec, ClusterSpec> change)
+    public async Task<Func<Task>> SwitchAsync(SupervisedCluster host, Func<ClusterSpec, ClusterSpec> change)
     {
         var old = host.Spec;
         var oldVolume = host.Volume;

@@ -3,7 +3,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
-using Redoubt.Local.Supervision;
+using Redoubt.Local.Hosting;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Upgrades;
@@ -16,7 +16,7 @@ internal static class RollbackFence
     /// <summary>Leaves the primary stopped for the command, which stops the cluster. It serves again if that does not come.</summary>
     /// <returns>The wait for that stop.</returns>
     /// <exception cref="CliException">A client has committed meanwhile; the primary serves again.</exception>
-    public static async Task<Task> CloseAsync(ClusterHost host, CancellationToken stop)
+    public static async Task<Task> CloseAsync(SupervisedCluster host, CancellationToken stop)
     {
         long nextXid = host.Spec.Rollback?.NextXid ?? throw new CliException($"{host.Spec.Name} has no upgrade to roll back.");
 
@@ -70,7 +70,7 @@ internal static class RollbackFence
         return reopening;
     }
 
-    private static async Task ReopenAsync(ClusterHost host, TimeSpan after, CancellationToken stop)
+    private static async Task ReopenAsync(SupervisedCluster host, TimeSpan after, CancellationToken stop)
     {
         await Task.Delay(after, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!stop.IsCancellationRequested)

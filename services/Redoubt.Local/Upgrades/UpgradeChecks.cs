@@ -2,7 +2,6 @@ using Redoubt.Control.Imports;
 using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Orchestration.Upgrades;
@@ -10,7 +9,7 @@ using Redoubt.Orchestration.Upgrades;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>Finds what forbids a major upgrade, and what the upgrade would end, as far as that is known without a rehearsal.</summary>
-internal sealed class UpgradeChecks(ClusterHost host)
+internal sealed class UpgradeChecks(SupervisedCluster host)
 {
     /// <summary>The primary's last report while it served.</summary>
     public ComputeReport? Primary { get; private set; }

@@ -3,7 +3,6 @@ using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
 using Redoubt.Orchestration.Upgrades;
 using Redoubt.Processes;
@@ -13,7 +12,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>A temporary branch of the new version, and the agent that upgrades it.</summary>
-internal sealed class UpgradeJob(ClusterHost host, int postgres, string bin)
+internal sealed class UpgradeJob(SupervisedCluster host, int postgres, string bin)
 {
     /// <summary>The name of the agent's process, role and log.</summary>
     public const string Name = "upgrade";

@@ -2,12 +2,11 @@ using System.Diagnostics;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
-using Redoubt.Local.Supervision;
 
 namespace Redoubt.Local.Upgrades;
 
 /// <summary>Stops a cluster's computes and streams, and starts them again, in the version that the cluster has by then.</summary>
-internal sealed class UpgradePause(ClusterHost host)
+internal sealed class UpgradePause(SupervisedCluster host)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(20);
     private List<ManagedProcess> _stopped = [];

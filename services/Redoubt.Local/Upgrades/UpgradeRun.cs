@@ -6,7 +6,6 @@ using Redoubt.Control.Status;
 using Redoubt.Control.Upgrades;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
-using Redoubt.Local.Supervision;
 using Redoubt.Orchestration;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Orchestration.Upgrades;
@@ -20,7 +19,7 @@ namespace Redoubt.Local.Upgrades;
 /// One attempt of <see cref="Orchestration.Upgrades.MajorUpgrade"/>. Only the switch is stored: a supervisor that dies before it takes the
 /// job with it, and the next one starts the old version and runs <see cref="UpgradeSweep"/>.
 /// </summary>
-internal sealed class UpgradeRun(ClusterHost host, UpgradeProgress progress) : IPlatform<View, Step>
+internal sealed class UpgradeRun(SupervisedCluster host, UpgradeProgress progress) : IPlatform<View, Step>
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20), StartDeadline = TimeSpan.FromMinutes(3);
     private readonly UpgradeRequest _request = progress.Request;

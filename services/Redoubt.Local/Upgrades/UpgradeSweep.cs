@@ -1,6 +1,5 @@
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Supervision;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 
@@ -13,7 +12,7 @@ internal static class UpgradeSweep
     public const string NeededBy = "a major upgrade";
 
     /// <summary>Call it only while no upgrade is under way.</summary>
-    public static async Task RunAsync(ClusterHost host, CancellationToken cancellation)
+    public static async Task RunAsync(SupervisedCluster host, CancellationToken cancellation)
     {
         if (!Directory.Exists(host.Paths.Upgrade))
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Wal;
 
@@ -9,6 +10,35 @@ namespace Redoubt.Orchestration.Kept;
 /// <param name="Progress">Changes while something is uploaded.</param>
 internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progress)
 {
+    /// <summary>Storage retries a failing store every ten seconds at least.</summary>
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(12), StallTimeout = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Waits for as long as the archive advances.</summary>
+    /// <returns>What it still lacks; null: nothing.</returns>
+    public static async Task<ArchiveBacklog?> AwaitAsync(Func<Task<ArchiveBacklog?>> observe, CancellationToken cancellation)
+    {
+        var stalled = Stopwatch.StartNew();
+        long progress = 0;
+        while (await observe() is { } backlog)
+        {
+            if (backlog.Progress > progress)
+            {
+                stalled.Restart();
+                progress = backlog.Progress;
+            }
+
+            if (stalled.Elapsed > (backlog.IsStalled ? FailureTimeout : StallTimeout))
+            {
+                return backlog;
+            }
+
+            await Task.Delay(PollInterval, cancellation);
+        }
+
+        return null;
+    }
+
     /// <param name="copies">All of a volume that has an archive and no writer, by index.</param>
     /// <param name="last">Its last state, if that is known.</param>
     /// <param name="awaitsDisks">The volume has had a database, and its disks may come back. Empty ones then prove nothing.</param>

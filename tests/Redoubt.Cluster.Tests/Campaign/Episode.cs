@@ -4,6 +4,7 @@ using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Local.Toolchain;
+using Redoubt.Local.Upgrades;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Campaign;

@@ -2,7 +2,7 @@ using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>Defines the process that takes a storage copy's place, at another address and with another folder.</summary>
 internal static class StorageSuccessor

@@ -6,7 +6,7 @@ using Redoubt.Orchestration;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>Replaces one storage process by a successor (<see cref="CopyReplacement"/>), or ends an interrupted replacement.</summary>
 internal sealed class CopyReplacer(
@@ -57,7 +57,7 @@ internal sealed class CopyReplacer(
 
         // Nobody is asked unless the stage waits for an answer: a copy may hang.
         bool asksOthers = _stage == CopyReplacement.Stage.Wanted, asksHolder = isSwitched && isMember;
-        var reports = asksOthers || asksHolder ? await KeptStorage.AskAsync(status, storage().Copies) : [];
+        var reports = asksOthers || asksHolder ? await status.AskCopiesAsync(storage().Copies) : [];
         var inventory = reports.Length == 0 ? null : new Inventory(reports, VolumeShape.ForCopies(reports.Length).WriteQuorum);
         _lostBefore = asksOthers ? [.. inventory!.Incomplete.Where(holding => holding.IsLost).Select(holding => holding.Id)] : _lostBefore;
         if (asksHolder && inventory!.Incomplete.FirstOrDefault(holding => holding.IsLost && !_lostBefore.Contains(holding.Id)) is { } lost)

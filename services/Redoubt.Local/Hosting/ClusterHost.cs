@@ -1,20 +1,16 @@
 using System.Diagnostics;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Gateway;
-using Redoubt.Local.Imports;
 using Redoubt.Local.Pools;
-using Redoubt.Local.Streams;
-using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>What all parts of a supervisor share: the cluster's spec, its processes and the locks for changing them. Thread-safe.</summary>
-internal sealed class ClusterHost : IDisposable
+internal abstract class ClusterHost : IDisposable
 {
     public static readonly TimeSpan ComputeStopTimeout = TimeSpan.FromSeconds(60), StorageStopTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LinkTimeout = TimeSpan.FromSeconds(60), PollInterval = TimeSpan.FromMilliseconds(30);
@@ -27,7 +23,7 @@ internal sealed class ClusterHost : IDisposable
     private volatile ClusterProcesses _processes;
 
     /// <param name="definitions">Storage in index order, then the primary.</param>
-    public ClusterHost(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port)
+    protected ClusterHost(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port)
     {
         _spec = spec;
         Paths = paths;
@@ -37,13 +33,7 @@ internal sealed class ClusterHost : IDisposable
         Gateway = new LocalGateway(spec, paths, port, Spawner);
         Volume = new VolumeStorage(spec, paths, StorageAndSuccessor, SharedLog("membership"));
         Spawner.Started += () => Volume.Issuer.Resume();
-        Branches = new LocalBranches(this);
-        Streams = new LocalStreams(this);
-        Import = new LocalImport(this, Stopping);
         Peer = new LocalPeer(this);
-        Kept = new KeptVolumes(this, SharedLog("membership"));
-        Spawner.Started += Kept.Resume;
-        Upgrades = new LocalUpgrades(this);
     }
 
     /// <summary>The cluster as it was started, with the supervisor's own changes since.</summary>
@@ -88,20 +78,9 @@ internal sealed class ClusterHost : IDisposable
 
     public StorageClient Client => Volume.Client;
 
-    /// <summary>Of the present volume. A major upgrade replaces them.</summary>
-    public LocalBranches Branches { get; set; }
-
-    public LocalStreams Streams { get; }
-
     public StreamFolder StreamFolder => field ??= new StreamFolder(Paths);
 
-    public LocalImport Import { get; }
-
     public LocalPeer Peer { get; }
-
-    public KeptVolumes Kept { get; }
-
-    public LocalUpgrades Upgrades { get; }
 
     public void RequestStop() => _stop.Cancel();
 
@@ -135,9 +114,6 @@ internal sealed class ClusterHost : IDisposable
             return _sharedLogs.TryGetValue(name, out var log) ? log : _sharedLogs[name] = OpenLog(name);
         }
     }
-
-    /// <summary>Adds a line to the log of upgrades.</summary>
-    public void Note(string line) => SharedLog(UpgradeJob.Name).Note(line);
 
     public void ChangeProcesses(Func<ClusterProcesses, ClusterProcesses> change)
     {
@@ -189,32 +165,7 @@ internal sealed class ClusterHost : IDisposable
 
     /// <summary>Starts, changes or stops the gateway as a spec asks, and waits until it is linked to a primary that is ready.</summary>
     /// <exception cref="CliException">It cannot start, or the database does not wake.</exception>
-    public async Task SetGatewayAsync(ClusterSpec wanted)
-    {
-        await WhileChangingAsync(async () =>
-        {
-            bool concernsReplicas = (wanted.Gateway?.Reads).GetValueOrDefault() != (Gateway.Wanted?.Reads).GetValueOrDefault();
-            await Gateway.ApplyAsync(wanted);
-            Branches.Notify();
-            foreach (var branch in wanted.GatewayPort is null ? [] : Branches.Computes.All)
-            {
-                branch.Reconfigure();
-            }
-
-            // The signal makes an agent read the file now, not within 2 s.
-            foreach (var compute in concernsReplicas ? Processes.Computes : [Primary])
-            {
-                if (await Status.SaysAsync(compute) is (_, ProcessStates.Ready) && compute.Pid is { } pid)
-                {
-                    _ = ProcessTree.Signal(pid, ProcessTree.Hangup);
-                }
-            }
-
-            await (Gateway.Process is null ? NewSleepRequest().WakeAsync(Stopping) : AwaitGatewayAsync());
-            return true;
-        });
-        await Streams.FollowClusterAsync();
-    }
+    public abstract Task SetGatewayAsync(ClusterSpec wanted);
 
     /// <summary>Waits until the gateway, if there is one, knows what the spec asks of it, or the primary cannot tell it.</summary>
     public async Task AwaitGatewayAsync()
@@ -246,5 +197,5 @@ internal sealed class ClusterHost : IDisposable
         _stop.Dispose();
     }
 
-    private PrimarySleep NewSleepRequest() => new(Spec.Name, () => Primary, Status);
+    protected PrimarySleep NewSleepRequest() => new(Spec.Name, () => Primary, Status);
 }

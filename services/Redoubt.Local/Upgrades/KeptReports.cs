@@ -5,10 +5,10 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Orchestration.Kept;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Upgrades;
 
 /// <summary>Reports the present health of a cluster's kept volumes, for the status and for commands.</summary>
-internal sealed class KeptReports(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
+internal sealed class KeptReports(SupervisedCluster host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), Deadline = TimeSpan.FromSeconds(30);
 

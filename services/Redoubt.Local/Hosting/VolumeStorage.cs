@@ -2,7 +2,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Orchestration.Storage;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>The supervisor's client for one volume's storage processes, and the issuer of their configurations.</summary>
 internal sealed class VolumeStorage : IAsyncDisposable

@@ -2,10 +2,10 @@ using System.Diagnostics;
 using Redoubt.Control.Environments;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Upgrades;
+using Redoubt.Local.Hosting;
 using Redoubt.Orchestration.Storage;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Upgrades;
 
 /// <summary>The storage processes of a volume without a primary, from one start to the stop. One caller at a time changes them.</summary>
 /// <param name="processes">In index order.</param>
@@ -52,14 +52,6 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
                 QuotaBytes = 0, // nothing writes to it, and it may be larger than the present volume
             });
 
-    /// <summary>What the copies of any volume report. A process whose folder is gone lives on its open files, and does not count.</summary>
-    public static Task<InventoryCopy[]> AskAsync(StatusReader status, IEnumerable<ManagedProcess> copies) =>
-        Task.WhenAll(copies.Select(async copy => new InventoryCopy(
-            copy.Is.Name, copy.Is.Zone,
-            HasFolder(copy) && await StatusReader.IsListeningAsync(copy) ? await status.AskStorageAsync(copy) : null)));
-
-    public static bool HasFolder(ManagedProcess process) => Directory.Exists(Path.Combine(process.Is.DataDir, "group-0"));
-
     /// <summary>Keeps it running for a while.</summary>
     public void Renew() => _askedAt = Stopwatch.GetTimestamp();
 
@@ -79,7 +71,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
             try
             {
                 bool isOrphaned =
-                    !HasFolder(process) && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !HasFolder(process);
+                    !StatusReader.HasFolder(process) && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !StatusReader.HasFolder(process);
                 if (isOrphaned)
                 {
                     await process.KillAsync(stay: false, wipe: false);
@@ -107,7 +99,7 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
 
     /// <summary>Takes a copy to the disk that the present volume has for it, in the background, and empties its other disks.</summary>
     /// <param name="record">Stores the copy's new disk, with the processes that the volume has from then on.</param>
-    public void BeginMove(ClusterHost host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
+    public void BeginMove(SupervisedCluster host, string copy, Action<string, IReadOnlyList<ManagedProcess>> record)
     {
         var old = _processes.Single(process => process.Is.Name == copy);
         string disk = KeptDisks.DiskOf(host.Spec, copy), folder = paths.For(spec).DataOf(disk);

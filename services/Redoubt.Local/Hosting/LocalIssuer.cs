@@ -6,7 +6,7 @@ using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>
 /// Issues a local cluster's storage configurations (docs/decisions/0115). It polls storage from the start of a process until every running

@@ -5,7 +5,7 @@ using Redoubt.Control.Values;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>Opens the supervisor's own superuser sessions on its computes.</summary>
 internal static class SuperuserSessions
@@ -15,7 +15,7 @@ internal static class SuperuserSessions
     /// <summary>A superuser's connection to a compute, not yet open. No timeout or search path of the database applies to it.</summary>
     public static NpgsqlConnection ConnectionTo(ManagedProcess compute, string database)
     {
-        int port = ReplicaSet.PortOf(compute);
+        int port = compute.Is.Port;
         string? passFile = ClusterLogins.PassFileOf(compute.Is.Environment[Variables.SuperuserPasswordFile]);
         return new NpgsqlConnection(new NpgsqlConnectionStringBuilder(LocalDatabase.ConnectionString(port, database, passFile))
         {

@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Storage;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Upgrades;
 
 /// <summary>Deletes a snapshot of a kept volume, and the volume with its last one.</summary>
-internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, CancellationToken stop)
+internal sealed class KeptDeletion(SupervisedCluster host, KeptVolumes volumes, CancellationToken stop)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50), Deadline = TimeSpan.FromSeconds(30);
 
@@ -26,7 +27,7 @@ internal sealed class KeptDeletion(ClusterHost host, KeptVolumes volumes, Cancel
         }
 
         if (!force && volumes.Find(volume).Snapshots.Count == 1
-            && await ArchiveDrain.AwaitAsync(() => volumes.BacklogAsync(volume), stop) is { } backlog)
+            && await ArchiveBacklog.AwaitAsync(() => volumes.BacklogAsync(volume), stop) is { } backlog)
         {
             throw Unarchived(name, backlog.Reason);
         }

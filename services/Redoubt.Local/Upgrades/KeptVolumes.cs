@@ -3,20 +3,19 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Snapshots;
-using Redoubt.Local.Upgrades;
 using Redoubt.Orchestration.Kept;
 using Redoubt.Orchestration.Restores;
 using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Upgrades;
 
 /// <summary>
 /// The volumes that a cluster had before its major upgrades and rollbacks. Their storage runs as <see cref="KeptUpkeep"/>
 /// decides, and each copy follows the present volume's from disk to disk (docs/decisions/0228).
 /// </summary>
-internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsyncDisposable
+internal sealed class KeptVolumes(SupervisedCluster host, LogFile membership) : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500), IdlePoll = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<Guid, KeptStorage> _storage = [];
@@ -97,7 +96,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         kept.Checked is { } known && known == KeptDisks.Fingerprint(host.Paths, kept.In(host.Spec));
 
     public async Task<KeptHealth> HealthAsync(KeptVolume kept, KeptStorage storage) =>
-        HealthOf(kept, await KeptStorage.AskAsync(host.Status, storage.Processes));
+        HealthOf(kept, await host.Status.AskCopiesAsync(storage.Processes));
 
     /// <summary>Why a volume is not settled; null: it is, or it is gone.</summary>
     public async Task<ArchiveBacklog?> BacklogAsync(Guid volume)
@@ -107,7 +106,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
             return null;
         }
 
-        var backlog = StorageOf(volume) is { } storage ? BacklogOf(kept, await KeptStorage.AskAsync(host.Status, storage.Processes)) : null;
+        var backlog = StorageOf(volume) is { } storage ? BacklogOf(kept, await host.Status.AskCopiesAsync(storage.Processes)) : null;
         return backlog ?? new ArchiveBacklog("its storage has not reported its last state", IsStalled: false, Progress: 0);
     }
 
@@ -201,7 +200,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
 
     private static void RecordSuccessor(IEnumerable<ManagedProcess> copies, Guid successor, DateTimeOffset? since = null)
     {
-        foreach (var copy in copies.Where(KeptStorage.HasFolder))
+        foreach (var copy in copies.Where(StatusReader.HasFolder))
         {
             try
             {
@@ -293,7 +292,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
     private async Task MaintainAsync(Guid volume)
     {
         var storage = StorageOf(volume) is null ? null : await StartAsync(Find(volume));
-        var copies = storage is null ? null : await KeptStorage.AskAsync(host.Status, storage.Processes);
+        var copies = storage is null ? null : await host.Status.AskCopiesAsync(storage.Processes);
         if (storage is not null && await ReleaseAsync(Find(volume).RestoredFrom, storage.Processes))
         {
             Change(volume, now => now with { RestoredFrom = null });
@@ -355,7 +354,7 @@ internal sealed class KeptVolumes(ClusterHost host, LogFile membership) : IAsync
         {
             await storage.DisposeAsync();
             string? files = KeptDisks.Fingerprint(host.Paths, kept.In(host.Spec));
-            Change(kept.Volume, now => now with { Checked = storage.Processes.All(KeptStorage.HasFolder) ? files : null });
+            Change(kept.Volume, now => now with { Checked = storage.Processes.All(StatusReader.HasFolder) ? files : null });
         }
         finally
         {

@@ -4,7 +4,7 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Processes;
 
-namespace Redoubt.Local.Supervision;
+namespace Redoubt.Local.Hosting;
 
 /// <summary>
 /// Passes the peer and the orders to the agents, and records the role that they report. An order lasts only while its request is
