@@ -70,6 +70,12 @@ status:
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"
+      type: ArchiveSearchFailed
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The recovery target has not been found yet: the archive begins at 0/1000000; 0/1 is not in it. The operator keeps retrying; fix the object store or spec.restoreTo'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
       type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1

@@ -69,6 +69,12 @@ status:
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"
+      type: ArchiveSearchFailed
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
       type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
