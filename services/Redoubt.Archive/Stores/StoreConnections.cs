@@ -50,12 +50,7 @@ internal sealed class StoreConnections(string? authorities, string? variable)
                 $"{which} is valid from {shown.NotBefore.ToUniversalTime():u} to {shown.NotAfter.ToUniversalTime():u}; renew it");
         }
 
-        if (authorities is not null && IsSignedByAuthority(shown, chain))
-        {
-            return true;
-        }
-
-        throw new AuthenticationException(
+        return authorities is not null && IsSignedByAuthority(shown, chain) ? true : throw new AuthenticationException(
             $"{which} is not trusted{(authorities is null ? "" : $" by the system or by {authorities}")}; "
             + $"name its CA {(variable is null ? "" : $"with {variable}, ")}with ca=/FILE in the URL, or with objectStore.caSecretName");
     }

@@ -185,8 +185,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             if (_terms.Settings is { Url: { } url, KeyFile: var key } && _archive?.Place != (url, key))
             {
                 Interlocked.Exchange(ref _archive, null)?.Dispose();
-                _archive = new PeerArchive(url, key, options.Volume);
-                _notes = [];
+                (_archive, _notes) = (new PeerArchive(url, key, options.Volume), []);
             }
 
             bool isUnanswered = _demotion?.Challenge is { } asked && _notes.Values.All(note => note.Challenge != asked);

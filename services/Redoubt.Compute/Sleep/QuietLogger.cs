@@ -9,8 +9,11 @@ internal sealed class QuietLogger(ILogger logger, SleepControl sleep) : ILogger
     public bool IsEnabled(LogLevel logLevel) => logger.IsEnabled(Lowered(logLevel));
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        logger.Log(Lowered(logLevel), eventId, state, exception, formatter);
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        var level = Lowered(logLevel);
+        logger.Log(level, eventId, state, exception, formatter);
+    }
 
     private LogLevel Lowered(LogLevel level) => level == LogLevel.Information && sleep.Phase != SleepPhase.Awake ? LogLevel.Debug : level;
 }

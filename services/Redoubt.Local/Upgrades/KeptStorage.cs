@@ -70,8 +70,8 @@ internal sealed class KeptStorage(ClusterSpec spec, ClusterPaths paths, IReadOnl
         {
             try
             {
-                bool isOrphaned =
-                    !StatusReader.HasFolder(process) && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !StatusReader.HasFolder(process);
+                bool isOrphaned = !StatusReader.HasFolder(process)
+                    && await status.AskStorageAsync(process) is { Segments.Count: > 0 } && !StatusReader.HasFolder(process);
                 if (isOrphaned)
                 {
                     await process.KillAsync(stay: false, wipe: false);
