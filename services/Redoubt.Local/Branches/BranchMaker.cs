@@ -71,7 +71,7 @@ internal sealed class BranchMaker(
                     host.Folder.Delete(wanted.Volume);
                 }
 
-                throw LocalStorage.Refusal(Result!.Error!);
+                throw LocalStorage.Refusal(Result!.Error!, earliest: Result.Earliest);
         }
     }
 }
