@@ -33,7 +33,7 @@ internal static class FrontendProtocol
         int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - sizeof(int);
         if (length is < 0 or > MaxMessageBytes)
         {
-            throw new IOException("a message of PostgreSQL is too long");
+            throw new IOException($"a message of {length} bytes is not valid");
         }
 
         byte[] body = new byte[length];
