@@ -64,7 +64,7 @@ internal static class ArchitecturePlan
             : null;
     }
 
-    /// <summary>Explains a primary without a node. The scheduler names only an affinity, which the spec does not have.</summary>
+    /// <summary>Explains why the primary is unschedulable. The scheduler only names an affinity that the user never wrote.</summary>
     public static void Check(PlanDraft draft)
     {
         if (draft.ComputePods is [.., var pod] && pod.Trouble() is ("Unschedulable", _) && Against(draft, pod) is { } why)

@@ -6,7 +6,7 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Delays the deletion of a cluster's volumes, and keeps their storage running, until the archive has all their WAL.</summary>
 internal static class ArchiveDrainPlan
 {
-    /// <summary>While a cluster has this finalizer, the garbage collector deletes all that it owns, also what is created anew.</summary>
+    /// <summary>While a cluster has this finalizer, the garbage collector deletes all that the cluster owns, even new objects.</summary>
     private const string Foreground = "foregroundDeletion";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
@@ -15,7 +15,7 @@ internal static class ArchiveDrainPlan
         new("storage does not write to spec.objectStore yet", IsStalled: false, Progress: 0);
 
     /// <summary>Returns whether the deletion of the cluster has to wait for the archive.</summary>
-    /// <param name="hasWriter">PostgreSQL still runs, so nothing is final.</param>
+    /// <param name="hasWriter">PostgreSQL still runs and may write more WAL, so no volume is recorded as archived.</param>
     public static bool Waits(PlanDraft draft, bool hasWriter)
     {
         if (draft.Spec is not { DeletionPolicy: "Delete", ObjectStore: not null })
@@ -89,11 +89,11 @@ internal static class ArchiveDrainPlan
         UpkeepPlan.Plan(draft);
         if (draft.OldStatus.Restore is not null)
         {
-            // The pods mount its ConfigMap.
+            // The storage pods of a restored volume mount the restore's ConfigMap, so that must exist.
             RestorePlan.Plan(draft);
         }
 
-        // No rollout runs any more.
+        // A cluster that is being deleted has no rolling update, so pods with outdated archive settings are replaced here.
         foreach (var copy in volumes.Contains(draft) ? Outdated(draft) : [])
         {
             draft.DeletePod(copy.Pod!, "spec.objectStore has changed");

@@ -9,21 +9,21 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Extension methods for PersistentVolumeClaims, PoolClaims and the pools that they refer to.</summary>
 internal static class ClaimExtensions
 {
-    /// <summary>Null: the cluster wants dedicated storage.</summary>
+    /// <summary>The pool in the cluster's spec, or null if the cluster wants dedicated storage.</summary>
     public static ObjectKey? WantedPool(this DatabaseCluster cluster) =>
         cluster.Spec.Storage.Pool is { } pool ? KeyOf(pool, cluster.Namespace()) : null;
 
-    /// <summary>The pool whose gateways it asks for; null: none.</summary>
+    /// <summary>The pool whose gateways the cluster asks to share, or null.</summary>
     public static ObjectKey? WantedGateways(this DatabaseCluster cluster) =>
         cluster.Spec.Gateway?.Shared == true ? cluster.WantedPool() : null;
 
-    /// <summary>The pool to whose gateways its Services lead; null: none.</summary>
+    /// <summary>The pool whose gateways the cluster's Services lead to now, or null.</summary>
     public static ObjectKey? PresentGateways(this DatabaseCluster cluster) =>
         cluster.Status?.Gateway?.StoragePool is { } pool ? KeyOf(pool, cluster.Namespace()) : null;
 
     public static ObjectKey Pool(this PoolClaim claim) => KeyOf(claim.Spec.Pool, claim.Namespace());
 
-    /// <summary>Null: it is a PersistentVolumeClaim.</summary>
+    /// <summary>The pool of a pooled claim, or null for a real PersistentVolumeClaim.</summary>
     public static ObjectKey? InPool(this V1PersistentVolumeClaim? claim) => (claim as PooledClaim)?.Pool;
 
     public static ResourceType StoredType(this V1PersistentVolumeClaim claim) =>

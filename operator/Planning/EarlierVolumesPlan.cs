@@ -40,7 +40,7 @@ internal static class EarlierVolumesPlan
         }
     }
 
-    /// <summary>The volume of the snapshot that a pending in-place restore names, which must prove that it can be read.</summary>
+    /// <summary>The volume with the snapshot that a pending in-place restore names. Its storage must run to prove it readable.</summary>
     private static string? RestoreTarget(PlanDraft draft) => draft.Spec.RestoreTo is { Snapshot: { } name } wanted
         && wanted.Id != draft.OldStatus.RestoredTo && VolumeChange.TooFewNodes(draft) is null
             ? draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Name() == name)?.Status?.VolumeId

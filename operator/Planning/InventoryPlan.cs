@@ -17,7 +17,7 @@ internal static class InventoryPlan
     /// <returns><c>status.incomplete</c>.</returns>
     public static IList<HoldingStatus>? Report(PlanDraft draft)
     {
-        // An operator that has just started has not asked every pod yet.
+        // An operator that has just started has not asked every pod yet, so it keeps the last list.
         var listed = draft.Copies.Any(c => draft.Remembered(c, 0) is not null)
             ? draft.OldStatus.Incomplete?.Where(h => h.Kind != HoldingKinds.Volume).ToList()
             : [.. draft.Inventory.Incomplete.Where((h, rank) => h.IsLost || rank < MostListed).Select(h => Named(draft, h).ToStatus())];
@@ -27,7 +27,7 @@ internal static class InventoryPlan
             return null;
         }
 
-        // Without a write quorum this would be the first problem, and would be shown as the cause of the outage.
+        // The problem is left out while there is no write quorum, or it would come first and look like the cause of the outage.
         if (draft.Copies.Count(c => c.IsReady) >= draft.Shape.WriteQuorum)
         {
             string message = PlannedEvent.Capital(worst.Message!) + (listed.Count > 1 ? "; status.incomplete lists more" : "");
@@ -47,11 +47,11 @@ internal static class InventoryPlan
     public static string? LossOf(DatabaseCluster? cluster, string? id) =>
         cluster?.Status?.Incomplete?.FirstOrDefault(h => h.Lost && h.Id == id)?.Message is { } why ? PlannedEvent.Capital(why) : null;
 
-    /// <summary>Changes when <see cref="LossOf"/> does for any id.</summary>
+    /// <summary>A fingerprint of the lost ids, which changes whenever a snapshot or branch becomes or stops being lost.</summary>
     public static string Losses(DatabaseCluster? cluster) =>
         string.Join(' ', (cluster?.Status?.Incomplete ?? []).Where(h => h.Lost).Select(h => h.Id));
 
-    /// <summary>Storage knows a snapshot by another name than its object's.</summary>
+    /// <summary>Gives a snapshot the name of its DatabaseSnapshot, which differs from its name in storage.</summary>
     private static Holding Named(PlanDraft draft, Holding holding) =>
         holding.Kind == HoldingKinds.Snapshot && draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Status?.Pin == holding.Id) is { } snapshot
             ? holding with { Name = snapshot.Name() }

@@ -8,7 +8,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>Reads and writes what a volume's claims record for the time while its storage is stopped (docs/decisions/0228).</summary>
+/// <summary>
+/// Reads and writes the annotations in which a volume's claims remember its state while its storage is stopped: whether it is archived,
+/// when it was scrubbed, and whether its disks were checked (docs/decisions/0228).
+/// </summary>
 /// <param name="present">The plan of the cluster.</param>
 /// <param name="volume">The plan of the same cluster with the volume in question.</param>
 internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
@@ -21,7 +24,10 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
 
     private const string Archived = "redoubt.dev/archived", Scrubbed = "redoubt.dev/scrubbed-at", Yes = "yes";
 
-    /// <summary>Value: the claim's uid, then the id and the disks of the present volume. Empty: the claim is in doubt.</summary>
+    /// <summary>
+    /// The annotation for the last check that found the volume whole. Its value is the claim's uid, the id of the cluster's present volume,
+    /// and that volume's disk ids, separated by spaces. An empty value means that the claim is in doubt.
+    /// </summary>
     private const string Checked = "redoubt.dev/checked";
 
     /// <summary>The claims that are not being deleted.</summary>
@@ -34,7 +40,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
 
     public bool IsWalDiscarded => All.Any(claim => claim.Metadata.Annotation(DiscardWal) == Yes);
 
-    /// <summary>No archive waits for its WAL.</summary>
+    /// <summary>The volume's WAL is recorded as archived, or the user has given it up.</summary>
     public bool IsArchived => IsWalDiscarded || All.Any(claim => claim.Metadata.Annotation(Archived) == ArchivedMark);
 
     /// <summary>What the archive lacks; null: nothing, or the volume has no archive.</summary>
@@ -45,7 +51,7 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     public string DiscardCommand =>
         $"kubectl -n {present.Cluster.Namespace()} annotate {All.Kinds()} -l {Names.VolumeLabel}={volume.VolumeId} {DiscardWal}={Yes}";
 
-    /// <summary>UTC; null: it has not been stopped yet.</summary>
+    /// <summary>When the volume was last scrubbed, in UTC. Null if its storage has not been stopped yet.</summary>
     public DateTime? ScrubbedAt => All.Max(claim => DateTimeOffset.TryParse(
         claim.Metadata.Annotation(Scrubbed), CultureInfo.InvariantCulture, out var at) ? at.UtcDateTime : (DateTime?)null);
 
@@ -62,12 +68,18 @@ internal sealed class KeptClaims(PlanDraft present, PlanDraft volume)
     private bool IsKeptWithoutArchive =>
         volume.VolumeId != present.VolumeId && Pods.Count == volume.Shape.Copies && Pods.All(pod => ArchiveOf(pod) is null);
 
-    /// <summary>A new disk may mean that a node has lost a device with a kept volume on it.</summary>
+    /// <summary>
+    /// The disk ids of the present volume. A new one may mean that a node has lost a device, and a kept volume's copy with it.
+    /// </summary>
     private IEnumerable<string> PresentDisks => present.Copies.Select(copy => copy.Segment(0)?.Disk).OfType<string>();
 
-    /// <summary>A present volume may be retained after all, and get more WAL under another cluster object.</summary>
+    /// <summary>
+    /// The value that marks the volume as archived. For the present volume it is the cluster's uid, because that volume may be retained
+    /// after all, and get more WAL under another cluster object.
+    /// </summary>
     private string ArchivedMark => volume.VolumeId == present.VolumeId ? present.Cluster.Uid() : Yes;
 
+    /// <summary>The LSN of the snapshot that saved this volume's last state before an in-place restore, or null.</summary>
     private Lsn? LastState =>
         present.Snapshot.Snapshots?.FirstOrDefault(s => s.Name() == present.OldStatus.Restore?.Before)?.Status is { } last
         && last.VolumeId == volume.VolumeId && Lsn.TryParse(last.Lsn, out var lsn) ? lsn : null;

@@ -23,7 +23,7 @@ internal sealed class KeptVolumePlan
     private readonly List<(string Id, string Name)> _snapshots;
     private readonly bool _isSource;
 
-    /// <param name="cluster">A copy of the cluster, with that volume.</param>
+    /// <param name="cluster">A copy of the cluster object whose status names the kept volume.</param>
     public KeptVolumePlan(PlanDraft draft, DatabaseCluster cluster, bool isSource)
     {
         (_draft, _isSource) = (draft, isSource);
@@ -39,7 +39,7 @@ internal sealed class KeptVolumePlan
 
     public DatabaseCluster Cluster => _volume.Cluster;
 
-    /// <summary>It must not be deleted, whatever has become of its snapshots.</summary>
+    /// <summary>The volume must not be deleted, even if all its snapshots are.</summary>
     public bool IsNeeded => _isSource || !IsArchived;
 
     /// <summary>A volume that an in-place restore has left without a snapshot was never opened.</summary>
@@ -55,7 +55,7 @@ internal sealed class KeptVolumePlan
     private string Title =>
         $"the kept volume {_volume.VolumeId}" + (_snapshots is [var first, ..] ? $" of DatabaseSnapshot {first.Name}" : "");
 
-    /// <returns>Whether its pods stay.</returns>
+    /// <returns>Whether the volume's pods keep running.</returns>
     public bool Plan()
     {
         if (_draft.Snapshot.Snapshots is null && !_isSource)
@@ -69,7 +69,7 @@ internal sealed class KeptVolumePlan
         {
             Runs = _claims.Pods.Count > 0,
 
-            // Unlike a source, a volume that only has to be listed makes way for the present one.
+            // Pods that run only to list snapshots or to move a copy still make way for the present volume (see Obstacle).
             IsInUse = _isSource || _draft.Snapshot.UnlistedVolumes.Any(unlisted => unlisted.Id == _volume.VolumeId)
                 || (HasSnapshots && _volume.Moves.NeedsPods),
             HasSnapshots = HasSnapshots,
@@ -112,7 +112,7 @@ internal sealed class KeptVolumePlan
         return obstacle is null;
     }
 
-    /// <summary>Why its pods must give up their resources to the present volume's; null: they need not.</summary>
+    /// <summary>Why the volume's pods must make way for those of the present volume, or null.</summary>
     private string? Obstacle()
     {
         var switchedAt = _draft.Claims.Min(claim => claim.Metadata.CreationTimestamp) ?? _draft.Snapshot.Now;
@@ -133,7 +133,7 @@ internal sealed class KeptVolumePlan
 
     private void Run()
     {
-        // It gets no more data, so its claims do not grow with the spec, and it writes to no later archive.
+        // A kept volume gets no more data, so its claims do not grow with the spec. Once archived, it only reads from the archive.
         var spec = _volume.Spec;
         spec.Storage.Size = _claims.All.Select(c => c.Spec.Resources.Requests["storage"]).MinBy(size => size.ToDecimal())?.ToString()
             ?? spec.Storage.Size;

@@ -10,7 +10,7 @@ internal static class PageLayoutPlan
 {
     public const string Invalid = "PageLayoutInvalid", OneHolder = "LastPageHolder", NoHolder = "PagesUnavailable";
 
-    /// <summary>Why the spec's layout is not possible, for a CRD that lacks the rules; null: it is.</summary>
+    /// <summary>Why the spec's layout is impossible, or null. The check is repeated here in case the CRD lacks the rules.</summary>
     public static string? Refusal(StorageSpec spec, int groups) =>
         PageLayoutRules.Fields.Problem(spec.Copies, groups, spec.PageCopies, spec.PageShards ?? 1);
 

@@ -40,7 +40,7 @@ internal static class PeerPlan
         }
     }
 
-    /// <summary>Only a primary and its replicas get the keys of the peer's archive.</summary>
+    /// <summary>Mounts the peer file and the keys of the peer's archive. Only a primary and its replicas get them.</summary>
     public static void AddTo(PlanDraft draft, V1Pod pod)
     {
         if (!IsPaired(draft))
@@ -58,7 +58,7 @@ internal static class PeerPlan
         }
     }
 
-    /// <summary>Whether a pod has what <see cref="AddTo"/> adds. None is replaced for having keys that are needed no more.</summary>
+    /// <summary>Whether a pod has what <see cref="AddTo"/> adds. A pod is not replaced for keys that are no longer needed.</summary>
     public static bool Fits(PlanDraft draft, V1Pod pod) =>
         pod.Metadata.Annotation(StoreAnnotation) is { } hash ? draft.Spec.Peer is null || hash == StoreHash(draft) : !IsPaired(draft);
 
@@ -113,7 +113,7 @@ internal static class PeerPlan
 
         if (isPrimary)
         {
-            // A later volume of the cluster is in no term record, so it relies on these two values.
+            // No term record will name a later volume of this cluster, so the status must keep the copy id and the end of following.
             draft.CopyId = record.CopyId;
             draft.Restore = draft.Restore is { Follows: true } restore ? restore.With(r => r.Follows = false) : draft.Restore;
         }

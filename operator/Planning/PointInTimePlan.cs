@@ -212,7 +212,7 @@ internal static class PointInTimePlan
     /// <summary>A replica's pod without the role file, so that neither a label nor an order can promote it.</summary>
     private static V1Pod Build(PlanDraft draft, string name, string asOf)
     {
-        // It follows an upgrade only when that has worked for the primary.
+        // The pod gets a new image only after that image has worked for the primary.
         var pod = ComputePodBuilder.Build(
             draft.Cluster, draft.Snapshot.Options.RunAsUser, 0, draft.VolumeId, draft.LastGoodComputeImages ?? draft.ComputeImages,
             isReplica: true, draft.ServerCertificate);

@@ -13,7 +13,7 @@ internal sealed record PooledClaim : V1PersistentVolumeClaim
 
     public ObjectKey Pool { get; }
 
-    /// <summary>Null while it is only wanted.</summary>
+    /// <summary>The PoolClaim as read from the API server. Null for a claim that is yet to be created.</summary>
     public PoolClaim? Stored { get; private init; }
 
     public static PooledClaim Of(PoolClaim stored)

@@ -10,7 +10,7 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Decides whether a cluster has reached its spec. One that sleeps, or wakes for a client, has.</summary>
 internal static class ShortfallPlan
 {
-    /// <returns>Null when it has, and when it is being deleted.</returns>
+    /// <returns>What is missing, or null if the cluster has reached its spec or is being deleted.</returns>
     public static Shortfall? Of(PlanDraft draft, IReadOnlyList<V1Condition> conditions)
     {
         if (draft.Cluster.Metadata.DeletionTimestamp is not null)
@@ -31,7 +31,7 @@ internal static class ShortfallPlan
         return Shortfall.Worst([.. problems, notReady, work is null ? null : Shortfall.Reconciling(ConditionTypes.Progressing, work)]);
     }
 
-    /// <summary>What a pause keeps from being done, by the plan that the cluster would have without it.</summary>
+    /// <summary>The shortfall of a paused cluster, taken from the plan that the cluster would have if it were not paused.</summary>
     public static Shortfall? HeldByPause(ClusterPlan resumed) =>
         resumed.Status?.Conditions?.FirstOrDefault(c => c.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled) is { } held
             ? new Shortfall(held.Type, "Paused", $"The cluster is paused short of its spec; set spec.paused to false. {held.Message}")

@@ -4,7 +4,7 @@ using Redoubt.Orchestration.Restores;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>Checks that the snapshot of an in-place restore or a rollback is readable now; its status only says it once was.</summary>
-/// <param name="Obstacle">Why it cannot be read, as a clause; null: it can, or the target is no snapshot.</param>
+/// <param name="Obstacle">Why the snapshot cannot be read, as a clause. Null if it can, or the target is not a snapshot.</param>
 /// <param name="IsPending">Storage pods that may have it are starting, or have not been asked yet.</param>
 internal sealed record SnapshotProof(string? Obstacle, bool IsPending)
 {
@@ -17,7 +17,7 @@ internal sealed record SnapshotProof(string? Obstacle, bool IsPending)
             return new(null, false);
         }
 
-        // Its deletion would take the pin away while the pages are being copied.
+        // A snapshot that is being deleted is refused, because its pin would vanish while the pages are being copied.
         string? name = draft.Spec.RestoreTo?.Snapshot;
         if (draft.Snapshot.Snapshots?.Any(s => s.Metadata.Name == name && s.Metadata.DeletionTimestamp is null) == false)
         {

@@ -6,14 +6,14 @@ using Redoubt.Orchestration.Storage;
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// Records on the disks of a replaced volume which volume succeeds it, so that objects from before the switch cannot bring it back
-/// (docs/decisions/0288). A pool keeps that record for its own copies.
+/// Records on the disks of a replaced volume which volume succeeds it. Kubernetes objects restored from a backup made before the switch
+/// then cannot put the old volume back into service (docs/decisions/0288). A pool keeps that record for its own copies.
 /// </summary>
 internal static class SuccessorPlan
 {
     /// <summary>
-    /// Whether the record is yet to be stored. The new volume gets no pod until then, and its claims stay reserved. So a claim that is not
-    /// reserved tells a later operator that the record exists.
+    /// Whether the record is yet to be stored. Until it is, the new volume gets no pod and its claims stay reserved. A claim that is not
+    /// reserved therefore tells a later operator that the record exists.
     /// </summary>
     public static bool IsDue(PlanDraft draft) => Unrecorded(draft) is not null;
 
@@ -37,11 +37,11 @@ internal static class SuccessorPlan
     /// <summary>The successor that a copy of the cluster's volume names.</summary>
     public static string? Reported(PlanDraft draft) => Witnesses(draft).FirstOrDefault()?.Report!.Storage!.Successor;
 
-    /// <summary>Whether so many copies name no successor that no write quorum has stored one.</summary>
+    /// <summary>Whether it is certain that no write quorum has stored a successor, because too many copies report none.</summary>
     public static bool IsRuledOut(PlanDraft draft) => Reported(draft) is null
         && draft.Copies.Count(copy => copy.Segment(0)?.Epoch > 0) > draft.Shape.Copies - draft.Shape.WriteQuorum;
 
-    /// <summary>What to do about a successor that has no claims.</summary>
+    /// <summary>The advice for a cluster whose storage names a successor that has no claims.</summary>
     public static string Choices(PlanDraft draft) =>
         $"volume {Reported(draft)} has replaced volume {draft.VolumeId}, and has the commits since. Restore its PersistentVolumeClaims. "
         + $"To give those commits up: for pod in {string.Join(' ', Witnesses(draft).Select(copy => copy.Name))}; do "
@@ -61,7 +61,7 @@ internal static class SuccessorPlan
             && draft.Snapshot.StorageResults.GetValueOrDefault(CallFor(draft, volume).Subject) is not { Error: null });
     }
 
-    /// <summary>With fewer disks than a write quorum, each must store it.</summary>
+    /// <summary>The call that stores the record on a write quorum, or on every disk if fewer are left.</summary>
     private static StorageCall.Supersede CallFor(PlanDraft draft, VolumeLedger replaced) =>
         new(draft.VolumeId, Math.Min(draft.Shape.WriteQuorum, replaced.Claims.Count));
 

@@ -14,7 +14,7 @@ internal sealed record TenantPod : V1Pod
     {
     }
 
-    /// <summary>Null while it is only wanted.</summary>
+    /// <summary>The PoolClaim from which this pod was derived. Null for a pod that is yet to be started.</summary>
     public PoolClaim? Stored { get; private init; }
 
     /// <summary>Converts a storage pod. The hash covers only what a tenant has, so a new image restarts no tenant.</summary>
@@ -27,7 +27,7 @@ internal sealed record TenantPod : V1Pod
         return tenant;
     }
 
-    /// <summary>Null: the copy is stopped.</summary>
+    /// <summary>Derives a pod from a claim's run and status. Returns null if the copy is stopped.</summary>
     public static TenantPod? Of(PoolClaim claim)
     {
         if (claim.Spec.Run is not { } run)
@@ -35,7 +35,7 @@ internal sealed record TenantPod : V1Pod
             return null;
         }
 
-        // Until the node has accepted this run, its answers are those of the one before.
+        // The pod is pending until the node has accepted this run, because the node's answers are still about the previous run.
         var started = claim.Status is { PodAddress: not null } status && status.Run == run.Id ? status : null;
         var container = new V1Container { Name = Names.Storage, Env = [.. PodParts.Env(run.Variables?.AsEnumerable() ?? [])] };
         var pod = new V1Pod

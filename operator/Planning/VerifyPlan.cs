@@ -25,7 +25,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
 
     public DatabaseCluster? Delete { get; init; }
 
-    /// <summary>To be recorded on the source.</summary>
+    /// <summary>An event to record on the cluster whose archive is tested.</summary>
     public PlannedEvent? Event { get; init; }
 
     public static VerifyPlan Of(VerifyView view)
@@ -115,7 +115,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
         var (restore, conditions) = (scratch?.Status?.Restore, scratch?.Status?.Conditions ?? []);
         bool isReady = conditions.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" });
 
-        // These reasons also occur while a restore makes progress.
+        // The scratch cluster is blocked if it is degraded, except for the reasons that also occur while a restore makes progress.
         var blocked = isReady ? null : conditions.FirstOrDefault(c => c is
         {
             Type: ConditionTypes.Degraded, Status: "True", Reason: not ("SegmentsIncomplete" or "NotReady" or "Placement" or "CopySlow"),

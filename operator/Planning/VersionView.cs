@@ -11,10 +11,10 @@ namespace Redoubt.Operator.Planning;
 /// </summary>
 internal static class VersionView
 {
-    /// <summary>The cluster from the API, with the version of its current volume, whose claims are given.</summary>
+    /// <summary>Returns the cluster with the version of its current volume, whose claims are given.</summary>
     public static DatabaseCluster Of(DatabaseCluster cluster, IEnumerable<V1PersistentVolumeClaim> claims, OperatorOptions options) =>
 
-        // Without a status no image is known for retained volumes, and RetainedVolumesPlan asks for their version.
+        // Without a status, no image is known for retained volumes. RetainedVolumesPlan then asks the user for their version.
         cluster.Status is { PostgresVersion: not null } or { ComputeImage: not null }
             ? At(cluster, claims.Select(ClaimBuilder.VersionOf).FirstOrDefault() ?? cluster.Status.PostgresVersion, options)
             : cluster;

@@ -76,13 +76,13 @@ internal static class VolumeChange
         (status.Epoch, status.Vdl, status.Archive, status.History) = (null, null, null, null);
         (status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null);
 
-        // Storage that is new is not storage that was lost.
+        // The storage conditions start afresh, so that new storage which is not up yet is not reported as lost.
         status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy))
             .ToList();
         status.PostgresVersion = decided.PostgresVersion ?? draft.Spec.Postgres.Version;
         if (decided.PostgresVersion is not null)
         {
-            // No image of the other version may be fallen back on.
+            // The last good images are replaced too, so that a failed start cannot fall back to the other major version.
             var images = ComputeImages.Wanted(draft.Snapshot.WantedSpec!, draft.Snapshot.Options);
             (status.ComputeImage, status.AgentImage, status.FailedComputeImage) = (images.Postgres, images.Agent, null);
             (status.LastGoodComputeImage, status.LastGoodAgentImage) = (images.Postgres, images.Agent);

@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning;
 /// <summary>Gives the builders a cluster with the protection groups, major version and generation of one of its volumes.</summary>
 internal static class VolumeView
 {
-    /// <summary>The view of the current volume. If the status was lost, the claims tell which volume that is.</summary>
+    /// <summary>Adjusts a snapshot to the current volume. If the status was lost, the claims tell which volume that is.</summary>
     public static ClusterSnapshot Of(ClusterSnapshot snapshot)
     {
         var cluster = snapshot.Cluster;

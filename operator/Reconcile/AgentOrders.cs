@@ -43,7 +43,7 @@ public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneM
         }
     }
 
-    /// <summary>Whether a primary answers now that it sleeps; the monitor's report may be seconds old.</summary>
+    /// <summary>Asks a primary directly whether it sleeps, because the monitor's report may be seconds old.</summary>
     public async Task<bool> IsAsleepAsync(V1Pod pod, CancellationToken cancel)
     {
         try

@@ -12,13 +12,13 @@ namespace Redoubt.Operator.Reconcile;
 /// Checks that DNS serves names that only an EndpointSlice has, as pooled copies need; kube-dns does not. It publishes a test name for the
 /// cluster that is about to enter a pool, and looks it up. One success holds for all clusters.
 /// </summary>
-/// <param name="lookUp">Null: the operator runs outside Kubernetes, and cannot tell.</param>
+/// <param name="lookUp">Resolves a name. Null if the operator runs outside Kubernetes, where no check is possible.</param>
 public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, CancellationToken stop)
 {
-    /// <summary>Reserved for documentation (RFC 5737). Nothing connects to it.</summary>
+    /// <summary>The test name and its address, which is reserved for documentation (RFC 5737). Nothing connects to it.</summary>
     private const string Host = "dns-check", Address = "192.0.2.1";
 
-    /// <summary>A DNS server may remember for 30 s that a name was unknown.</summary>
+    /// <summary>The timeout is long because a DNS server may cache for 30 s that a name was unknown.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90), Pause = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ObjectKey, bool> _running = new(), _failed = new();
@@ -53,7 +53,7 @@ public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, 
             cluster, $"{key.Name}-{Host}", "IPv4", [new() { Hostname = Host, Addresses = [Address], Conditions = new() { Ready = true } }]);
         try
         {
-            // The plan makes the Service meanwhile. This also paces a check that the API server refuses.
+            // The pause lets the cluster's plan create the Service. It also paces a check that the API server refuses.
             await Task.Delay(Pause, time, stop);
             await api.ApplyAsync(slice, stop);
             var end = time.GetUtcNow() + Timeout;
@@ -89,7 +89,7 @@ public sealed class DnsCheck(KubeApi api, DnsLookup? lookUp, TimeProvider time, 
         }
         catch (SocketException)
         {
-            // Not published yet, or never.
+            // The name is not published yet, or never will be.
         }
     }
 }

@@ -31,7 +31,7 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
     {
         var before = _clusters.GetValueOrDefault(cluster) ?? [];
 
-        // A gateway that stops has sessions too.
+        // Terminating gateways are included, because they still have sessions.
         var wanted = pods.Where(p => p.Role() == Names.Gateway && p.Status is { Phase: "Running", PodIP.Length: > 0 })
             .Select(p => (p.Metadata.Name, p.Metadata.Uid, Address: $"http://{p.Host()}:{Ports.GatewayHttp}{TenantPod.PathOf(p)}/status"))
             .ToDictionary(id => id, id => before.GetValueOrDefault(id) ?? Start(cluster, id.Address));

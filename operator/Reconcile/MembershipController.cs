@@ -14,9 +14,9 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Issues the membership configurations of all volumes (docs/decisions/0115), in its own loop, so that slow storage delays no failover. It
-/// calls storage only while a pod reports a disk that is no member or lacks the newest configuration, or while the record is missing, lacks
-/// the page layout or does not say how far a disk has come.
+/// Issues the membership configurations of all volumes (docs/decisions/0115). It has its own loop, so that slow storage delays no failover.
+/// It calls storage only if a pod reports a disk that is not a member or lacks the newest configuration, or if the issuer's record is
+/// missing, lacks the page layout, or is behind a disk's progress.
 /// </summary>
 public sealed class MembershipController(
     OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events,
@@ -26,7 +26,7 @@ public sealed class MembershipController(
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
-    /// <summary>Poll intervals for recording the disks' progress: normally, and while a copy is down and cannot see it.</summary>
+    /// <summary>How often the disks' progress is recorded: normally, and while a copy is down.</summary>
     private static readonly TimeSpan SettledPoll = TimeSpan.FromMinutes(1), DegradedPoll = TimeSpan.FromSeconds(5);
 
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
@@ -59,7 +59,7 @@ public sealed class MembershipController(
         segments.Exists(s => s.Membership is not null && (s.Membership != MembershipStates.Member || !hasRecord))
         || segments.DistinctBy(s => s.Generation).Count() > 1;
 
-    /// <summary>True when the record has seen a disk in this run, and if <paramref name="exactly"/> at this version.</summary>
+    /// <summary>Whether the record has the disk's present run and, if <paramref name="exactly"/> is set, its present version.</summary>
     private static bool IsRecorded(SegmentReport segment, VolumeConfiguration? record, bool exactly) => segment.Run is null
         || record?.Seen.Any(s => s.Group == segment.Group && s.Disk == segment.Disk && (long)s.Run == segment.Run
             && (!exactly || (long)s.Version == segment.DiskVersion)) == true;

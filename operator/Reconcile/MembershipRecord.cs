@@ -10,10 +10,10 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
-/// Stores the configuration issuer's record of one volume in a ConfigMap. It is never read from a cache, and is replaced only at the
-/// resource version that was read. So of two operators that both believe they lead, only one issues a generation.
+/// Stores the configuration issuer's record of one volume in a ConfigMap. The record is never read from a cache, and is replaced by
+/// compare-and-swap on the resource version. So if two operators both believe that they lead, only one issues a generation.
 /// </summary>
-/// <param name="storageGeneration">Which of the cluster's volumes.</param>
+/// <param name="storageGeneration">The volume's number among the cluster's volumes.</param>
 public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int storageGeneration, string volume) : IConfigurationStore
 {
     private const string Key = "membership.json";
@@ -57,7 +57,7 @@ public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int s
     }
 
     /// <summary>The record of a volume in a ConfigMap; null: it has none.</summary>
-    /// <exception cref="InvalidDataException">It is damaged, or of a newer format.</exception>
+    /// <exception cref="InvalidDataException">The record is damaged, or of a newer format.</exception>
     internal static VolumeConfiguration? Decode(string volume, V1ConfigMap? map) =>
         IssuerRecord.Decode(volume, map?.Data is { } data && data.TryGetValue(Key, out string? text) ? text : null);
 }

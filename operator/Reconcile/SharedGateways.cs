@@ -46,11 +46,11 @@ internal sealed class SharedGateways
     /// <summary>The gateways that answer about the cluster on their status port.</summary>
     public IEnumerable<V1Pod> Serving(DatabaseCluster cluster) => Of(cluster).Where(pod => pod.Served?.Volume is not null);
 
-    /// <summary>Null: it has never answered this operator.</summary>
+    /// <summary>A gateway's last answer, by cluster. Null if the gateway has never answered this operator.</summary>
     public IReadOnlyDictionary<string, ServedTenant>? Answer(ObjectKey pool, V1Pod gateway) =>
         _answers.GetValueOrDefault(pool)?.GetValueOrDefault(gateway.Uid());
 
-    /// <summary>Replaces the answers of a pool's gateways, which are by uid. One thread at a time for a pool.</summary>
+    /// <summary>Replaces the answers of a pool's gateways, keyed by pod uid. It must not be called concurrently for one pool.</summary>
     public void Set(ObjectKey pool, Dictionary<string, IReadOnlyDictionary<string, ServedTenant>> answers)
     {
         var before = Users(pool).ConvertAll(cluster => (Cluster: cluster, States: States(cluster)));

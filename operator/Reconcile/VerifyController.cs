@@ -14,7 +14,7 @@ namespace Redoubt.Operator.Reconcile;
 public sealed class VerifyController(
     OperatorOptions options, KubeApi api, ObjectCaches caches, EventRecorder events, VerifyMetrics metrics, TimeProvider time, ILogger log)
 {
-    /// <summary>Owns <c>status.verify</c>; <see cref="StatusWriter"/> applies the rest of the status under another name.</summary>
+    /// <summary>The field manager that owns <c>status.verify</c>. <see cref="StatusWriter"/> applies the rest under another name.</summary>
     private const string FieldManager = KubeApi.FieldManager + "-verify";
 
     private static readonly TimeSpan RunningPeriod = TimeSpan.FromSeconds(10);
@@ -35,7 +35,7 @@ public sealed class VerifyController(
     private static bool IsVerified(DatabaseCluster? cluster) =>
         cluster is { Spec.ObjectStore.Verify: not null } or { Status.Verify: not null };
 
-    /// <summary>What a plan depends on. The rest of a busy cluster's status changes every few seconds.</summary>
+    /// <summary>The parts of a cluster on which a plan depends. The rest of its status may change every few seconds.</summary>
     private static (long?, DateTime?, bool, VerifyStatus?) Facts(DatabaseCluster? cluster) =>
         (cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp, cluster?.Status?.Archive?.Lsn is null, cluster?.Status?.Verify);
 

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Runtime;
 
-/// <summary>The test restores of clusters on <c>/metrics</c>. A cluster without <c>spec.objectStore.verify</c> has no series.</summary>
+/// <summary>Publishes the metrics of test restores. A cluster without <c>spec.objectStore.verify</c> has no series.</summary>
 public sealed class VerifyMetrics(IMetricFactory factory)
 {
     public Gauge Failed { get; } = Create(factory, "failed", "1 when the last test restore failed, or the schedule cannot be used.");
@@ -13,7 +13,7 @@ public sealed class VerifyMetrics(IMetricFactory factory)
 
     public IEnumerable<Gauge> Gauges => [Failed, Deadline, LastSuccess, Duration];
 
-    /// <param name="status">Null removes its series.</param>
+    /// <param name="status">Null removes the cluster's series.</param>
     public void Set(ObjectKey cluster, VerifyStatus? status, TimeSpan timeout)
     {
         Put(Failed, status is null ? null : status is { Phase: VerifyPhases.Invalid } or { Last.Result: VerifyResult.Failed } ? 1 : 0);

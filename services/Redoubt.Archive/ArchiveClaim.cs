@@ -8,13 +8,13 @@ namespace Redoubt.Archive;
 /// </summary>
 /// <param name="Sequence">Higher than that of every claim that the writer has seen.</param>
 /// <param name="Epoch">The epoch of the newest truncation that the writer knew.</param>
-/// <param name="Token">Random.</param>
-/// <param name="From">Volume LSN at which the group's archive ended then.</param>
+/// <param name="Token">A random number that identifies the claim. The storage copies keep it on their disks.</param>
+/// <param name="From">The volume LSN at which the group's archive ended when the claim was made.</param>
 internal sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulong Token, ulong From)
 {
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Folder(Group)}{Sequence:x16}-{Epoch:x16}-{Token:x16}-{From:x16}");
 
-    /// <summary>A group's claims, oldest first. Those in a cold tier count too: the name says everything.</summary>
+    /// <summary>Lists a group's claims, oldest first. Claims in a cold tier are included, because all fields are in the name.</summary>
     public static async Task<List<ArchiveClaim>> ListAsync(VolumeArchive archive, int group, CancellationToken cancellation)
     {
         var claims = new List<ArchiveClaim>();
@@ -49,7 +49,7 @@ internal sealed record ArchiveClaim(int Group, ulong Sequence, ulong Epoch, ulon
         }
     }
 
-    /// <remarks>The 1 is the format.</remarks>
+    /// <remarks>The <c>1-</c> is the format version of the names.</remarks>
     private static string Folder(int group) => FormattableString.Invariant($"claim/{group}/1-");
 
     private static ulong? Number(string field) =>

@@ -11,7 +11,7 @@ internal sealed class ArchiveTrust(VolumeArchive archive, ArchiveAudit audit)
 {
     private readonly Dictionary<int, ulong?> _unbrokenTo = [];
 
-    /// <summary>The warning about such base backups, without a full stop.</summary>
+    /// <summary>Words the warning about base backups that may mix two histories, without a final full stop.</summary>
     public static string Describe(ulong first, ulong last) =>
         (first == last ? $"the base backup at {new Lsn(first)}" : $"the base backups from {new Lsn(first)} to {new Lsn(last)}")
         + " may mix two histories, if the cluster's disks were ever put back while it kept this archive: release 0.3.0 or older wrote "

@@ -27,7 +27,7 @@ public sealed class LogCoverage
         _spans.Add(piece);
     }
 
-    /// <summary>A position, extended in both directions as far as the log has no gap.</summary>
+    /// <summary>Returns the unbroken range of the log that contains a position, or only the position if no range does.</summary>
     /// <param name="position">Its <see cref="LogObject.To"/> is the end of an entry.</param>
     public LogObject Around(LogObject position) =>
         _spans.Where(span => span.From <= position.To && position.To <= span.To).Aggregate(position, Join);

@@ -9,6 +9,8 @@ namespace Redoubt.Archive;
 public static class LogListing
 {
     private const int Ranges = 8;
+
+    /// <summary>A wait for the store before this many names is not taken for the end of a page.</summary>
     private const int ShortestPage = 100;
 
     /// <summary>A range that turns out denser than expected ends after so many pages, which bounds memory.</summary>
@@ -25,7 +27,7 @@ public static class LogListing
         {
             while (page == 0 || count < 2 * page)
             {
-                // A store that has to be asked again in the middle of a listing has reached the end of a page.
+                // The page size is the number of names after which the enumerator first has to wait for the store.
                 var next = names.MoveNextAsync();
                 page = page == 0 && count >= ShortestPage && !next.IsCompleted ? count : page;
                 if (!await next.ConfigureAwait(false))
@@ -63,7 +65,8 @@ public static class LogListing
                     yield return listed;
                 }
 
-                // Later ranges may have been listed after more log was stored: they would leave a hole.
+                // The later ranges are dropped if this one did not reach its bound. They may have been listed after more log was stored,
+                // and would leave a hole.
                 if (end == RangeEnd.Listing)
                 {
                     yield break;
@@ -100,8 +103,11 @@ public static class LogListing
 
     private enum RangeEnd
     {
+        /// <summary>The range was listed up to its upper bound.</summary>
         Bound,
+        /// <summary>The limit on the number of names was reached first.</summary>
         Count,
+        /// <summary>The store has no more names.</summary>
         Listing,
     }
 }

@@ -106,7 +106,7 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
     /// <exception cref="ArchiveException">A merged object was damaged; what it was to replace stays.</exception>
     public async Task DeleteReplacedAsync(CancellationToken cancellation)
     {
-        // An object that is itself replaced goes only after all that it replaces.
+        // A merged object may in turn be a piece of a later one. The later one waits until the earlier one's pieces are deleted.
         var due = _waiting.TakeWhile(IsDue).Take(RunsInPass).ToList();
         due = [.. due.Where((r, i) => !due.Take(i).Any(earlier => r.Merged.Covers(earlier.Merged)))];
         try
@@ -183,8 +183,8 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
     }
 
     /// <remarks>
-    /// One by one from the last name to the first: readers of release 33c64ee report a gap when a piece is listed without the one
-    /// before it, even if a merged object follows.
+    /// The pieces are deleted one by one, from the last name to the first. Readers of release 33c64ee report a gap when a piece is listed
+    /// without the one before it, even if a merged object follows.
     /// </remarks>
     private async Task DeleteAsync(Replacement replacement, CancellationToken cancellation)
     {
@@ -201,7 +201,7 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
         }
         catch (ArchiveException)
         {
-            // Readers prefer the merged object to its pieces, so it is rebuilt. The pieces stay until the next check.
+            // The merged object is damaged. Readers prefer it to its pieces, so it is rebuilt. The pieces stay until the next check.
             var all = pieces.Reverse().ToList();
             pieces.Clear();
             ulong end = merged.From;

@@ -65,7 +65,7 @@ public sealed record ReadAhead(int Requests, long Bytes)
         }
         finally
         {
-            // Not CancelAsync: the simulator has no thread but its own.
+            // CancelAsync would run the callbacks on the thread pool, and the deterministic simulator must stay on its one thread.
             abandoned.Cancel();
             foreach (var (_, unused) in started)
             {

@@ -41,7 +41,7 @@ internal abstract class Call(ParseResult parsed, CancellationToken cancellation)
         }
         else
         {
-            // Standard output has one document, so this one joins the error's.
+            // Standard output must have only one JSON document, so the report is printed as a part of the error's document.
             report.Failure.Report = ToJson(report.Document);
         }
 

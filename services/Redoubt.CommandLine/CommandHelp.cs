@@ -98,7 +98,7 @@ internal sealed class CommandHelp : SynchronousCommandLineAction
         return ((command as Verb)?.Headings.GetValueOrDefault(option) ?? "Options", HelpPage.Label(option, Placeholder(option)), text);
     }
 
-    /// <summary>Adds the possible values, unless the description or the placeholder has them all.</summary>
+    /// <summary>Returns the description, followed by the possible values unless it or the placeholder already names them all.</summary>
     private static string WithChoices(Symbol symbol, string placeholder) =>
         symbol.Choices().All($"{placeholder} {symbol.Description}".Contains)
             ? symbol.Description ?? ""

@@ -74,7 +74,7 @@ internal abstract partial class CommandProgram : RootCommand
 
     public virtual string AsTyped(string text) => text;
 
-    /// <summary>Advice for a command that only the other program has; null for any other words.</summary>
+    /// <summary>Advice for a user who typed a command that only the other of the two programs has; null for any other words.</summary>
     public virtual string? InPlaceOf(string path) => null;
 
     /// <exception cref="CliException">The command is in the tree, but cannot run here.</exception>

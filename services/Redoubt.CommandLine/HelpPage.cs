@@ -9,16 +9,16 @@ internal sealed partial class HelpPage
 {
     private const int Width = 80;
 
-    /// <summary>A longer label gets a line of its own.</summary>
+    /// <summary>The most characters in the column of labels. A longer label gets a line of its own.</summary>
     private const int WidestLabel = 24;
 
     private readonly StringBuilder _text = new();
 
-    /// <summary>Such as <c>-f, --file FILE</c>.</summary>
+    /// <summary>An option's names, the short one first, and the placeholder of its value: <c>-f, --file FILE</c>.</summary>
     public static string Label(Option option, string? value) =>
         $"{string.Join(", ", option.Aliases.Prepend(option.Name).OrderBy(name => name.Length > 2))} {value}".TrimEnd();
 
-    /// <summary>Each line of the text is wrapped by itself.</summary>
+    /// <summary>Adds a paragraph, unless the text is empty. The text's own line breaks are kept.</summary>
     public HelpPage Paragraph(string text)
     {
         if (text.Length > 0)
@@ -30,7 +30,7 @@ internal sealed partial class HelpPage
         return this;
     }
 
-    /// <summary>Rows under their headings, which appear in the order of their first rows.</summary>
+    /// <summary>Adds rows in two columns, grouped under their headings. The headings appear in the order of their first rows.</summary>
     public HelpPage Sections(IReadOnlyList<(string Heading, string Label, string Text)> rows)
     {
         int width = rows.Select(row => row.Label.Length).Where(length => length <= WidestLabel).DefaultIfEmpty().Max();
@@ -62,7 +62,7 @@ internal sealed partial class HelpPage
 
     public override string ToString() => _text.ToString();
 
-    /// <summary>A word of the shell, or an option with its value.</summary>
+    /// <summary>Matches what must stay on one line: a shell word with its quoted parts, or an option together with its value.</summary>
     [GeneratedRegex(@"(-[-\w]+ (?!-))?('[^']*'|\S)+")]
     private static partial Regex UnbrokenPart();
 

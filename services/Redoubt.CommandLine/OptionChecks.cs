@@ -21,7 +21,7 @@ internal static class OptionChecks
         return option;
     }
 
-    /// <summary>Reads a value. A <see cref="FormatException"/> is wrong usage, and its message follows the prefix.</summary>
+    /// <summary>Runs a parser, and turns its <see cref="FormatException"/> into a usage error that begins with the prefix.</summary>
     public static T Parsing<T>(Func<T> read, string prefix = "")
     {
         try

@@ -44,7 +44,7 @@ internal static class SharedOptions
     public static Option<T> Value<T>(string name, string placeholder, string description, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = placeholder };
 
-    /// <summary>Adds a sentence that holds on one platform only.</summary>
+    /// <summary>Appends a sentence to an option's description, for a fact that holds in only one of the two programs.</summary>
     public static Option<T> WithNote<T>(this Option<T> option, string sentence)
     {
         option.Description += $" {sentence}";

@@ -9,7 +9,7 @@ internal static class Typo
 {
     private const int MostSuggestions = 3;
 
-    /// <summary>What other programs call a command.</summary>
+    /// <summary>Groups of words that mean about the same in other tools. A user who types <c>rm</c> is offered <c>delete</c>.</summary>
     private static readonly string[][] Synonyms =
     [
         ["up", "start", "create", "add", "new"], ["down", "stop", "destroy", "delete", "remove", "drop", "rm"], ["list", "ls", "get", "ps"],
@@ -27,7 +27,7 @@ internal static class Typo
         return $"There is no option {Shown(name)}{place}{Suggestion(name, command.OptionNames())}";
     }
 
-    /// <summary>Such as " (did you mean status?)"; empty when nothing is close.</summary>
+    /// <summary>Returns a text such as " (did you mean status?)", or an empty one if no known name is close to the word.</summary>
     public static string Suggestion(string word, IEnumerable<string> known)
     {
         string typed = word.TrimStart('-').ToLowerInvariant();

@@ -34,7 +34,7 @@ internal static class UsageErrors
         return Refusal(instead ?? Typo.NoCommand(word, parent.Path(), parent.Offered()), parent);
     }
 
-    /// <summary>A usage error on one line, without a password, that points to the command's help.</summary>
+    /// <summary>Builds a usage error that points to the command's help. The message is put on one line, and passwords are hidden.</summary>
     public static CliException Refusal(string error, Command command)
     {
         string[] words = UriArgument.Redact(error).TrimEnd('.').Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -18,7 +18,7 @@ internal sealed class Verb : Command
     /// <summary>Details that apply only on this program's platform. Help prints them after the summary.</summary>
     public string Details { get; private set; } = "";
 
-    /// <summary>The default of <c>--timeout</c>, in a program that has that option; null: the group's.</summary>
+    /// <summary>The default of <c>--timeout</c>, in a program that has that option. Null means the parent command's default.</summary>
     public string? Timeout { get; private set; }
 
     /// <summary>False if the verb acts on no single cluster, or names the cluster with options of its own.</summary>

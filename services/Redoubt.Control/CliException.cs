@@ -3,8 +3,8 @@ using Redoubt.Processes;
 namespace Redoubt;
 
 /// <summary>
-/// A failure that ends a command, on either platform. People get <see cref="Exception.Message"/>, one sentence that says what to do.
-/// Code reads <see cref="Code"/>, <see cref="Cause"/> and <see cref="Advice"/>, never the message.
+/// A failure that ends a command, locally or on Kubernetes. The user sees <see cref="Exception.Message"/>, one sentence that says what to
+/// do. Code reads <see cref="Code"/>, <see cref="Cause"/> and <see cref="Advice"/>, never the message.
 /// </summary>
 public class CliException(string cause, string? advice, FailureCode code = FailureCode.Failed, Exception? inner = null)
     : Exception(advice is null ? cause : $"{cause.TrimEnd('.')}; {advice}", inner)
@@ -21,7 +21,7 @@ public class CliException(string cause, string? advice, FailureCode code = Failu
 
     public string Cause => advice is null ? cause : cause.TrimEnd('.');
 
-    /// <summary>What to do about it; null: the cause says all.</summary>
+    /// <summary>What the user can do about the failure; null when the cause needs no advice.</summary>
     public string? Advice => advice;
 
     public int ExitCode { get; init; } = code == FailureCode.WrongUsage ? WrongUsage : Failed;

@@ -17,12 +17,12 @@ internal sealed record GatewayOptions
     /// <summary>The cluster's gateway volume, or the id of the pool whose clusters share the gateway.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>The folder in which a shared gateway stores its clusters' settings; null: it serves one cluster.</summary>
+    /// <summary>The folder in which a shared gateway stores its clusters' settings; null if the gateway serves one cluster.</summary>
     public string? TenantsDir { get; init; }
 
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>A second port for clients, which never leads to the cluster; null: there is none.</summary>
+    /// <summary>A second port for clients, which serves only branches and never the cluster itself; null without such a port.</summary>
     public IPEndPoint? BranchListen { get; init; }
 
     public required IPEndPoint LinkListen { get; init; }
@@ -38,7 +38,7 @@ internal sealed record GatewayOptions
     /// <summary>The client ports of all gateways of the cluster.</summary>
     public IReadOnlyList<DnsEndPoint> Peers { get; init; } = [];
 
-    /// <summary>Domains whose subdomains name routes.</summary>
+    /// <summary>The domains under which the TLS server name NAME.DOMAIN selects the branch NAME.</summary>
     public IReadOnlyList<string> Domains { get; init; } = [];
 
     public bool JsonLogs { get; init; }
@@ -70,7 +70,7 @@ internal sealed record GatewayOptions
     /// <summary>How long logins are still accepted after SIGTERM.</summary>
     public TimeSpan StopDelay { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long open transactions may take after that.</summary>
+    /// <summary>How long open transactions may go on after <see cref="StopDelay"/>.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>

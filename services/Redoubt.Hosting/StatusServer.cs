@@ -15,7 +15,7 @@ public static class StatusServer
     /// <summary>A host with logging and routing, and no routes yet.</summary>
     public static WebApplicationBuilder CreateBuilder(IPEndPoint at, bool jsonLogs, int maxConnections = StatusPort.MaxConnections)
     {
-        // The usual builders read appsettings.json, and watch the working directory with all below it.
+        // The empty builder is used because the usual ones read appsettings.json and watch the whole tree of the working directory.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
         builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at, maxConnections));
@@ -23,12 +23,12 @@ public static class StatusServer
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
 
-        // The host would log a port in use with its stack trace.
+        // The host's own log is turned off, because it would report a port in use with a stack trace.
         builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         return builder;
     }
 
-    /// <param name="setting">The variable and its value, for the error.</param>
+    /// <param name="setting">The environment variable that gave the address, and its value, for the error message.</param>
     /// <exception cref="IOException">The port cannot be opened.</exception>
     public static async Task StartAsync(WebApplication app, string setting)
     {

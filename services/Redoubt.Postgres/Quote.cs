@@ -8,7 +8,7 @@ internal static class Quote
 {
     public static string Name(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
-    /// <summary>A string constant, only for a session with <c>standard_conforming_strings</c>.</summary>
+    /// <summary>A plain string constant. It is safe only in a session with <c>standard_conforming_strings</c> on.</summary>
     public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <summary>An escape string constant, for any session. A leading space keeps its E apart from the word before it.</summary>
@@ -17,7 +17,7 @@ internal static class Quote
     /// <summary>A name without an ASCII control character, so that it may also stand in a <c>--</c> comment.</summary>
     public static string PrintableName(string name) => name.Any(IsControl) ? $"U&\"{Escape(name, '"', @"\00")}\"" : Name(name);
 
-    /// <summary>A string constant without an ASCII control character, for any session.</summary>
+    /// <summary>A string constant that is safe in any session, with its ASCII control characters written as <c>\xNN</c>.</summary>
     public static string PrintableLiteral(string text) =>
         text.Any(c => c == '\\' || IsControl(c)) ? $"E'{Escape(text, '\'', @"\x")}'" : Literal(text);
 

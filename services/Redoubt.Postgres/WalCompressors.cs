@@ -5,7 +5,7 @@ internal static class WalCompressors
 {
     private const int ChunkBytes = 64 << 10;
 
-    /// <summary>The method if the program <c>postgres</c> in the folder has it, else <c>off</c>.</summary>
+    /// <summary>Returns the method if the program <c>postgres</c> in the folder was built with it, and otherwise <c>off</c>.</summary>
     public static string OrOff(string method, string binFolder) => method switch
     {
         "lz4" when !HasSymbol(binFolder, "\0LZ4_compress_default"u8) => "off",

@@ -3,7 +3,7 @@ namespace Redoubt;
 /// <summary>Patterns of asynchronous code for which .NET has no single call.</summary>
 public static class AsyncExtensions
 {
-    /// <summary>A source that is cancelled with the token, or after the timeout. The caller disposes of it.</summary>
+    /// <summary>A token source that is cancelled when the token is, or after the timeout. The caller disposes of it.</summary>
     public static CancellationTokenSource WithTimeout(this CancellationToken cancellation, TimeSpan timeout)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

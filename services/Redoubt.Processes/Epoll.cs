@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Redoubt.Processes;
 
-/// <summary>A level-triggered epoll(7) instance. A descriptor leaves it when it is closed.</summary>
+/// <summary>A level-triggered epoll(7) instance. The kernel removes a descriptor from it when the descriptor is closed.</summary>
 public sealed unsafe partial class Epoll : IDisposable
 {
     private const int AddOperation = 1;
@@ -12,7 +12,7 @@ public sealed unsafe partial class Epoll : IDisposable
     private const uint Readable = 1;
     private const int Interrupted = 4; // EINTR
 
-    // struct epoll_event is packed on x86-64 only.
+    // struct epoll_event is a 32-bit event mask and a 64-bit token. It is packed on x86-64 only, so the token's offset differs.
     private static readonly int TokenAt = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
     private static readonly int EventLength = TokenAt + sizeof(long);
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Redoubt.Processes;
 
-/// <summary>The CPU time of a process and its children, living or ended, from <c>/proc/PID/stat</c> (proc_pid_stat(5)).</summary>
+/// <summary>The CPU time of a process and its children, running or exited, from <c>/proc/PID/stat</c> (proc_pid_stat(5)).</summary>
 internal static class FamilyCpuTime
 {
     /// <summary>USER_HZ is 100 on x86-64 and arm64.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Redoubt.Processes;
 
-/// <summary>Returns an idle process's garbage to the system. Not thread-safe.</summary>
+/// <summary>Collects an idle process's garbage and returns the memory to the operating system. Not thread-safe.</summary>
 internal sealed class MemoryRelease
 {
     /// <summary>Status requests make garbage, which the collector would let grow to the size of the processor's cache.</summary>

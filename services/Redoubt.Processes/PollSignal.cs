@@ -11,7 +11,7 @@ internal sealed partial class PollSignal : IDisposable
         ? new(descriptor, ownsHandle: true)
         : throw new IOException($"eventfd failed: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
 
-    /// <summary>Readable while it is set.</summary>
+    /// <summary>The entry for poll(2). It is readable while the signal is set.</summary>
     public PollFd Polled => new() { Fd = (int)_handle.DangerousGetHandle(), Events = NativePoll.Readable };
 
     public void Set()
@@ -22,11 +22,11 @@ internal sealed partial class PollSignal : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // Nobody polls any more.
+            // The signal is disposed of, so no thread is left to wake.
         }
     }
 
-    /// <summary>Blocks unless it is set.</summary>
+    /// <summary>Clears the signal. If the signal is not set, the call blocks until it is.</summary>
     public void Reset() => _ = Read(_handle, out _);
 
     public void Dispose() => _handle.Dispose();

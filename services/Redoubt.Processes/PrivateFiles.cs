@@ -3,16 +3,16 @@ using System.Runtime.InteropServices;
 
 namespace Redoubt.Processes;
 
-/// <summary>Keeps data from the other users of the machine, as a stock data directory does.</summary>
+/// <summary>Hides files from the other users of the machine, as PostgreSQL does with its data directory.</summary>
 public static partial class PrivateFiles
 {
     public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const uint GroupAndOthers = 0b000_111_111, SameOwner = uint.MaxValue;
 
-    /// <summary>What this process and its children create from now on is for its owner alone.</summary>
+    /// <summary>Makes everything that this process and its children create from now on accessible only to its owner.</summary>
     public static void SetUmask() => _ = Umask(GroupAndOthers);
 
-    /// <summary>Creates a folder and its missing parents, each as <see cref="Close"/> leaves it.</summary>
+    /// <summary>Creates a folder and its missing parents, each with the permissions that <see cref="Close"/> sets.</summary>
     public static string CreateFolder(string folder, OsAccount? passing = null)
     {
         if (!Directory.Exists(folder))

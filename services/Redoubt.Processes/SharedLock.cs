@@ -36,7 +36,7 @@ public static unsafe class SharedLock
                 }
             }
 
-            // Others may wait too: the flag stays, at worst for one needless wake.
+            // The lock is free or its owner is dead. Others may be waiting too, so the flag is set, at worst for one needless wake.
             if (Interlocked.CompareExchange(ref *word, me | Waiters, seen) == seen)
             {
                 return;

@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Redoubt.Processes;
 
 /// <summary>
-/// A file in a storage copy's folder that names the volume which has replaced this one (docs/decisions/0288). It is read at each use,
-/// because a user withdraws it by deleting it.
+/// A file in a storage copy's folder that names the successor, the volume that has replaced this one (docs/decisions/0288). The file is
+/// read at each use and never cached, because a user can withdraw the record by deleting the file.
 /// </summary>
-/// <param name="Volume">The first line.</param>
-/// <param name="Since">The second line: until then the successor had no commit of its own. Null: not known.</param>
+/// <param name="Volume">The successor's volume id, which is the file's first line.</param>
+/// <param name="Since">The file's second line: a time before which the successor had no commit of its own. Null: not known.</param>
 internal sealed record SuccessorFile(string Volume, DateTimeOffset? Since)
 {
     public const string Name = "successor-1";
@@ -22,8 +22,8 @@ internal sealed record SuccessorFile(string Volume, DateTimeOffset? Since)
 
     public static void Delete(string folder) => File.Delete(PathIn(folder));
 
-    /// <summary>An earlier record of the same successor stays.</summary>
-    /// <exception cref="ArgumentException">The successor is no volume id.</exception>
+    /// <summary>Writes the file durably. If the file already names the same successor, it stays as it is, with its earlier time.</summary>
+    /// <exception cref="ArgumentException"><see cref="Volume"/> is not a volume id.</exception>
     public void Write(string folder)
     {
         if (!Guid.TryParse(Volume, out _))

@@ -13,10 +13,10 @@ public static class WholeFile
         UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
     };
 
-    /// <param name="isDurable">The new contents survive a power failure.</param>
+    /// <param name="isDurable">Whether to sync the file and its folder, so that the new contents survive a power failure.</param>
     public static void Replace(string path, ReadOnlySpan<byte> contents, bool isDurable = false)
     {
-        // A file that a crash has left would keep its mode.
+        // A temporary file left by a crash is deleted and not reused, because it would keep its old permissions.
         string temporary = path + ".new";
         File.Delete(temporary);
         using (var file = new FileStream(temporary, Options))

@@ -19,8 +19,8 @@ internal static class CompressedFrame
         return LZ4Codec.Encode(frame, destination[HeaderLength..]) is > 0 and int length ? HeaderLength + length : 0;
     }
 
-    /// <returns>The length of the frame that these bytes stand for; null if they are not compressed.</returns>
-    /// <exception cref="LogFrameException">No frame has that length.</exception>
+    /// <returns>The uncompressed length; null if the bytes are not a compressed frame.</returns>
+    /// <exception cref="LogFrameException">The header's length is impossible for a frame.</exception>
     public static int? PeekLength(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < HeaderLength || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)

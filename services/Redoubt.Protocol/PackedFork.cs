@@ -21,7 +21,7 @@ internal readonly struct PackedFork(RelFileLocator rel, Fork fork, uint blocks)
 
     public uint Blocks => _blocks;
 
-    /// <summary>The order of storage's keys. Sizes do not count.</summary>
+    /// <summary>Orders forks as storage orders its keys: by tablespace, database, relation and fork. The sizes are ignored.</summary>
     public static int Compare(in PackedFork a, in PackedFork b)
     {
         if (a._tablespace != b._tablespace)

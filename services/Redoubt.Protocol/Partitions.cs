@@ -5,7 +5,7 @@ namespace Redoubt.Protocol;
 /// <summary>
 /// A set of the 64 partitions into which relation pages fall (docs/decisions/0175). SLRU pages are in none: every copy has them.
 /// </summary>
-/// <param name="Bits">One for each partition.</param>
+/// <param name="Bits">Bit n is set if partition n is in the set.</param>
 public readonly record struct Partitions(ulong Bits)
 {
     private static readonly GroupRouter Router = new(GroupRouter.MaxGroups);
@@ -16,7 +16,7 @@ public readonly record struct Partitions(ulong Bits)
     /// <summary>What a log-only copy holds.</summary>
     public static Partitions None => default;
 
-    /// <summary>The even and the odd partitions. Every copy holds each of them whole or not at all.</summary>
+    /// <summary>The two shards: the even and the odd partitions. A copy holds each shard either whole or not at all.</summary>
     public static IReadOnlyList<Partitions> Shards { get; } = [new(0x5555_5555_5555_5555), new(0xAAAA_AAAA_AAAA_AAAA)];
 
     /// <summary>The other partitions. Messages carry these, so that a program which knows no partitions holds and wants all.</summary>
@@ -51,7 +51,7 @@ public readonly record struct Partitions(ulong Bits)
     /// <summary>True when a copy with these partitions has the page.</summary>
     public bool Holds(in PageKey key) => this == All || Covers(Of(key));
 
-    /// <summary>True when none of the others is missing here.</summary>
+    /// <summary>Whether this set contains all of <paramref name="others"/>.</summary>
     public bool Covers(Partitions others) => others - this == None;
 
     public bool Overlaps(Partitions others) => (this & others) != None;

@@ -5,8 +5,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol;
 
 /// <summary>
-/// Turns the answers of a storage process that is older than <see cref="Releases.Oldest"/> into <see cref="Refusal.OlderRelease"/>.
-/// No caller sees its state or its pins, so it counts in no quorum.
+/// A gRPC interceptor that turns the answers of a storage process older than <see cref="Releases.Oldest"/> into <see
+/// cref="Refusal.OlderRelease"/>. No caller sees that process's state or its pins, so it counts in no quorum.
 /// </summary>
 /// <param name="process">The name of the process that is called.</param>
 public sealed class ReleaseCheck(string process) : Interceptor

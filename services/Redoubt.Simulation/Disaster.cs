@@ -6,14 +6,14 @@ namespace Redoubt.Simulation;
 
 /// <summary>
 /// Simulates disaster recovery: it takes a snapshot of all disks during the faults, and restores them when the schedule has ended. A
-/// replica runs from the snapshot on. An archive keeps its URL, and the copies no longer keep WAL for it, as when their budget for that is
-/// used up.
+/// replica runs from the time of the snapshot on. An archive keeps its URL, and the copies stop keeping WAL for it, as they do when their
+/// budget for that is used up.
 /// </summary>
 internal sealed class Disaster
 {
     private const int TimeoutSeconds = 90;
 
-    /// <summary>Longer than an archiver pauses after a refusal, and then takes for a base backup.</summary>
+    /// <summary>Long enough for an archiver to pause after a refusal, and then to take a base backup.</summary>
     private const int ArchiverSeconds = 20;
     private readonly Schedule _schedule;
     private readonly Random _random;

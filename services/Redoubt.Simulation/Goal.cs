@@ -8,7 +8,7 @@ public enum Goal
     /// <summary>An emptied disk became a member.</summary>
     DiskReplaced,
 
-    /// <summary>A process at another address became a member while the one before ran.</summary>
+    /// <summary>A process at another address became a member while the copy's previous process still ran.</summary>
     CopyMoved,
 
     /// <summary>A joint configuration ended with the old set.</summary>
@@ -29,25 +29,25 @@ public enum Goal
     /// <summary>A learner answered a writer.</summary>
     LearnerAnswered,
 
-    /// <summary>A replaced disk that did not know it gave a writer its vote.</summary>
+    /// <summary>A disk that did not know that it had been replaced gave a writer its vote.</summary>
     ReplacedDiskVoted,
 
-    /// <summary>A writer acknowledged log after a newer one had been started.</summary>
+    /// <summary>A writer acknowledged WAL after a newer writer had been started.</summary>
     TwoWriters,
 
     /// <summary>A writer lost its lease.</summary>
     LeaseLost,
 
-    /// <summary>A partition was drawn link by link.</summary>
+    /// <summary>A network partition was chosen link by link.</summary>
     Partition,
 
-    /// <summary>A copy knew that it lacked log that it had acknowledged.</summary>
+    /// <summary>A copy knew that it lacked WAL that it had acknowledged.</summary>
     DamagedCopyAnswered,
 
-    /// <summary>One disk was put back while the volume was in use.</summary>
+    /// <summary>One disk was restored from an older snapshot while the volume was in use.</summary>
     DiskPutBack,
 
-    /// <summary>The issuer made members of disks that were put back.</summary>
+    /// <summary>The issuer made a configuration of disks that were restored from older snapshots.</summary>
     VolumeRestored,
 
     /// <summary>A fault right after a copy granted an epoch.</summary>
@@ -59,13 +59,13 @@ public enum Goal
     /// <summary>A fault right after the issuer stored a configuration.</summary>
     FaultAfterIssue,
 
-    /// <summary>A fault between two groups of a process that stores a configuration.</summary>
+    /// <summary>A fault while a process stores a configuration, after one of its groups and before the next.</summary>
     FaultBetweenGroups,
 
     /// <summary>A fault between a snapshot's look at the copies and its pin.</summary>
     FaultBeforePin,
 
-    /// <summary>A branch was made of a branch. This and the following goals need <see cref="Profile.Branches"/>.</summary>
+    /// <summary>A branch was made of another branch. This and the following goals need <see cref="Profile.Branches"/>.</summary>
     BranchOfBranch,
 
     /// <summary>A branch was made of one that never had a writer.</summary>
@@ -107,7 +107,7 @@ public enum Goal
     /// <summary>A copy applied its parent's WAL to a branch that begins above its pin.</summary>
     BranchAboveItsPin,
 
-    /// <summary>A copy refused the counters at the start of its trimmed WAL.</summary>
+    /// <summary>A copy refused to give the control values for the LSN at which its trimmed WAL starts.</summary>
     CountersRefused,
 
     /// <summary>A request whose outcome was open took effect.</summary>
@@ -119,16 +119,16 @@ public enum Goal
     /// <summary>A copy gave up a shard. This and the following goals need <see cref="Profile.Shards"/>.</summary>
     ShardDropped,
 
-    /// <summary>A copy joined its shard with another one's.</summary>
+    /// <summary>A copy that held one shard came to hold all pages.</summary>
     ShardsMerged,
 
-    /// <summary>A copy refused a page of another shard.</summary>
+    /// <summary>A copy refused to read a page of a shard that it does not hold.</summary>
     ForeignPageRefused,
 
     /// <summary>A zone and one more disk were lost at once.</summary>
     ZoneAndOneLost,
 
-    /// <summary>A copy removed WAL that a third holder had not flushed.</summary>
+    /// <summary>A copy removed WAL that the third holder of a shard had not flushed to its pages.</summary>
     HolderLeftBehind,
 
     /// <summary>A read fetched pages of a remote base. This and the following goals need <see cref="Profile.Restores"/>.</summary>
@@ -149,7 +149,7 @@ public enum Goal
     /// <summary>The last page was copied during a scan.</summary>
     BaseEndedInScan,
 
-    /// <summary>A store with a remote base had a cut below its horizon.</summary>
+    /// <summary>A page store with a remote base kept a cut (a relation's truncation or drop) below its horizon.</summary>
     CutKeptOverBase,
 
     /// <summary>A process died while it stored the cursor or ended the base.</summary>
@@ -191,7 +191,7 @@ public enum Goal
     /// <summary>Copies of two volumes moved at once.</summary>
     MovesTogether,
 
-    /// <summary>A roll restarted a node that had tenants.</summary>
+    /// <summary>A rolling restart reached a node that had tenants.</summary>
     NodeRolled,
 
     /// <summary>A copy closed its log files although it had a writer.</summary>

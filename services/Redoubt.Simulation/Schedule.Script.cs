@@ -3,7 +3,7 @@ using Redoubt.Simulation.Volume;
 
 namespace Redoubt.Simulation;
 
-/// <content>The controls of a scripted schedule: a test injects each fault itself, and the seed decides only delays and records.</content>
+/// <content>The controls of a scripted schedule. A test injects each fault itself; the seed decides only delays and records.</content>
 public sealed partial class Schedule
 {
     /// <summary>The first promise that was broken; null: none.</summary>
@@ -13,7 +13,7 @@ public sealed partial class Schedule
 
     internal Issuer Issuer => _issuer;
 
-    /// <summary>Null: the volume has no archive.</summary>
+    /// <summary>The volume's archive, or null if it has none.</summary>
     internal Archived? Archive => _archived;
 
     internal IReadOnlyList<StorageNode> Nodes => _nodes;
@@ -23,10 +23,10 @@ public sealed partial class Schedule
     /// <summary>True while no copy moves to another process.</summary>
     internal bool IsStill => _replacing.Count == 0;
 
-    /// <summary>End of the log that clients were told is durable.</summary>
+    /// <summary>The end of the WAL that clients were told is durable.</summary>
     internal ulong AcknowledgedEnd => _truth.End;
 
-    /// <summary>Starts the storage processes on a network without loss, and a writer that has been at work for some seconds.</summary>
+    /// <summary>Starts the storage processes on a network without loss, starts a writer, and lets it work for three seconds.</summary>
     internal Writer Begin()
     {
         (_network.LossPerMille, _network.DelayMs) = (0, 2);
@@ -60,7 +60,7 @@ public sealed partial class Schedule
         return next;
     }
 
-    /// <summary>Has the issuer make a running process the member of its copy, while the one before runs on.</summary>
+    /// <summary>Has the issuer make a running process the member for its copy, while the copy's previous process runs on.</summary>
     internal void MoveTo(StorageNode node)
     {
         _successors.Remove(node.Index);
@@ -81,7 +81,7 @@ public sealed partial class Schedule
             node.Crash(power: true);
         }
 
-        // Copying the disks takes longer than any message is under way.
+        // In reality, copying the disks takes longer than any message is under way, so let all messages arrive or be lost.
         RunFor(seconds: 10);
         _archived?.KeepHistory();
         backup.UndoTruth();

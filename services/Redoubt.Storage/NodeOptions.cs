@@ -13,19 +13,19 @@ public record NodeOptions
 
     public string Zone { get; init; } = "";
 
-    /// <summary>gRPC and raw streams.</summary>
+    /// <summary>The address of the port for gRPC and raw streams.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>Metrics and status.</summary>
+    /// <summary>The address of the HTTP port for metrics and status.</summary>
     public required IPEndPoint HttpListen { get; init; }
 
-    /// <summary>How long after its start the process rehearses a snapshot.</summary>
+    /// <summary>How long after its start the process makes a trial snapshot, so that the first real one is fast.</summary>
     public TimeSpan RehearseAfter { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The clock of all timers and timestamps.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Log that is kept after it is applied and stored, for peers that are behind (bytes, per segment).</summary>
+    /// <summary>How many bytes of applied and flushed WAL each segment keeps for peers that are behind.</summary>
     public long LogRetentionBytes { get; init; } = 1L << 30;
 
     public int LogFileBytes { get; init; } = 16 << 20;
@@ -48,22 +48,22 @@ public record NodeOptions
     /// <summary>Rate of the background scrub (bytes per second).</summary>
     public long ScrubBytesPerSecond { get; init; } = 4L << 20;
 
-    /// <summary>The process does not become idle before the scrub has read everything once.</summary>
+    /// <summary>If true, the process does not become idle before the scrub has read everything once.</summary>
     public bool ScrubsAtStart { get; init; }
 
-    /// <summary>A copy is quarantined after so many incidents of corruption in a day; 0: never.</summary>
+    /// <summary>A copy is quarantined after this many incidents of corruption in a day; 0 turns that off.</summary>
     public int QuarantineAfter { get; init; } = 6;
 
     /// <summary>All corruption that is found within this time is one incident.</summary>
     public TimeSpan QuarantineSpan { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>How much of the newest log a start reads; older files have an index (bytes).</summary>
+    /// <summary>How many bytes of the newest WAL a start reads. Older log files are known from their indexes.</summary>
     public long StartReadBytes { get; init; } = 64L << 20;
 
     /// <summary>Rate at which the free space of heap pages is computed in the background; 0: only on request.</summary>
     public int FreeSpacePagesPerSecond { get; init; } = 100;
 
-    /// <summary>The pause between two such rounds. A page that keeps changing is read once a round.</summary>
+    /// <summary>The pause between two rounds of computing free space. A page that keeps changing is read once a round.</summary>
     public TimeSpan FreeSpaceEvery { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Limits the redo for one requested leaf of a free space map, which can take many seconds in a busy table.</summary>
@@ -78,13 +78,13 @@ public record NodeOptions
     /// <summary>Rate at which pages are copied from an archive (bytes per second); 0: as fast as it goes.</summary>
     public long RestoreBytesPerSecond { get; init; }
 
-    /// <summary>Pause between two looks at a peer when nothing is known to be missing.</summary>
+    /// <summary>The pause between two polls of a peer when nothing is known to be missing.</summary>
     public TimeSpan GossipEvery { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>After so long without a writer, a request or work, background tasks slow down.</summary>
     public TimeSpan IdleAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>From one round of maintenance to the next while the process is idle.</summary>
+    /// <summary>The pause between two rounds of maintenance while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The node has many tenants: unused ones park (docs/decisions/0280), and none may occupy all applying threads.</summary>
@@ -93,16 +93,16 @@ public record NodeOptions
     /// <summary>The longest pause of a parked tenant's scrub.</summary>
     internal TimeSpan ParkedScrubEvery { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Memory goes back to the system after a load. Only for a server that has its process to itself.</summary>
+    /// <summary>If true, memory is returned to the system after a load. Set it only for a server that has its process to itself.</summary>
     internal bool ReturnsMemory { get; init; }
 
-    /// <summary>So many of a tenant's branches are open at once, their ancestors included.</summary>
+    /// <summary>The most branches of one tenant that are open at once, including ancestors that are open for their children.</summary>
     public int MaxOpenBranches { get; init; } = 64;
 
-    /// <summary>A branch stays open for so long after the last request.</summary>
+    /// <summary>How long a branch stays open after its last request.</summary>
     public TimeSpan BranchLinger { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A closed branch that has a folder is scrubbed and garbage-collected so often.</summary>
+    /// <summary>How often a closed branch that has a folder is opened for a scrub and a garbage collection.</summary>
     public TimeSpan BranchVisitEvery { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>The most authenticated connections, raw streams and gRPC together.</summary>
@@ -120,10 +120,10 @@ public record NodeOptions
     /// <summary>A log stream that carries nothing for so long, not even a heartbeat, has lost its writer.</summary>
     public TimeSpan LogSilence { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Fault injection over HTTP.</summary>
+    /// <summary>Enables fault injection (drills) over HTTP.</summary>
     public bool Drills { get; init; }
 
-    /// <summary>Has the bearer token that a drill must carry; null: drills need none.</summary>
+    /// <summary>The file with the bearer token that a drill request must carry; null if none is needed.</summary>
     public string? DrillTokenFile { get; init; }
 
     public bool JsonLogs { get; init; }
@@ -134,7 +134,7 @@ public record NodeOptions
     /// <summary>Page stores count hits of the block cache. RocksDB's statistics take half a MiB or more for each store.</summary>
     internal bool CountsCacheHits { get; init; }
 
-    /// <summary>The disk's reserve and the limits on open files are sized for so many root segments under load.</summary>
+    /// <summary>The number of root segments under load for which the disk's reserve and the limits on open files are sized.</summary>
     internal int ActiveSegments { get; init; } = 1;
 
     private protected static T WithSettings<T>(Settings s, T options)

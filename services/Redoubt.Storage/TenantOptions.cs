@@ -10,7 +10,7 @@ internal sealed record TenantOptions
     /// <summary>The id of the root volume, which is also the tenant's.</summary>
     public required string Volume { get; init; }
 
-    /// <summary>The tenant's folder, on the file system of the node's.</summary>
+    /// <summary>The tenant's folder, which is on the same file system as the node's.</summary>
     public required string DataDir { get; init; }
 
     /// <summary>Which copy of the volume this is, from 0.</summary>
@@ -26,10 +26,10 @@ internal sealed record TenantOptions
     /// <summary>The cluster's certificate and CA. Null turns TLS off, and every caller is trusted.</summary>
     public TlsIdentity? Tls { get; init; }
 
-    /// <summary>Null: it is in no pool.</summary>
+    /// <summary>The tenant's settings and quota in a pool; null if it is in no pool.</summary>
     public Pools.PoolShare? Share { get; init; }
 
-    /// <summary>The membership record, if this copy is the issuer. Null: the operator or the supervisor is.</summary>
+    /// <summary>The file with the membership record, if this copy is the issuer. It is null if the operator or the supervisor is.</summary>
     public string? IssuerFile { get; init; }
 
     /// <summary>Names the snapshot or archive from which the root is restored; null: there is none.</summary>
@@ -38,10 +38,10 @@ internal sealed record TenantOptions
     /// <summary>The continuous archive; null: there is none.</summary>
     public ArchiveOptions? Archive { get; init; }
 
-    /// <summary>Without <see cref="Archive"/>: the archive of a kept volume, which is only read, to restore a lost shard.</summary>
+    /// <summary>The archive of a kept volume that has no <see cref="Archive"/>. It is only read, to restore a lost shard.</summary>
     public ArchiveOptions? RepairArchive { get; init; }
 
-    /// <summary>How far back volumes keep page versions and WAL; zero: as far as their writers say.</summary>
+    /// <summary>How far back volumes keep page versions and WAL. With zero, only their writers' horizons decide.</summary>
     public TimeSpan HistoryWindow { get; init; }
 
     /// <summary>Size limit of that window, all groups and branches together; 0: a quarter of the volume.</summary>

@@ -19,7 +19,7 @@ internal sealed record VolumeOptions
 
     public required string DataDir { get; init; }
 
-    /// <summary>An upgraded branch has a newer version than its root.</summary>
+    /// <summary>The volume's major version. An upgraded branch has a newer one than its root.</summary>
     public required PgVersion PgVersion { get; init; }
 
     public required int LogFileBytes { get; init; }
@@ -55,7 +55,7 @@ internal sealed record VolumeOptions
         RestoreFile = tenant.RestoreFile,
     };
 
-    /// <summary>How far the log files of a volume with a size limit grow.</summary>
+    /// <summary>Returns how large the log files of a volume with a size limit may grow, rounded down to whole MiB.</summary>
     public int LargestLogFile(long limit) => (int)Math.Clamp(limit / LogFileParts / Shape.Groups >> 20 << 20, LogFileBytes, LogFilesGrowTo);
 
     /// <summary>The settings of a branch of the same tenant. Without a version of its own it has the root's.</summary>
@@ -70,7 +70,7 @@ internal sealed record VolumeOptions
         LogFilesGrowTo = Math.Max(Node.LogFileBytes, NodeOptions.MinLogFileBytes),
         LogRetentionBytes = Math.Min(Node.LogRetentionBytes, BranchLogRetentionBytes),
 
-        // Its compute can store WAL that fails redo, which says nothing of the disk.
+        // A branch is never quarantined. Its compute can store WAL that fails redo, which says nothing about the disk.
         QuarantineAfter = 0,
     };
 }

@@ -18,7 +18,7 @@ internal static class Failures
         StreamException known => known,
         PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } => DatabaseMissing(stream),
 
-        // Classes 22 and 54: a value has no text, or its text exceeds 1 GB.
+        // The SQLSTATE classes 22 (data exception) and 54 (program limit exceeded): a value has no text, or its text exceeds 1 GB.
         PostgresException { SqlState: ['2', '2', ..] or ['5', '4', ..] } e => new(
             e.SqlState[0] == '2' ? StreamReasons.TableUnsupported : StreamReasons.EventTooLarge,
             $"PostgreSQL cannot send a row ({TextOf(e)}{(e.Where is { } place ? $"; {place.ReplaceLineEndings(" ")}" : "")}); "
@@ -37,7 +37,7 @@ internal static class Failures
     public static bool IsOfRow(Exception error, StreamDefinition stream) => Of(error, stream)
         is { Reason: StreamReasons.EventTooLarge } or { Reason: StreamReasons.TableUnsupported, InnerException: PostgresException };
 
-    /// <summary>Whether a server or the way to it has failed.</summary>
+    /// <summary>Whether a server or the connection to it has failed.</summary>
     public static bool IsOfConnection(Exception error) =>
         error is NpgsqlException or IOException or SocketException or TimeoutException or AuthenticationException;
 

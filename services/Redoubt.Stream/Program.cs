@@ -11,7 +11,7 @@ namespace Redoubt.Streaming;
 /// <summary>A change stream's process (docs/internals/change-streams.md).</summary>
 internal static class Program
 {
-    /// <summary>A stop loses nothing at any point, so nothing is worth a longer wait.</summary>
+    /// <summary>How long a shutdown waits for the engine. The stream loses nothing if it is cut off at any point.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
 
     private static Task<int> Main(string[] args) => ServiceProgram.RunAsync("redoubt-stream", args, RunAsync);

@@ -133,7 +133,7 @@ internal sealed class StreamEngine
             }
             catch (Exception e) when (Failures.IsOfRow(e, _options.Definition))
             {
-                // The decoder itself fails at this change. Only a snapshot of all tables needs no earlier one.
+                // The decoder itself fails at this change. Only a snapshot of all tables lets the position jump past it.
                 var failure = Failures.Of(e, _options.Definition)!;
                 if (obstacle is { Topic: null } || !IsAllRequested(_status.State))
                 {

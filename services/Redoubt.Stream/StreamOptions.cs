@@ -14,7 +14,7 @@ internal sealed record StreamOptions
 
     public required DnsEndPoint Primary { get; init; }
 
-    /// <summary>Wakes a sleeping cluster; null: there is no gateway.</summary>
+    /// <summary>The gateway, through which the stream wakes a sleeping cluster; null if there is none.</summary>
     public DnsEndPoint? Gateway { get; init; }
 
     public string? PasswordFile { get; init; }
@@ -32,13 +32,13 @@ internal sealed record StreamOptions
     /// <summary>Whether the process only drops the slot, the publication and the pin.</summary>
     public bool Drop { get; init; }
 
-    /// <summary>The pod's number. The process yields Kafka to one with a higher number; null: it takes no part in that.</summary>
+    /// <summary>The pod's number. The process yields Kafka to a pod with a higher number. Null if pods are not numbered.</summary>
     public long? Generation { get; init; }
 
-    /// <summary>A batch is committed when it has so many bytes of events. A transaction of half as many is never split.</summary>
+    /// <summary>A batch is committed when it has this many bytes of events. A transaction of up to half that size is never split.</summary>
     public int BatchBytes { get; init; } = 8 << 20;
 
-    /// <summary>Connections that read a snapshot.</summary>
+    /// <summary>The number of connections that read a snapshot.</summary>
     public int SnapshotWorkers { get; init; } = Math.Clamp(Environment.ProcessorCount, 2, 4);
 
     /// <summary>The time between polls of the catalog and of storage, and between commits that only move the position.</summary>

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Redoubt.Wal;
 
 /// <summary>
-/// Makes the base backup and the WAL of another server the beginning of a volume (docs/decisions/0197). Records keep their positions, but a
-/// volume has only timeline 1, no gaps in its WAL and no data checksums.
+/// Converts the base backup and the WAL of another server, so that a physical import can store them as a volume (docs/decisions/0197).
+/// Records keep their LSNs. They are changed where needed, because a volume has only timeline 1, no gaps in its WAL and no data checksums.
 /// </summary>
 /// <remarks>
 /// The other server's timeline stays in <c>PrevTimeLineID</c>, with the highest bit set. PostgreSQL reads that field only when the timeline
@@ -52,14 +52,14 @@ public static class ForeignWal
 
     /// <summary>The other server's next record as the volume stores it; it ends where the original does.</summary>
     /// <param name="control">State at the end of the volume's WAL.</param>
-    /// <exception cref="WalFormatException">It does not continue that WAL.</exception>
+    /// <exception cref="WalFormatException">The record does not continue that WAL.</exception>
     public static WalRecord Adopt(ControlState control, WalRecord record)
     {
         int kind = record.Rmgr == RmgrId.Xlog ? record.Info & 0xF0 : -1;
         Lsn start = WalAddress.NextRecordStart(control.Lsn);
         Lsn previous = control.LastRecordStart.IsValid ? control.LastRecordStart : record.Prev;
 
-        // After a filler, xl_prev points into it.
+        // xl_prev normally equals the previous record's start. After a filler it points somewhere inside the filler.
         if (record.Prev < previous || record.Prev >= start || (record.Start != start && kind != OverwriteContRecord))
         {
             throw new WalFormatException(record.Start, $"The record does not continue the WAL that ends at {control.Lsn}.");

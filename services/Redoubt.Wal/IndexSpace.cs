@@ -7,7 +7,7 @@ namespace Redoubt.Wal;
 /// The free pages of indexes, which PostgreSQL records in their free space maps without WAL (<c>RecordFreeIndexPage</c>). Every index
 /// checks a page before it reuses it, so a page may count as free before its last reader has left.
 /// </summary>
-/// <remarks>A hash index has its free pages in logged bitmaps.</remarks>
+/// <remarks>Hash indexes need nothing here, because they keep their free pages in WAL-logged bitmaps.</remarks>
 public static class IndexSpace
 {
     private const int LastWord = BufPage.Size - 2;
@@ -54,7 +54,7 @@ public static class IndexSpace
         return (change.Flags & (BlockChangeFlags.WillInit | BlockChangeFlags.ApplyImage)) != 0 ? SpaceEffect.Reused : SpaceEffect.None;
     }
 
-    /// <summary>A table's page has no special space.</summary>
+    /// <summary>Whether a page has special space, which an index's page does and a table's does not.</summary>
     public static bool IsIndexPage(ReadOnlySpan<byte> page) => BufPage.GetSpecial(page) != BufPage.Size;
 
     /// <summary>A whole page for one that is deleted, and otherwise 0. BRIN alone records the free bytes of pages in use.</summary>
@@ -86,7 +86,7 @@ public static class IndexSpace
         return IsIndexPage(page) && FreeBytes(page) > 0;
     }
 
-    /// <summary>Whether this block is one that the record frees.</summary>
+    /// <summary>Whether this block is one that the record frees. That is block 0, except in the cases listed.</summary>
     private static bool Frees(in BlockChange change) => change.Rmgr switch
     {
         RmgrId.Gin when change.Info == GinRedo.DeleteListPage => change.BlockId != 0,

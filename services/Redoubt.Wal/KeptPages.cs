@@ -5,8 +5,8 @@ namespace Redoubt.Wal;
 /// format number, the <see cref="PageKey"/> of the first page, and whole pages. A record without pages truncates the fork at that key.
 /// </summary>
 /// <remarks>
-/// Full-page images would not do. Their redo replaces the page's LSN, by which GiST finds splits, and a standby would write them into
-/// files that must not exist when it is promoted.
+/// Full-page image records cannot be used instead. Their redo replaces the page's LSN, by which GiST finds page splits. And a standby would
+/// write them into files that must not exist when it is promoted.
 /// </remarks>
 public static class KeptPages
 {

@@ -29,7 +29,7 @@ public static class PageChecksum
         uint result = block;
         for (int lane = 0; lane < Seeds.Length; lane++)
         {
-            // The stored checksum counts as zero.
+            // The stored checksum, which is the low half of word 2, counts as zero.
             uint sum = Mix(Seeds[lane], lane == StoredAt / 4 ? words[lane] & 0xFFFF_0000 : words[lane]);
             for (int at = lane + Seeds.Length; at < words.Length; at += Seeds.Length)
             {

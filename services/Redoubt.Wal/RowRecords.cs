@@ -43,7 +43,7 @@ public static class RowRecords
     }
 
     /// <summary>The database whose files a record of <see cref="RmgrId.Database"/> creates, copies or drops.</summary>
-    /// <exception cref="WalFormatException">The record's inside contradicts itself.</exception>
+    /// <exception cref="WalFormatException">The record is malformed.</exception>
     public static (uint Oid, bool IsDropped) DatabaseOf(in WalRecord record)
     {
         RecordParts.Parse(record, out var parts);

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Redoubt.Wal;
 
 /// <summary>
-/// A sequence's only page (commands/sequence.c). Its WAL records are up to 32 values ahead, and the values in between are handed out
-/// without WAL. Two versions of the page with the same LSN can thus differ.
+/// Reads and logs a sequence's only page (commands/sequence.c). A sequence's WAL record reserves up to 32 values ahead, and those are then
+/// handed out without WAL. Two versions of the page with the same LSN can thus differ.
 /// </summary>
 public static class SequencePage
 {
@@ -30,7 +30,7 @@ public static class SequencePage
     /// <summary>The tuple that gives back the values that a record has reserved and nobody has used.</summary>
     /// <param name="page">As a server that has stopped cleanly left it. Any earlier version would hand out values twice.</param>
     /// <param name="record">End of the sequence's last record.</param>
-    /// <returns>Null when no value is left, or when the page is not that record's.</returns>
+    /// <returns>Null if no reserved value is left, or if the page's LSN is not that record's.</returns>
     public static byte[]? ExactTuple(ReadOnlySpan<byte> page, Lsn record)
     {
         if (LsnOf(page) != record || !Is(page))
@@ -54,7 +54,7 @@ public static class SequencePage
         Is(page) && ExactTuple(earlier, LsnOf(earlier)) is { } tuple && TupleOf(page).SequenceEqual(tuple);
 
     /// <summary>The record that <c>setval</c> would write for a tuple.</summary>
-    /// <param name="control">State at the end of the WAL, which it continues.</param>
+    /// <param name="control">The state at the end of the WAL, which the record continues.</param>
     public static MadeRecord Record(ControlState control, in RelFileLocator rel, byte[] tuple)
     {
         byte[] file = new byte[12];

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Redoubt.Wal;
 
-/// <summary>A commit or abort (<c>xl_xact_commit</c>, <c>xl_xact_abort</c>, access/xact.h). A view over its record.</summary>
+/// <summary>A view of a commit or abort record (<c>xl_xact_commit</c>, <c>xl_xact_abort</c>, access/xact.h). It copies no bytes.</summary>
 public readonly ref struct TransactionEnd
 {
     private readonly XactRecord _record;
@@ -22,7 +22,7 @@ public readonly ref struct TransactionEnd
     /// <summary>As <see cref="TransactionTime"/> reads it: this server's, also where the record has an origin's.</summary>
     public long Time { get; }
 
-    /// <summary>0 unless the record has invalidations or is written for logical decoding.</summary>
+    /// <summary>The database's OID; 0 unless the record has invalidation messages or was written for logical decoding.</summary>
     public uint Database => _record.Database;
 
     /// <summary>True for a commit with invalidation messages, which every change of a relation's definition has.</summary>
@@ -31,11 +31,11 @@ public readonly ref struct TransactionEnd
     /// <summary>The subtransactions that end with it.</summary>
     public ReadOnlySpan<uint> Subxids => MemoryMarshal.Cast<byte, uint>(_record.Subxids);
 
-    /// <summary>The files that go with it. Those of temporary relations are not logged.</summary>
+    /// <summary>The relation files that are deleted when the transaction ends. Those of temporary relations are not logged.</summary>
     public ReadOnlySpan<RelFileLocator> Dropped => MemoryMarshal.Cast<byte, RelFileLocator>(_record.DroppedRels);
 
-    /// <returns>False: the record ends no transaction.</returns>
-    /// <exception cref="WalFormatException">The record's inside contradicts itself.</exception>
+    /// <returns>False if the record ends no transaction.</returns>
+    /// <exception cref="WalFormatException">The record is malformed.</exception>
     public static bool TryRead(PgVersion version, in WalRecord record, out TransactionEnd end)
     {
         end = default;

@@ -69,7 +69,7 @@ static void check_files(void)
     check_that(ESSENTIAL, has_setting("wal_segment_size", TEXT_OF(LOG_FILE_SIZE)), "wal_segment_size");
     /* Reads through io_uring bypass pgshim, and thus the page map. */
     check_that(ESSENTIAL, pg_major < 18 || has_setting("io_method", "worker") || has_setting("io_method", "sync"), "io_method");
-    /* A catalog version is a date and a digit. */
+    /* A catalog version is a date and a digit, such as 202406281, so it begins with 20. */
     int knows_layout = read_control_file(&control) && control.catalog_version_no / 10000000 == 20
         && (unsigned) control.state <= ABI_DB_IN_PRODUCTION;
     check_that(ESSENTIAL, knows_layout, "layout of pg_control");
@@ -108,7 +108,7 @@ static void start_with_agent(void)
     if (!postmaster_pid && *data_folder) track_inherited_files();
 }
 
-/* The only constructor. The server calls the parts back in the order in which they start here. */
+/* The library's only constructor. Callbacks, such as those of when_configured, run in the order in which the parts start here. */
 __attribute__((constructor)) static void start(void)
 {
     activity_start();

@@ -9,8 +9,9 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// Rebuilds the status of a cluster that comes from a backup, once its claims and Secrets have arrived. Nothing is created before that: an
-/// empty claim or a new password would take the name, and the restore would skip the real one.
+/// Rebuilds the status of a DatabaseCluster that was restored from a backup of Kubernetes objects, such as Velero's. The status comes from
+/// the object's <see cref="ObjectRecord"/>, once the cluster's claims and Secrets have been restored too. Nothing is created before that:
+/// an empty claim or a new password would take the name, and the restore would skip the real object.
 /// </summary>
 public static class ClusterAdoption
 {
@@ -26,7 +27,7 @@ public static class ClusterAdoption
     public static bool IsPending(DatabaseCluster cluster) =>
         cluster is { Metadata.DeletionTimestamp: null } && cluster.Status?.VolumeId is null && ObjectRecord.For(cluster).HasPast;
 
-    /// <returns>The whole plan; null when the cluster is planned as usual.</returns>
+    /// <returns>The whole plan, or null if the cluster is to be planned as usual.</returns>
     public static ClusterPlan? Plan(ClusterSnapshot seen)
     {
         var cluster = seen.Cluster;
@@ -35,7 +36,7 @@ public static class ClusterAdoption
             return null;
         }
 
-        // The claims win over a record that is older than they are.
+        // The record is ignored if the claims show a newer volume than the one that it names.
         var volumes = VolumeLedger.Of(cluster.Name(), seen.Claims);
         var newest = volumes.LastOrDefault(v => !v.IsReserved());
         var saved = newest?.Generation > (record.Cluster?.StorageGeneration ?? 1) ? null : record.Cluster;
@@ -61,13 +62,15 @@ public static class ClusterAdoption
             return Wait(seen, $"{part ?? "further PersistentVolumeClaims"}; it goes on by itself if nothing arrives", left);
         }
 
-        // A standby may have been promoted since the backup, which RestorePlan leaves to the user. With a peer, its WAL tells.
+        // A standby may have been promoted since the backup, and RestorePlan lets the user decide that case. A standby that has a peer is
+        // adopted here, because its WAL shows its role.
         if (saved is { Restore.Follows: true, Peer: null } || (saved ?? Detached(cluster, present!)) is not { } status)
         {
             return null;
         }
 
-        // No new replica gets the name that a finished switchover has left in the annotation.
+        // The annotation may still name the target of a finished switchover. Generations continue after it, so that no new replica gets
+        // that name.
         long named = Names.ComputeGeneration(cluster.Name(), cluster.Metadata.Annotation(Names.PrimaryAnnotation) ?? "");
         status.ComputeGeneration = named > 0 ? named : null;
         string message = $"The cluster comes from a backup, and has adopted volume {status.VolumeId}";
@@ -94,7 +97,7 @@ public static class ClusterAdoption
         return true;
     }
 
-    /// <summary>Gives an owner to the restored parts that no plan applies. A drain refuses a pod without one.</summary>
+    /// <summary>Sets the owner of restored pods and ConfigMaps that no plan applies. A node drain refuses a pod without one.</summary>
     public static IEnumerable<PlanStep> Own(ClusterSnapshot seen, IEnumerable<V1ConfigMap> maps)
     {
         if (seen.Cluster is not { Metadata.DeletionTimestamp: null, Spec.Paused: false, Status.VolumeId: not null } cluster)
@@ -109,7 +112,10 @@ public static class ClusterAdoption
             .Where(step => step.Read is { DeletionTimestamp: null, OwnerReferences: null or [] });
     }
 
-    /// <summary>Finds a later volume. One that an earlier object reserved counts too, as its label may be older than its disks.</summary>
+    /// <summary>
+    /// Finds a volume that is newer than the one in the status. A volume that an earlier cluster object reserved for an upgrade counts too,
+    /// because the restored label may be older than the disks.
+    /// </summary>
     internal static VolumeLedger? LaterVolume(PlanDraft draft) => VolumeLedger.Of(draft.Name, draft.Snapshot.Claims)
         .FindLast(v => v.Generation > draft.StorageGeneration && (!v.IsReserved() || v.Id != VolumeChange.NextVolumeId(draft)));
 
@@ -123,7 +129,7 @@ public static class ClusterAdoption
             + $"To delete it with its data: kubectl delete {later.Claims.Kinds()} -l {Names.VolumeLabel}={later.Id}";
     }
 
-    /// <summary>Describes the claims that adoption cannot do without; null: none is missing.</summary>
+    /// <summary>Describes the missing claims that adoption cannot do without, or returns null if there are none.</summary>
     private static string? MissingVolume(
         ClusterSnapshot seen, DatabaseClusterStatus? saved, VolumeLedger? present, List<VolumeLedger> volumes)
     {
@@ -151,6 +157,7 @@ public static class ClusterAdoption
         return seen.Secrets.Any(s => s.Name() == next) ? $"{Claims} the later volume that Secret {next} belongs to" : null;
     }
 
+    /// <summary>Describes a missing claim or Secret that can be replaced after <see cref="Grace"/>, or returns null.</summary>
     private static string? MissingPart(ClusterSnapshot seen, VolumeLedger present, List<VolumeLedger> volumes)
     {
         var (name, spec) = (seen.Cluster.Name(), seen.Cluster.Spec);
@@ -169,7 +176,10 @@ public static class ClusterAdoption
         return secrets.Except(seen.Secrets.Select(s => s.Name())).Select(secret => $"Secret {secret}").FirstOrDefault();
     }
 
-    /// <summary>The claims of a detached cluster are its own, so the branch is not taken again.</summary>
+    /// <summary>
+    /// Builds the status of a cluster that was detached from a branch, or returns null for any other cluster. The claims already hold the
+    /// data, so the branch is not copied again.
+    /// </summary>
     private static DatabaseClusterStatus? Detached(DatabaseCluster cluster, VolumeLedger present) =>
         cluster.Spec.Bootstrap.Branch is null ? null : new()
         {

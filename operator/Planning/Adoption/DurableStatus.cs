@@ -8,7 +8,7 @@ namespace Redoubt.Operator.Planning.Adoption;
 /// </summary>
 internal static class DurableStatus
 {
-    /// <returns>Null: the object's status names no data.</returns>
+    /// <returns>The record, or null if the object's status names no data yet.</returns>
     public static ObjectRecord? Of(object value) => value switch
     {
         DatabaseCluster { Status: { VolumeId: not null } status } => new() { Cluster = Of(status) },
@@ -25,7 +25,7 @@ internal static class DurableStatus
         VolumeId = status.VolumeId,
         StorageGeneration = status.StorageGeneration,
 
-        // A lower bound, which says that the volume was opened.
+        // Only the fact that the volume was opened is kept. The real epoch changes with every new writer.
         Epoch = status.Epoch > 0 ? 1 : null,
         PostgresVersion = status.PostgresVersion,
         LastGoodComputeImage = status.LastGoodComputeImage,

@@ -49,7 +49,7 @@ internal static class FinishedRequests
             return finished;
         }
 
-        // The user has chosen these claims over the volume that the request has made.
+        // The user has marked the cluster as new, and so prefers these claims to the volume that the request created.
         if (draft.OldStatus.VolumeId is null && draft.Spec.RestoreTo is { } waived && ObjectRecord.On(draft.Cluster).IsNew == true)
         {
             return waived.Id;

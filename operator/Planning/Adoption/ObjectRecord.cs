@@ -26,7 +26,7 @@ public sealed record ObjectRecord
     /// <summary>The uid of the object to which <see cref="IsNew"/> applies.</summary>
     [JsonPropertyName("uid")] public string? Uid { get; init; }
 
-    /// <summary>The object adopts no data by its name.</summary>
+    /// <summary>The object is new, and must not adopt stored data that has its name.</summary>
     [JsonPropertyName("new")] public bool? IsNew { get; init; }
 
     /// <summary>The object came from a backup without a record, as the objects of 0.3.0 do.</summary>
@@ -37,7 +37,7 @@ public sealed record ObjectRecord
     [JsonPropertyName("snapshot")] public DatabaseSnapshotStatus? Snapshot { get; init; }
     [JsonPropertyName("stream")] public ChangeStreamStatus? Stream { get; init; }
 
-    /// <summary>Whether the object may have had data before, so that none is made in its place unasked.</summary>
+    /// <summary>Whether the object may have had data before. No new data is then created for it unless the user asks.</summary>
     [JsonIgnore]
     public bool HasPast => IsRestored == true || this is not { Cluster: null, Branch: null, Snapshot: null, Stream: null };
 
@@ -66,7 +66,7 @@ public sealed record ObjectRecord
         }
     }
 
-    /// <summary>The record that an object shall have now.</summary>
+    /// <summary>Computes the record that an object should have now, from its status and its present record.</summary>
     public static ObjectRecord For(IMetadata<V1ObjectMeta> value)
     {
         var record = On(value);

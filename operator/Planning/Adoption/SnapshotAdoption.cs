@@ -3,9 +3,11 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Adoption;
 
-/// <summary>Decides what a DatabaseSnapshot without data adopts. With neither member set, a new snapshot is taken.</summary>
+/// <summary>
+/// Decides which stored snapshot a DatabaseSnapshot adopts when its status names none. If neither member is set, a new snapshot is taken.
+/// </summary>
 /// <param name="Found">The stored snapshot to adopt, and its volume.</param>
-/// <param name="Refusal">The status that says why it is neither adopted nor taken.</param>
+/// <param name="Refusal">The status that says why no snapshot is adopted or taken.</param>
 internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)? Found = null, DatabaseSnapshotStatus? Refusal = null)
 {
     /// <param name="cluster">Its cluster, which has a volume.</param>
@@ -18,13 +20,14 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
     {
         var (record, name) = (ObjectRecord.On(snapshot), snapshot.Name());
 
-        // The last state before a change of the volume must never be an older one of the same name.
+        // A restore or an upgrade that waits for this snapshot needs the present state, never an older snapshot of the same name.
         bool isNew = record.IsNew == true || (record.Snapshot is null && IsAwaitedBy(cluster.Status!, name));
         var matches = stored.Where(
             s => s.Snapshot.Name == Names.StoredSnapshotPrefix + snapshot.Uid() || s.Snapshot.Pin == record.Snapshot?.Pin);
         if (!matches.Any() && !isNew && record.Snapshot is null)
         {
-            // 0.3.0 left deleted snapshots in kept volumes. A name had one object at a time, so the last snapshot is this one's.
+            // Fall back to the name. Version 0.3.0 left deleted snapshots in kept volumes, so several may match. Only one object had the
+            // name at a time, so the latest snapshot is the right one.
             matches = stored.Where(
                 s => s.Snapshot.ObjectName == name && !s.Volume.IsOrdered(s.Snapshot) && (record.HasPast || s.Snapshot.IsLeftOver != true));
         }
@@ -37,7 +40,8 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
                 snapshot, $"Waiting for the storage of the kept volume {unlisted.Id}, which may hold this snapshot. {anew}", now));
         }
 
-        // Whoever applies a name again may want a snapshot of now, and would roll back to the orphan's time.
+        // A user who reuses a name may expect a snapshot of the present, and a restore would then roll back too far. So the user must
+        // choose, unless the object was created together with its cluster.
         bool isAsOldAsCluster = snapshot.CreationTimestamp() <= cluster.CreationTimestamp() + ClusterAdoption.Quiet;
         if (found is not null && !record.HasPast && !isAsOldAsCluster && found.Name != Names.StoredSnapshotPrefix + snapshot.Uid())
         {
@@ -61,6 +65,7 @@ internal sealed record SnapshotAdoption((string Volume, StoredSnapshot Snapshot)
             + $"{(record.Snapshot?.Lsn is { } lsn ? $" at {lsn}" : "")}: restore that volume's claims, or delete it. {anew}",
             now));
 
+        // Whether a kept volume whose snapshots are not listed yet could hold this snapshot, or a later one of its name.
         bool MayHoldIt(VolumeLedger kept) => kept.IsUnlisted(cluster) && (record.HasPast || !kept.HasKeptItsObjects(objects))
             && (record.Snapshot is { } saved ? saved.VolumeId == kept.Id : kept.Generation > (volume?.Generation ?? 0));
     }

@@ -7,11 +7,11 @@ using Redoubt.Protocol;
 namespace Redoubt.Operator.Planning.Adoption;
 
 /// <summary>
-/// Reads the annotations on one volume's claims: deletion orders, and the snapshots of a kept volume. Claims last as long as the data, so
-/// an order needs neither its object nor running storage (docs/decisions/0230).
+/// Reads the annotations on one volume's claims: orders to delete data, and the list of a kept volume's snapshots. Claims last as long as
+/// the data, so an order outlives the deleted object and can be given while storage is stopped (docs/decisions/0230).
 /// </summary>
-/// <param name="Generation">Which of the cluster's volumes it is.</param>
-/// <param name="Claims">An annotation on any of them counts.</param>
+/// <param name="Generation">The volume's number among the cluster's volumes, starting at 1.</param>
+/// <param name="Claims">The volume's claims. An annotation on any of them counts.</param>
 public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1PersistentVolumeClaim> Claims)
 {
     /// <summary>Prefixes of the annotation keys that order a deletion. The id of what is to be deleted follows.</summary>
@@ -31,10 +31,10 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
     /// <summary>The annotation that stores <see cref="Snapshots"/>.</summary>
     public const string SnapshotsAnnotation = "redoubt.dev/snapshots-v1";
 
-    /// <summary>What the storage of a kept volume has listed; null until it has been asked.</summary>
+    /// <summary>The snapshots that a kept volume's storage has listed, or null until it has been asked.</summary>
     public IReadOnlyList<StoredSnapshot>? Snapshots => field ??= Claims.Select(SnapshotsOn).FirstOrDefault(list => list is not null);
 
-    /// <summary>Whether it is to be deleted, by an order for itself or for each of its snapshots.</summary>
+    /// <summary>Whether the volume is to be deleted, by an order for the volume or for each of its snapshots.</summary>
     public bool IsReleased => Has(VolumeOrder + Id) || (Snapshots is [_, ..] all && all.All(IsOrdered));
 
     /// <summary>The volumes of a cluster, oldest first.</summary>
@@ -46,7 +46,7 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
             .Select(v => new VolumeLedger(v.Key.Id!, v.Key.Generation, [.. v])),
     ];
 
-    /// <summary>Whether it was made for a major upgrade that has not switched to it.</summary>
+    /// <summary>Whether the volume was made for a major upgrade that has not switched to it.</summary>
     public bool IsReserved() => Claims.All(c => c.Metadata.Label(Names.ReservedLabel) is not null);
 
     public bool HasQuorum(DatabaseCluster cluster) => Claims.Count >= VolumeShape.ForCopies(cluster.Spec.Storage.Copies).WriteQuorum;
@@ -56,7 +56,7 @@ public sealed record VolumeLedger(string Id, int Generation, IReadOnlyList<V1Per
         cluster.Status?.Restore is { Id: not null, Before: null } restore && Generation == Names.StorageGeneration(cluster) - 1
         && Id != (restore.RootVolumeId ?? restore.VolumeId);
 
-    /// <summary>Whether it is kept, and its storage has yet to say which snapshots it holds.</summary>
+    /// <summary>Whether this is a kept volume whose storage has yet to list its snapshots.</summary>
     public bool IsUnlisted(DatabaseCluster cluster) =>
         Generation < Names.StorageGeneration(cluster) && Snapshots is null && !IsReleased && !IsDiscardedBy(cluster);
 

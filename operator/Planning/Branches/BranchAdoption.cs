@@ -26,7 +26,7 @@ internal static class BranchAdoption
         return new[] { known?.VolumeId, branch.Status?.Next?.VolumeId }.OfType<string>();
     }
 
-    /// <returns>Whether this is the whole plan: the branch waits, or has just got its status.</returns>
+    /// <returns>True if planning ends here: the branch waits, has failed, or has just got its status.</returns>
     public static bool Plan(BranchDraft draft)
     {
         if (draft.Old is not { CreatedAt: null, Next: null })
@@ -110,7 +110,7 @@ internal static class BranchAdoption
 
         if (!record.HasPast && !StartsAsAsked(draft, stored))
         {
-            // Its DatabaseSnapshot may still be adopted.
+            // Look again later: the DatabaseSnapshot in the spec may yet be adopted, and then show its LSN.
             draft.Waits(draft.Spec.Snapshot is null ? null : LookAgain);
             return $"and it starts at {new Lsn(stored.Lsn)}, which may not be the point in the spec. Adopt it with "
                 + $"kubectl annotate dbb {draft.Name} --overwrite {RecordAnnotation.Key}={ObjectRecord.Restored}";
@@ -122,13 +122,13 @@ internal static class BranchAdoption
         return endsEarly ? "which would expire at once. Raise spec.expiresAfter to adopt it" : null;
     }
 
-    /// <summary>Storage does not keep the time that a branch was asked for.</summary>
+    /// <summary>Whether the stored branch starts where the spec says. A spec.time never matches: storage keeps only the LSN.</summary>
     private static bool StartsAsAsked(BranchDraft draft, Branch stored) => draft.Spec is { Lsn: null, Time: null, Snapshot: null }
         || (Lsn.TryParse(draft.Spec.Lsn ?? draft.View.Snapshot?.Status?.Lsn, out var asked) && asked.Value == stored.Lsn);
 
     private static string? Awaited(BranchDraft draft, Branch stored, DatabaseBranchStatus? saved)
     {
-        // Without that cluster the branch would reopen, and take commits that the cluster lacks.
+        // The branch was being detached into a cluster. If it reopened, it would take commits that this cluster lacks.
         if (saved?.Detach is not null && draft.View.Copies.All(c => c.Status?.VolumeId is null))
         {
             return "the DatabaseCluster that it is detached into. To open it without: "

@@ -15,7 +15,7 @@ internal static class BranchBackupPlan
         ? $"spec.backup needs the archive of {draft.Spec.Cluster}: give that cluster a spec.objectStore, or remove spec.backup"
         : null;
 
-    /// <summary>The id of a volume's last script; empty: it has none; null: they are lost.</summary>
+    /// <summary>The id of a volume's last script. Empty if the volume has no scripts, and null if their Secret is lost.</summary>
     public static string? LastScript(BranchDraft draft, string volume, int? count) => count is null or 0 ? ""
         : NextVolumePlan.ScriptsIn(draft.VolumeSecret(volume))?.Scripts is [.., var last] ? last.Id : null;
 

@@ -82,7 +82,7 @@ public static class BranchBuilder
         return new DatabaseCluster { Metadata = cluster.Metadata, Spec = spec, Status = status };
     }
 
-    /// <summary>The files that a cluster has in its ConfigMap.</summary>
+    /// <summary>Builds the configuration files that a cluster has in its ConfigMap. A branch keeps them in its Secret.</summary>
     /// <param name="cluster">From <see cref="AsCluster"/>.</param>
     public static Dictionary<string, string> Config(DatabaseBranch branch, DatabaseCluster cluster) =>
         new(PostgresConfigBuilder.Build(cluster).Data)
@@ -99,7 +99,7 @@ public static class BranchBuilder
 
     /// <param name="cluster">From <see cref="AsCluster"/>.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="images">What the cluster's computes run.</param>
+    /// <param name="images">The images that the cluster's computes run.</param>
     public static V1Pod Pod(
         DatabaseBranch branch, DatabaseCluster cluster, long? userId, long generation, string volume, ComputeImages images)
     {

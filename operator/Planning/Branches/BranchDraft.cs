@@ -7,10 +7,10 @@ using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>The plan of a branch while it is being made.</summary>
+/// <summary>The plan of a branch while it is being made. Each part of the planner reads the view and adds its results here.</summary>
 internal sealed class BranchDraft(BranchView view)
 {
-    /// <summary>Timers take at most 49 days.</summary>
+    /// <summary>The longest delay before the next plan. A limit is needed because timers accept at most 49 days.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
     public BranchView View => view;
@@ -36,7 +36,7 @@ internal sealed class BranchDraft(BranchView view)
     /// <summary>What is wrong, whether or not the branch serves.</summary>
     public List<Problem> Problems { get; } = [];
 
-    /// <summary>Why the branch is not ready; the first that is found.</summary>
+    /// <summary>The first reason found why the branch is not ready, or null.</summary>
     public (string Phase, string Reason, string Message)? Obstacle { get; private set; }
 
     /// <summary>The phase of a branch that is ready.</summary>
@@ -50,7 +50,7 @@ internal sealed class BranchDraft(BranchView view)
 
     public TimeSpan? CheckAgainAfter { get; private set; }
 
-    /// <summary>Its own pods, oldest first.</summary>
+    /// <summary>The branch's own pods, oldest first.</summary>
     public IReadOnlyList<V1Pod> Pods { get; } =
         [.. view.Pods.Where(p => Owners.Include(p.Metadata, view.Branch)).OrderBy(BranchBuilder.GenerationOf)];
 
@@ -86,7 +86,7 @@ internal sealed class BranchDraft(BranchView view)
     public void Refuse(string why) => Status = Status with { Refusal = Status.Refusal ?? $"{why}; see kubectl describe dbb {Name}" };
 
     /// <summary>Requests a storage call. Only the first request of a plan is made.</summary>
-    /// <returns>How it ended when it was last made; null: it was not.</returns>
+    /// <returns>The result of the last such call, or null if there is none yet.</returns>
     public CallResult? Ask(StorageCall call)
     {
         Call ??= call;

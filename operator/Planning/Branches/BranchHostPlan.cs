@@ -49,7 +49,7 @@ public static class BranchHostPlan
         ? [.. GatewayBuilder.Domains(draft.Cluster).Select(domain => "*." + domain), .. Names.BranchHosts(draft.Cluster)]
         : [];
 
-    /// <summary>Why the cluster cannot get another volume, which would have none of its branches; null: it has none.</summary>
+    /// <summary>Why the cluster cannot get another volume, which would lack its branches. Null if it has no branches.</summary>
     internal static string? AgainstAnotherVolume(PlanDraft draft)
     {
         List<string> names = [.. draft.Snapshot.Branches.Where(b => b.TakesStorage()).Select(b => b.Name())];
@@ -59,13 +59,13 @@ public static class BranchHostPlan
             return $"it would lose its branches ({string.Join(", ", names.Take(MostNamed))}{more}); delete or detach them, and it goes on";
         }
 
-        // Storage knows of them while the objects cannot be listed.
+        // Storage may report branches whose objects are gone or cannot be listed.
         int stored = draft.Copies.Max(c => c.Report?.Storage?.Branches?.Count) ?? 0;
         return stored == 0 ? null
             : $"its storage still holds {Plural.Of(stored, "branch volume")}; see kubectl get dbb, and the condition Orphans";
     }
 
-    /// <summary>Why it is too early to say that the cluster has no branches, as after the operator's start; null: it is not.</summary>
+    /// <summary>Why it is too early to tell whether the cluster has branches, as just after the operator's start. Otherwise null.</summary>
     internal static string? AgainstDeciding(PlanDraft draft)
     {
         if (draft.Snapshot is not { HadBranches: true, KnowsBranches: false } || draft.Copies.Any(c => c.Report?.Storage is not null))

@@ -34,7 +34,7 @@ public static class BranchPlanner
             return Finalize(draft, present: false, hasFinalizer);
         }
 
-        // Without a cluster there may be no operator either when the branch is deleted.
+        // The branch has a finalizer only while its cluster exists. After that, there may be no operator left to remove it.
         if (hasFinalizer != hasCluster)
         {
             return Finalize(draft, hasCluster, hasFinalizer);
@@ -82,7 +82,7 @@ public static class BranchPlanner
         BranchPodPlan.Plan(draft);
         BranchUpgradePlan.ReportPending(draft);
 
-        // After the applies, whose versions a patch would outdate.
+        // This patch comes after the applies, because it would make their resource versions stale.
         if (draft.Old.VolumeId is { } volume && draft.VolumeSecret(volume) is { } files && draft.IsRestored(files))
         {
             draft.Steps.Add(new PlanStep.Own(ResourceType.Secrets, files.Metadata));
@@ -103,7 +103,7 @@ public static class BranchPlanner
         }
     }
 
-    /// <summary>Whether a branch that is deleted may go. Its children do not hold it back.</summary>
+    /// <summary>Deletes the branch in storage, and returns whether its object may go now. Child branches do not delay that.</summary>
     private static bool IsReleased(BranchDraft draft, DateTime since)
     {
         if (DetachPlan.Awaited(draft) is { } awaited)
@@ -173,7 +173,7 @@ public static class BranchPlanner
             draft.Events.Add(new PlannedEvent(true, problem.Reason, problem.Message));
         }
 
-        // Flux would wait for ever for a Ready that is false, so a branch that has ended as asked has another condition in its place.
+        // Flux would wait forever on Ready=False. So an expired or detached branch has a condition named after its phase instead.
         bool hasEnded = phase is BranchPhases.Expired or BranchPhases.Detached;
         var conditions = new ConditionBuilder(draft.Old.Conditions, draft.Branch.Metadata.Generation, draft.View.Now);
         var status = draft.Status with

@@ -15,11 +15,11 @@ internal static class BranchPodPlan
     /// <summary>Start timeout of a pod that has never answered a gateway or the operator.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(30);
 
-    /// <summary>A pod that has ended is kept for its log.</summary>
+    /// <summary>How long a pod that has ended is kept for its log, unless a client needs a new one.</summary>
     private static readonly TimeSpan KeepEnded = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>Notes what became of the scripts. A branch whose scripts have failed or are lost gets no pod until it is reset.</summary>
+    /// <summary>Records the outcome of the branch's scripts. A branch whose scripts failed or are lost gets no pod until a reset.</summary>
     public static void Observe(BranchDraft draft)
     {
         if (draft.Status.VolumeId is not { } volume)
@@ -83,7 +83,7 @@ internal static class BranchPodPlan
     private static bool HasWorkWithoutClient(BranchDraft draft) =>
         DetachPlan.AwaitsScripts(draft) || TrialPlan.AwaitsScripts(draft) || BranchUpgradePlan.IsPending(draft);
 
-    /// <summary>A new pod would fence one that still saves its unlogged tables.</summary>
+    /// <summary>Whether the last pod is still saving its unlogged tables. A new pod must wait, because it would fence that pod.</summary>
     private static bool AwaitsCleanStop(BranchDraft draft)
     {
         if (draft.Pods is [.., var pod] && IsOfVolume(draft, pod) && Report(draft, pod) is var report
@@ -111,7 +111,7 @@ internal static class BranchPodPlan
         draft.Branch, cluster, draft.View.Options.RunAsUser, generation, draft.Status.VolumeId!,
         BranchUpgradePlan.Images(draft, ClusterImages(draft)));
 
-    /// <summary>Uses this plan's status, whose volume and version may differ from the last one's.</summary>
+    /// <summary>Builds the cluster object for the pod builders, with the PostgreSQL version from this plan's status.</summary>
     private static DatabaseCluster AsCluster(BranchDraft draft)
     {
         var cluster = BranchBuilder.AsCluster(draft.Branch, draft.Cluster);
@@ -174,7 +174,7 @@ internal static class BranchPodPlan
         }
         else if (files is not null && pod.Metadata.Annotation(Names.ConfigHashAnnotation) != HashOf(files))
         {
-            // The kubelet renews the mounts of a pod that changes at once.
+            // Changing an annotation makes the kubelet refresh the pod's mounted files at once.
             var hash = new Dictionary<string, string> { [Names.ConfigHashAnnotation] = HashOf(files) };
             draft.Steps.Add(new PlanStep.AnnotatePod(ObjectKey.Of(pod), hash, "its files have changed") { IfPreviousDone = true });
         }
@@ -182,7 +182,7 @@ internal static class BranchPodPlan
         draft.Steps.AddRange(ZoneFile.Fill([pod], draft.View.Nodes, cluster.Spec));
         draft.Activity = report?.Compute?.State switch
         {
-            // An operator that has just started repeats what was known.
+            // An operator that has just started has no report yet, so it keeps the last phase.
             null when draft.Old is { Phase: BranchPhases.Ready or BranchPhases.Sleeping } old && old.Pod == pod.Name() => old.Phase,
             ProcessStates.Ready => BranchPhases.Ready,
             ProcessStates.Sleeping => BranchPhases.Sleeping,

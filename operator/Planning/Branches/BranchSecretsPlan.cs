@@ -8,8 +8,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Operator.Planning.Branches;
 
 /// <summary>
-/// Maintains a branch's two client Secrets, which outlast resets, and its volume's Secret. The volume's is updated only for a pod, so an
-/// idle branch costs nothing when the cluster's parameters change or a certificate ages.
+/// Maintains a branch's two client Secrets, which outlast resets, and the Secret of its volume. The volume's Secret is updated only when a
+/// pod needs it, so an idle branch costs nothing when the cluster's parameters change or a certificate ages.
 /// </summary>
 internal static class BranchSecretsPlan
 {
@@ -20,7 +20,7 @@ internal static class BranchSecretsPlan
 
     public static void Plan(BranchDraft draft)
     {
-        // The gateway shows the cluster's certificate.
+        // Clients connect to the gateway, which presents the cluster's certificate. So they get the cluster's CA certificates.
         string authorities = BranchDraft.Text(draft.ClusterSecret(Names.AppSecret(draft.Spec.Cluster)), TlsIdentity.AuthoritiesFile) ?? "";
         Keep(draft, Names.SuperuserSecret(draft.Name), "postgres", "postgres", authorities);
         Keep(draft, Names.AppSecret(draft.Name), draft.Cluster.Spec.Database.Owner, draft.Cluster.Spec.Database.Name, authorities);
@@ -33,7 +33,7 @@ internal static class BranchSecretsPlan
 
     /// <summary>Brings the Secret that a pod mounts up to date.</summary>
     /// <param name="cluster">From <see cref="BranchBuilder.AsCluster"/>.</param>
-    /// <returns>Its files; null when something is missing, and no step was added.</returns>
+    /// <returns>The Secret's files, or null if an input is missing. No step is added in that case.</returns>
     public static IReadOnlyDictionary<string, string>? PutFiles(BranchDraft draft, string volume, DatabaseCluster cluster)
     {
         var tls = draft.ClusterSecret(Names.TlsSecret(draft.Spec.Cluster, Names.StorageGeneration(cluster)));
@@ -50,7 +50,7 @@ internal static class BranchSecretsPlan
         files[TlsIdentity.AuthoritiesFile] = trusted;
         files[BranchBuilder.ScriptsKey] = scripts.ToJson();
 
-        // The cluster's own certificates tell when a new CA is trusted everywhere, and may sign.
+        // The branch follows the signer of the cluster's certificates, which changes only when a new CA is trusted everywhere.
         string signer = tls!.Metadata.Annotation(Names.SignerAnnotation) ?? "";
         var existing = draft.VolumeSecret(volume);
         var due = RenewalOf(existing, signer);
@@ -87,7 +87,7 @@ internal static class BranchSecretsPlan
         draft.Put(BranchBuilder.Credentials(draft.Branch, name, secret));
     }
 
-    /// <summary>When the certificates in a Secret are due; long ago if they are missing or of another CA.</summary>
+    /// <summary>When the certificates in a Secret must be renewed. The minimum date if they are missing or from another CA.</summary>
     private static DateTime RenewalOf(V1Secret? secret, string signer) =>
         Array.TrueForAll(CertificateKeys, key => BranchDraft.Text(secret, key) is not null)
         && secret!.Metadata.Annotation(Names.SignerAnnotation) == signer

@@ -28,7 +28,7 @@ internal static class BranchUpgradePlan
                 PostgresVersion = version,
                 PostgresImage = draft.Spec.PostgresImage ?? parent?.PostgresImage,
 
-                // An earlier point of an upgraded parent may precede its upgrade.
+                // A child of an upgraded parent needs no upgrade, unless it starts at an earlier point, which may precede that upgrade.
                 Upgrades = parent?.PostgresVersion is null || (draft.Spec.Lsn ?? draft.Spec.Time) is not null ? true : null,
             };
     }
@@ -62,7 +62,7 @@ internal static class BranchUpgradePlan
         };
     }
 
-    /// <summary>What the branch's pod runs. The agent for a user's image comes from the cluster's.</summary>
+    /// <summary>The images of the branch's pod. With a user's image, the agent is taken from the cluster's images.</summary>
     public static ComputeImages Images(BranchDraft draft, ComputeImages cluster) => draft.Status switch
     {
         { PostgresImage: { } image } => new ComputeImages(image, cluster.Agent ?? cluster.Postgres),
@@ -82,12 +82,12 @@ internal static class BranchUpgradePlan
     }
 
     /// <summary>Notes how far the upgrade is. A branch whose upgrade has failed gets no pod until it is reset.</summary>
-    /// <param name="pod">The newest of its volume; null: there is none.</param>
+    /// <param name="pod">The newest pod of the branch's volume, or null.</param>
     public static void Observe(BranchDraft draft, V1Pod? pod, ComputeReport? compute)
     {
         if (IsPending(draft))
         {
-            // A child of the cluster inherits the report of the cluster's own last upgrade.
+            // A branch inherits the report of the cluster's own last upgrade, so a report about another version is ignored.
             var report = compute?.Upgrade?.To == draft.Status.PostgresVersion ? compute!.Upgrade : null;
             if (pod?.Ended()?.ExitCode == ImageFallback.Unusable)
             {

@@ -12,7 +12,7 @@ public sealed record BranchView
 {
     public required DatabaseBranch Branch { get; init; }
 
-    /// <summary>Null: there is none of that name.</summary>
+    /// <summary>The cluster that <c>spec.cluster</c> names, or null if it does not exist.</summary>
     public required DatabaseCluster? Cluster { get; init; }
 
     public required OperatorOptions Options { get; init; }
@@ -30,19 +30,19 @@ public sealed record BranchView
     /// <summary>Issues PostgreSQL's certificate for the gateways. It is not from the cluster's CA, so no client trusts it.</summary>
     public required Func<IssuedCertificate> NewServerCertificate { get; init; }
 
-    /// <summary>What <c>spec.parent</c> names; null: it is not there.</summary>
+    /// <summary>The branch that <c>spec.parent</c> names, or null if there is none.</summary>
     public DatabaseBranch? Parent { get; init; }
 
-    /// <summary>The branch with the name under which its reset is rehearsed; null: there is none.</summary>
+    /// <summary>The branch that has the name of this one's trial (see <see cref="TrialPlan"/>), or null.</summary>
     public DatabaseBranch? Trial { get; init; }
 
-    /// <summary>What <c>spec.snapshot</c> names; null: it is not there.</summary>
+    /// <summary>The snapshot that <c>spec.snapshot</c> names, or null if there is none.</summary>
     public DatabaseSnapshot? Snapshot { get; init; }
 
-    /// <summary>The clusters whose <c>spec.bootstrap.branch</c> names it.</summary>
+    /// <summary>The clusters whose <c>spec.bootstrap.branch</c> names this branch.</summary>
     public IReadOnlyList<DatabaseCluster> Copies { get; init; } = [];
 
-    /// <summary>The name of a cluster whose claims lack its pages. They can outlast that cluster's object.</summary>
+    /// <summary>The name of a cluster whose claims still need this branch's pages. Claims can outlast their cluster's object.</summary>
     public string? ClaimsOfCopy { get; init; }
 
     /// <summary>The pods and Secrets with the branch's label, including those that an earlier branch of its name has left.</summary>
@@ -54,7 +54,7 @@ public sealed record BranchView
 
     public IReadOnlyList<V1Secret> ClusterSecrets { get; init; } = [];
 
-    /// <summary>The branches in storage that it owns; null until storage has answered.</summary>
+    /// <summary>The branches in storage that this object owns; null until storage has answered.</summary>
     public IReadOnlyList<Branch>? Stored { get; init; }
 
     /// <summary>The branch of its name in storage that was made for another object; null: there is none.</summary>
@@ -68,7 +68,7 @@ public sealed record BranchView
     /// <summary>The text that <c>spec.script</c> refers to, or why there is none. Read when <see cref="BranchPlan.NeedsScript"/>.</summary>
     public (string? Text, string? Problem) Script { get; init; }
 
-    /// <summary>By name of the pod.</summary>
+    /// <summary>The pods' status reports, by pod name.</summary>
     public IReadOnlyDictionary<string, PodReport> Reports { get; init; } = new Dictionary<string, PodReport>();
 
     /// <summary>Nodes on which a pod of any cluster has fallen silent and none answers.</summary>
@@ -83,7 +83,7 @@ public sealed record BranchView
     /// <summary>Whether a client waits at a gateway to which no agent of the branch is linked.</summary>
     public bool IsWanted { get; init; }
 
-    /// <summary>The volume to which all gateways lead its clients; null: there is none, or they differ.</summary>
+    /// <summary>The volume to which all gateways route the branch's clients. Null if there is none, or if the gateways disagree.</summary>
     public string? RoutedVolume { get; init; }
 
     public IReadOnlyList<Refusal> Refusals { get; init; } = [];

@@ -8,10 +8,10 @@ namespace Redoubt.Operator.Planning.Branches;
 /// <summary>Carries out <see cref="Detach"/>: hands a branch over to a cluster with <c>spec.bootstrap.branch</c>.</summary>
 internal static class DetachPlan
 {
-    /// <summary>What must happen before the branch's pages may go; null: nobody needs them.</summary>
+    /// <summary>Says what must happen before the branch's pages may be deleted, or returns null if nobody needs them.</summary>
     public static string? Awaited(BranchDraft draft) => (Reader(draft), draft.View.ClaimsOfCopy) switch
     {
-        // A deletion overtakes a detach that has no snapshot yet.
+        // A branch that is being deleted does not wait for a detach that has no snapshot yet.
         ({ } reader, _) when draft.Old.Detach is not { Pin: null } || draft.View.Branch.Metadata.DeletionTimestamp is null =>
             $"DatabaseCluster {reader} has copied all pages",
         (_, { } absent) => $"the retained claims of DatabaseCluster {absent} no longer need its pages. "
@@ -19,7 +19,7 @@ internal static class DetachPlan
         _ => null,
     };
 
-    /// <summary>Whether a pod has to run the scripts, which the new cluster would not.</summary>
+    /// <summary>Whether a pod must run the branch's scripts before the detach. The new cluster would not run them.</summary>
     public static bool AwaitsScripts(BranchDraft draft) => draft.Status is { Scripts: > 0, ScriptsDone: not true } && Copies(draft).Any();
 
     public static void Plan(BranchDraft draft)
@@ -91,7 +91,7 @@ internal static class DetachPlan
         }
         else
         {
-            // Only after storage has answered is it known that the expiry is suspended.
+            // Wait for storage's list of branches: only that shows whether the branch's expiry is suspended.
             string? why = draft.View.Stored is null ? null : draft.Ask(call)?.Error;
             draft.NotReady(BranchPhases.Detaching, "Detaching", $"Taking a snapshot of the branch{(why is null ? "" : $": {why}")}");
         }

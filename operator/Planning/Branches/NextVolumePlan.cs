@@ -28,7 +28,7 @@ internal static class NextVolumePlan
     {
         if (draft.View.Stored is null)
         {
-            // The volume of the last attempt may exist.
+            // Nothing is decided before storage has answered, because the last attempt may have created its volume.
             if (IsCalledFor(draft) || draft.Status.Next is not null)
             {
                 draft.NotReady(BranchPhases.Waiting, "NoStorage", PlanDraft.HadDatabase(draft.Cluster.Status)
@@ -123,7 +123,7 @@ internal static class NextVolumePlan
         }
     }
 
-    /// <summary>Storage may still carry out a request that it has not refused, so such a reset cannot be withdrawn.</summary>
+    /// <summary>Whether storage may have received the request, and has not refused it. Such a reset cannot be withdrawn.</summary>
     private static bool IsUnderWay(BranchDraft draft, NextVolumeStatus? next) =>
         next is not null && draft.Old.Phase != BranchPhases.Failed && draft.VolumeSecret(next.VolumeId) is not null;
 

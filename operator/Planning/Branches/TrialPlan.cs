@@ -11,10 +11,10 @@ namespace Redoubt.Operator.Planning.Branches;
 /// <summary>Rehearses a reset (<see cref="ResetRehearsal"/>) in a trial: a DatabaseBranch owned by the branch that is reset.</summary>
 internal static class TrialPlan
 {
-    /// <summary>On a trial: the name of its branch.</summary>
+    /// <summary>The annotation that marks a trial. Its value is the name of the branch that is being reset.</summary>
     private const string Annotation = "redoubt.dev/rehearses";
 
-    /// <summary>The trial's changes do not reach the branch's queue.</summary>
+    /// <summary>The trial is polled, because a change of the trial does not trigger a plan of its branch.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1), LookAgainAfterFailure = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether a branch is a trial that needs a pod without a client.</summary>
@@ -30,7 +30,7 @@ internal static class TrialPlan
         }
     }
 
-    /// <returns>Whether the reset may begin. A branch that cannot open has nothing to lose.</returns>
+    /// <summary>Runs the rehearsal, and returns whether the reset may begin.</summary>
     public static bool Passes(BranchDraft draft, NextVolumeStatus next)
     {
         if (next is { Scripts: 0, Upgrades: null } || draft.View.Stored is []

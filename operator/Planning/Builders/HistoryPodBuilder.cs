@@ -23,7 +23,7 @@ public static class HistoryPodBuilder
     /// <summary>The pod's deadline. It ends a pod whose connection has died without either side noticing.</summary>
     private const long LongestSeconds = 24 * 3600;
 
-    /// <summary>The pod's servers have no clients.</summary>
+    /// <summary>The volumes of a compute pod that are left out, because this pod's servers have no clients.</summary>
     private static readonly string[] UnusedVolumes = ["server-tls", "superuser", "app", "roles"];
 
     private static readonly string[] UnusedVariables =
@@ -93,7 +93,7 @@ public static class HistoryPodBuilder
         spec.Bootstrap = new BootstrapSpec();
         if (spec.Compute.PodTemplate is { } template)
         {
-            // Sidecars serve clients, so they are dropped. The rest may bring extensions that PostgreSQL needs.
+            // Sidecars serve clients, so they are dropped. Ordinary init containers stay: they may install extensions.
             var setup = template.InitContainers?.Where(c => c.RestartPolicy is null).ToList();
             spec.Compute.PodTemplate = template with { Containers = null, InitContainers = setup };
         }
@@ -124,7 +124,7 @@ public static class HistoryPodBuilder
 
     private static IEnumerable<KeyValuePair<string, string>> OwnVariables(DatabaseCluster cluster) =>
     [
-        // The volume itself: a command spills into this folder only if it exists.
+        // This is the volume's mount point, not a subfolder, because a command spills into the folder only if it exists.
         new(Variables.DataDir, "/var/lib/redoubt"),
         new(Variables.DiskSizeFile, $"{ComputePodBuilder.PodFolder}/{CacheFile}"),
         .. new HistoryEnvironment

@@ -22,7 +22,7 @@ internal static class OldPrograms
 
     /// <param name="pod">A pod of the new version.</param>
     /// <param name="image">The image that PostgreSQL ran in with that version.</param>
-    /// <param name="environment">With <see cref="Bin"/>.</param>
+    /// <param name="environment">The upgrade's variables, with <see cref="Bin"/> as the folder of the old programs.</param>
     public static void AddTo(V1Pod pod, DatabaseCluster cluster, int version, string image, UpgradeEnvironment environment)
     {
         var (spec, compute, images) = (pod.Spec, pod.Spec.Containers[0], ComputeImages.Of(pod));
@@ -36,7 +36,7 @@ internal static class OldPrograms
         [
             .. spec.InitContainers ?? [],
 
-            // The old image may be the user's, or of a release without this part of the script.
+            // The script is first copied from the new image. The old image may be the user's, or have a script that is too old.
             copier with { Name = "old-script", Image = images.Agent ?? images.Postgres, Command = ["cp", Script, "/old/programs/"] },
             copier with
             {
@@ -53,7 +53,7 @@ internal static class OldPrograms
             PodParts.Mount(Share, $"/usr/share/postgresql/{major}", readOnly: true),
         ];
 
-        // Also in an image of ours, because the script checks that both versions run.
+        // The script is the command even in Redoubt's own image, because it checks that both versions run.
         compute.Command = [Script];
         compute.Env = [.. compute.Env.Where(e => e.Name != Variables.PgBin), .. PodParts.Env(environment.ToVariables())];
     }

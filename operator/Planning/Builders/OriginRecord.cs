@@ -11,7 +11,7 @@ internal static class OriginRecord
 
     private const string Annotation = "redoubt.dev/origin-v1", DatabaseMark = "redoubt.dev/has-database";
 
-    /// <summary>What a spec declares, beginning with the field's name, and without credentials; null: no source.</summary>
+    /// <summary>The origin that a spec declares, beginning with the field's name and without credentials. Null if there is none.</summary>
     public static string? Declared(DatabaseClusterSpec spec) => spec.Bootstrap switch
     {
         { Restore: { } from } => Words(
@@ -31,7 +31,7 @@ internal static class OriginRecord
         .OrderByDescending(claim => Names.StorageGeneration(seen.Cluster.Name(), claim.Name()))
         .Select(claim => claim.Metadata.Annotation(Annotation)).FirstOrDefault(origin => origin is not null);
 
-    /// <summary>Whether the spec asks for a restore or a clone that the claims are known not to be.</summary>
+    /// <summary>Whether the spec asks for a restore or a clone, and the claims record a different origin.</summary>
     public static bool Contradicts(ClusterSnapshot seen) => seen.Cluster.Spec.Bootstrap.Import is null
         && Declared(seen.Cluster.Spec) is { } declared && Recorded(seen) is { } recorded && recorded != declared;
 

@@ -43,13 +43,13 @@ public static class ScratchClusterBuilder
         spec.DeletionPolicy = "Delete";
         spec.Storage.StartAt(source.Status.StorageSize);
 
-        // Its only copy holds every shard.
+        // The only copy holds every shard, so its disk must be that many times larger.
         int shards = Math.Max(spec.Storage.PageShards ?? 1, source.Status.PageLayout?.PageShards ?? 1);
         (spec.Storage.PageCopies, spec.Storage.PageShards) = (null, null);
         decimal bytes = new ResourceQuantity(spec.Storage.Size).ToDecimal() * shards;
         spec.Storage.StartAt(new ResourceQuantity(bytes, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString());
 
-        // It has the source's data and passwords, and must admit nobody. Its alerts would be noise.
+        // The scratch cluster has the source's data and passwords, so it admits no client. It needs no alerts either.
         spec.Postgres.PgHba = ["host all all all reject"];
         (spec.Roles, spec.Databases) = (null, null);
         (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());

@@ -13,10 +13,10 @@ internal static class UnhashedParts
     private const string EphemeralStorage = "ephemeral-storage";
     private const string OtlpEndpoint = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
-    /// <summary>By default the kubelet evicts pods when less than 15% of the disk with the images is free.</summary>
+    /// <summary>The share of the disk that the agent keeps free. By default the kubelet evicts pods below 15% on the image disk.</summary>
     private const string KeepFreePercent = "20";
 
-    /// <summary>Storage makes a span of every append.</summary>
+    /// <summary>The share of traces that is sampled. It is low because storage creates a span for every append.</summary>
     private const string SampledShare = "0.01";
 
     public static void AddTo(V1Pod pod, DatabaseCluster cluster, OperatorOptions options, IReadOnlyList<Refusal> refusals)
@@ -37,8 +37,8 @@ internal static class UnhashedParts
     }
 
     /// <summary>
-    /// Requests the part of the cache that the agent does not give up on a full node. The rest gives way, and to reserve it would leave
-    /// computes without a node. Where a LimitRange or a quota refuses the request, the pod goes without.
+    /// Requests ephemeral storage for the part of the cache that the agent keeps even on a full node. Reserving the whole cache could leave
+    /// computes without a node. The request is left out if a LimitRange or a quota has refused it.
     /// </summary>
     private static void RequestDisk(V1Container container, DatabaseCluster cluster, IReadOnlyList<Refusal> refusals)
     {

@@ -6,7 +6,7 @@ using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning.Disruptions;
 
-/// <summary>The disruption budgets of computes and gateways (docs/decisions/0258). Storage's is the <see cref="DrainPlan"/>'s.</summary>
+/// <summary>Plans the PodDisruptionBudgets of computes and gateways (docs/decisions/0258). <see cref="DrainPlan"/> has storage's.</summary>
 internal static class BudgetPlan
 {
     /// <summary>How long a drain waits for the pod that replaces an evicted one. It covers a new node's start.</summary>
@@ -17,7 +17,7 @@ internal static class BudgetPlan
         || draft.Import is { Status.Phase: ImportPhases.CuttingOver }
             or { Order.Goal: ImportGoal.Cutover, Status: { Phase: ImportPhases.Following, Refusal: null } };
 
-    /// <summary>One compute goes at a time, so a primary never goes together with the replica that would take over.</summary>
+    /// <summary>Lets one compute be evicted at a time, so a primary never goes together with the replica that would take over.</summary>
     public static V1PodDisruptionBudget Computes(PlanDraft draft)
     {
         var replicas = draft.Replicas.Where(pod => pod.IsLiving()).ToList();
@@ -35,7 +35,7 @@ internal static class BudgetPlan
         return PolicyBuilder.ComputeDisruptions(draft.Cluster, minAvailable, keepsUnready: isPinned);
     }
 
-    /// <summary>The last gateway waits for the one that is started in its place.</summary>
+    /// <summary>The gateways' <c>minAvailable</c>. One may go at a time, and a single gateway first waits for its replacement.</summary>
     public static int MinGateways(PlanDraft draft, int instances)
     {
         if (draft.Drains.HasOneNode)

@@ -14,12 +14,12 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
     /// <summary>The cluster's pods have one node and will get no other, as on a laptop. No budget could keep anything running.</summary>
     public bool HasOneNode { get; } = seen.Nodes.Where(node => IsPlace(seen, node)).Take(2).ToList() is [var only] && !IsKarpenters(only);
 
-    /// <summary>An autoscaler deletes the node after its drain, and its disks with it.</summary>
+    /// <summary>Whether an autoscaler is draining the node, and will then delete it with its local disks.</summary>
     public static bool IsRetiring(V1Node node) => node.Spec?.Taints?.Any(taint => RetiringTaints.Contains(taint.Key)) == true;
 
     public static bool IsKarpenters(V1Node node) => node.Metadata.Label("karpenter.sh/nodepool") is not null;
 
-    /// <summary>An autoscaler deletes the node at once if no pod holds it. Cluster Autoscaler marks such nodes minutes ahead.</summary>
+    /// <summary>Whether an autoscaler may delete the node as soon as it is empty. Cluster Autoscaler marks it minutes ahead.</summary>
     public static bool IsExpendable(V1Node node) => IsKarpenters(node) || IsRetiring(node)
         || node.Spec?.Taints?.Any(taint => taint.Key == "DeletionCandidateOfClusterAutoscaler") == true;
 
@@ -27,7 +27,7 @@ internal sealed class NodeDrains(ClusterSnapshot seen)
 
     public bool IsLeaving(V1Node? node) => node is not null && !HasOneNode && Zones.IsClosed(seen.Cluster.Spec, node);
 
-    /// <summary>A tenant's pod never counts: its pool handles the drain.</summary>
+    /// <summary>Whether a pod's node is being drained. A tenant's pod never counts, because its pool handles the drain.</summary>
     public bool IsLeaving(V1Pod? pod) => pod is not TenantPod && IsLeaving(Find(pod?.Spec?.NodeName));
 
     /// <summary>The nodes that take pods of the cluster now, in one zone or, with null, in any.</summary>

@@ -25,7 +25,7 @@ internal static class StandInPlan
     }
 
     /// <summary>Asks for a replica on a node that is not being drained.</summary>
-    /// <returns>Whether it can take over now.</returns>
+    /// <returns>Whether such a replica can take over now.</returns>
     public static bool Evacuates(PlanDraft draft, V1Pod primary)
     {
         if (!MustLeave(draft, primary))
@@ -51,7 +51,7 @@ internal static class StandInPlan
             return false;
         }
 
-        // The stand-in has brought a node. It goes before the primary does, so that it cannot take over.
+        // The stand-in has made the autoscaler add a node. It is removed before the primary stops, so that it cannot be promoted.
         if (!lacksNode && NeedsCleanStop(draft, primary))
         {
             return true;

@@ -7,9 +7,9 @@ using Redoubt.Orchestration.Computes;
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// Promotes a replica by the steps of <see cref="Handover"/>. The replica's label records the decision, so a restarted operator can go on.
-/// An order notifies the agent at once; an agent that takes no orders sees the label through its kubelet. Only after the agent has begun is
-/// the old primary deleted and are writers routed to the new one.
+/// Promotes a replica by the steps of <see cref="Handover"/>. The replica's role label records the decision, so a restarted operator can
+/// continue. An order notifies the agent at once; an agent that takes no orders sees the label through its kubelet. The old primary is
+/// deleted, and writers are routed to the new one, only after the agent has begun the promotion.
 /// </summary>
 internal static class HandoverPlan
 {
@@ -18,7 +18,7 @@ internal static class HandoverPlan
     /// <summary>The time within which a kubelet passes a changed label on to its pod.</summary>
     private static readonly TimeSpan LabelDelay = TimeSpan.FromMinutes(2);
 
-    /// <summary>Whether the API server refused the label of a promotion when it was last asked.</summary>
+    /// <summary>The API server's refusal of the last attempt to label a replica as the primary, or null.</summary>
     public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == Refusal.Promotion);
 
     public static Handover.View View(PlanDraft draft, Handover.Primary state, V1Pod? old, V1Pod? replica)
@@ -61,7 +61,7 @@ internal static class HandoverPlan
         }
     }
 
-    /// <summary>Repeats the order to a pod that has the primary's label and has not begun.</summary>
+    /// <summary>Repeats the order to promote, for a pod that has the primary's label and has not begun its promotion.</summary>
     public static void Remind(PlanDraft draft, V1Pod primary)
     {
         if (!draft.IsFollowing && primary.Metadata.Label(Names.FollowLabel) != "yes"
@@ -93,7 +93,7 @@ internal static class HandoverPlan
         _ => draft.Primary,
     };
 
-    /// <summary>When a replica got the primary's label; null for a pod that was made with it.</summary>
+    /// <summary>When a replica got the primary's label. Null for a pod that was created as a primary.</summary>
     public static DateTime? PromotedAt(V1Pod pod) => DateTime.TryParse(
         pod.Metadata.Annotation(Names.PromotedAnnotation), CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time)
         ? time

@@ -30,7 +30,7 @@ internal static class PodHealth
     /// <summary>The pod is ready, according to its kubelet or its own report.</summary>
     public static bool IsUp(this PlanDraft draft, V1Pod pod) => pod.IsReady() || (IsInDoubt(draft, pod) && ReportsReady(draft, pod));
 
-    /// <summary>It is known not to serve, so deleting it takes nothing away. A pod can be neither up nor down.</summary>
+    /// <summary>The pod is known not to serve, so deleting it loses nothing. A pod can be neither up nor down.</summary>
     public static bool IsDown(this PlanDraft draft, V1Pod pod) => !draft.IsUp(pod) && (!IsInDoubt(draft, pod) || draft.ReportOf(pod) switch
     {
         null => false,
@@ -38,20 +38,20 @@ internal static class PodHealth
         _ => true,
     });
 
-    /// <summary>It does not answer the operator, and it is not merely starting.</summary>
+    /// <summary>The pod does not answer the operator, and is not merely starting.</summary>
     public static bool IsSilent(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: false } report
         && (report.Compute is not null || report.Storage is not null || pod.IsReady() || draft.NodeTrouble(pod) is not null);
 
     public static bool Answers(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: true };
 
-    /// <summary>It is silent while storage answers, so clients should not wait for its kubelet, which may be lost with it.</summary>
+    /// <summary>The pod is silent while storage answers. Clients should not wait for its kubelet, which may be lost too.</summary>
     public static bool IsAway(this PlanDraft draft, V1Pod pod) => draft.IsSilent(pod) && draft.StorageAnswers();
 
-    /// <summary>It is away, and no other pod of the cluster answers from its node.</summary>
+    /// <summary>The pod is away (see <see cref="IsAway"/>), and no other pod of the cluster answers from its node.</summary>
     public static bool IsAwayWithItsNode(this PlanDraft draft, V1Pod pod) =>
         draft.IsAway(pod) && !draft.Snapshot.Pods.Any(p => p.Spec?.NodeName == pod.Spec?.NodeName && draft.Answers(p));
 
-    /// <summary>It is bound to a node that Kubernetes has given up, and has not started there for a minute.</summary>
+    /// <summary>The pod is bound to a node that Kubernetes has given up, and has not started there for a minute.</summary>
     public static bool WaitsForLostNode(this PlanDraft draft, V1Pod pod)
     {
         if (draft.NodeTrouble(pod) is null || pod.Status?.Phase == "Running")
@@ -59,7 +59,7 @@ internal static class PodHealth
             return false;
         }
 
-        // With a toleration for every taint, its replacement may be bound to the same node.
+        // The wait limits the rate of replacements: a pod that tolerates every taint may be bound to the same node again.
         return !draft.Waits(pod.Metadata.CreationTimestamp + LostNodeWait - draft.Snapshot.Now);
     }
 
@@ -78,7 +78,7 @@ internal static class PodHealth
         var witness = Witness.Of(draft, pod);
         if (report is null || (report.Compute is null && witness.Silence is null))
         {
-            // An operator that has just started, or can reach no pod, repeats what was known.
+            // An operator that has just started, or reaches no pod, relies on the kubelet and on the last status.
             return pod.IsReady() || (report is null && IsInDoubt(draft, pod) && draft.WasServing(pod));
         }
 
@@ -93,11 +93,11 @@ internal static class PodHealth
     public static bool WasServing(this PlanDraft draft, V1Pod pod) => draft.OldStatus.Primary == pod.Metadata.Name
         && draft.OldStatus.Conditions?.Any(c => c is { Type: Control.Resources.ConditionTypes.Ready, Status: "True" }) == true;
 
-    /// <summary>It runs and is not ready, and that may be old news or a guess of the node controller.</summary>
+    /// <summary>The pod runs and is marked as not ready, but that mark may be stale or a guess of the node controller.</summary>
     public static bool IsInDoubt(this PlanDraft draft, V1Pod pod) => pod.IsLiving() && pod.Status?.Phase == "Running" && !pod.IsReady()
         && (draft.NodeTrouble(pod) is not null || draft.Snapshot.Now - pod.RunsSince() > Probed);
 
-    /// <summary>What its readiness probe would answer.</summary>
+    /// <summary>Derives from the pod's own report what its readiness probe would answer.</summary>
     private static bool ReportsReady(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
     {
         { IsReachable: true, Storage: { } storage } => storage.Seeding is null && storage.State != ProcessStates.Failed,

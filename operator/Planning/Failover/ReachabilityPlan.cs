@@ -9,14 +9,14 @@ namespace Redoubt.Operator.Planning.Failover;
 /// </summary>
 internal static class ReachabilityPlan
 {
-    /// <summary>The time that a gateway which answers again gets to be linked by the agents and to receive the current branches.</summary>
+    /// <summary>How long a gateway that answers again stays withdrawn, so that it first gets its agents' links and its routes.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>Labels the pods, and applies their Service.</summary>
     /// <param name="service">Its selector finds <paramref name="pods"/>.</param>
     public static void Apply(PlanDraft draft, V1Service service, IReadOnlyList<V1Pod> pods)
     {
-        // The pods of an earlier release get the label first, or the Service would be empty.
+        // The selector uses the label only once all pods have it. Pods of an earlier release lack it, and the Service would be empty.
         if (pods.All(p => p.Metadata.Label(Names.ReachableLabel) is not null))
         {
             service.Spec.Selector[Names.ReachableLabel] = "yes";
@@ -59,7 +59,7 @@ internal static class ReachabilityPlan
 
         if (others.Count == 0 && doubted.Exists(p => p.IsReady() && draft.Answers(p)))
         {
-            // One that has only just come back is better than none.
+            // A pod that has only just come back is better than none.
             return doubted.FindAll(p => !draft.Answers(p));
         }
 
@@ -71,7 +71,7 @@ internal static class ReachabilityPlan
     {
         null => pod.IsWithdrawn(),
 
-        // Storage is the better witness of a primary.
+        // A primary is doubted only if storage does not hear it either.
         _ when pod.Role() == Names.Compute && !draft.IsFollowing => SilencePlan.IsSuspect(draft, pod),
         { IsReachable: false } => pod.IsWithdrawn() || draft.IsAway(pod),
         var report => pod.IsWithdrawn() && pod.Role() == Names.Gateway && draft.Waits(report.BackSince + Settling - draft.Snapshot.Now),

@@ -6,31 +6,37 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// Decides when a silent primary is replaced: once storage shows that its lease has expired, and never while it holds the lease, whatever
-/// Kubernetes says of its node. If storage cannot tell, the operator's own timeouts apply. They are longer on a starved node, and double
-/// with each silent primary in a row, so that starvation causes no chain of failovers.
+/// Decides when a primary that does not answer is replaced. It is replaced once storage (the <see cref="Witness"/>) shows that its lease
+/// has expired, and never while it holds the lease, whatever Kubernetes says of its node. If storage cannot tell, the operator's own
+/// timeouts apply. Timeouts are longer on a node that is starved of CPU, and double with each silent primary in a row, so that starvation
+/// causes no chain of failovers.
 /// </summary>
 internal static class SilencePlan
 {
     public const string Reason = "ComputeUnreachable";
     private const string NodeLost = "ComputeNodeLost";
 
-    /// <summary>Leases that a primary gets to find storage again while it answers the operator.</summary>
+    /// <summary>The timeout, in lease lengths, for a primary that answers the operator but cannot reach storage.</summary>
     private const int LeasesWhenIsolated = 3;
 
-    /// <summary>Leases that a silent primary gets without a witness while its kubelet finds it ready.</summary>
+    /// <summary>The timeout, in lease lengths, for a silent primary that is marked ready and whose lease is not known to be over.</summary>
     private const int LeasesWhenReady = 3;
+
     private static readonly TimeSpan LimitOnStarvedNode = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     /// <summary>After a partition heals, the primary gets this long to reach the copies that the operator reaches again.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>A primary that answered for this long has shown that the last failover helped.</summary>
+    /// <summary>A primary that lasted this long resets the count of silent primaries, because the last failover has helped.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
+
+    /// <summary>The same, when the lease is lost and a replica on another node can take over.</summary>
     private static readonly TimeSpan MemoryWithSuccessor = TimeSpan.FromSeconds(30);
 
-    /// <summary>Why the pod is replaced now; null when it is not.</summary>
+    /// <summary>
+    /// Returns why the primary must be replaced now, or null. While it is silent and stays, a problem is added to the plan.
+    /// </summary>
     public static (string Reason, string Message)? Verdict(PlanDraft draft, V1Pod pod)
     {
         var witness = Witness.Of(draft, pod);
@@ -45,6 +51,7 @@ internal static class SilencePlan
             return IsIsolated(draft, pod, report, witness) ? (Reason, "it cannot reach storage") : null;
         }
 
+        // Nothing is done if the operator may be the one that is cut off, if storage hears the pod, or if the pod is still starting.
         if (!draft.StorageAnswers() || witness.IsHeard || !(draft.IsSilent(pod) || witness.IsWriter))
         {
             return null;
@@ -69,7 +76,7 @@ internal static class SilencePlan
 
         if (draft.LastAsleep(pod) is not null)
         {
-            // Storage has not heard it for long, so its reports no longer change with every second.
+            // A primary that slept has long been silent to storage, so the copies' reports do not change and would trigger no plan.
             draft.CheckAgain(TimeSpan.FromSeconds(1));
         }
 
@@ -104,8 +111,8 @@ internal static class SilencePlan
     }
 
     /// <summary>
-    /// It answers the operator and cannot reach storage, whether or not it has opened the volume before. Only a replica on another node is
-    /// likely to do better.
+    /// Whether the primary answers the operator but has not reached storage for too long, whether or not it has opened the volume before.
+    /// That counts only if there is a replica on another node, because only such a replica is likely to do better.
     /// </summary>
     private static bool IsIsolated(PlanDraft draft, V1Pod pod, PodReport report, Witness witness)
     {
@@ -116,12 +123,17 @@ internal static class SilencePlan
             && IsOver(draft, pod, Durations.Min(witness.Silence.Value, draft.Snapshot.Now - began), witness.Lease * LeasesWhenIsolated);
     }
 
+    /// <summary>
+    /// Whether a silence has outlasted its limit, with exponential backoff: the limit doubles for each earlier silent primary, up to
+    /// <see cref="Longest"/>. If time is left, the next plan is scheduled for its end.
+    /// </summary>
     private static bool IsOver(PlanDraft draft, V1Pod pod, TimeSpan silence, TimeSpan limit)
     {
         var doubled = limit * Math.Pow(2, Math.Min(Count(draft, pod), 10));
         return !draft.Waits(Durations.Min(doubled, Durations.Max(limit, Longest)) - silence);
     }
 
+    /// <summary>Whether a write quorum of copies has been answering the operator for at least <see cref="Settling"/>.</summary>
     private static bool HasSettled(PlanDraft draft)
     {
         if (draft.Copies.Count(c => c.Answers && !(draft.Snapshot.Now - c.Report!.BackSince < Settling)) >= draft.Shape.WriteQuorum)

@@ -10,7 +10,7 @@ internal static class SuccessorParts
 {
     private const string TurnFile = "turn";
 
-    /// <summary>Tells the agent its number among the primaries, by which it yields to a later one.</summary>
+    /// <summary>Tells the agent its turn: its number in the sequence of primaries. An agent yields to one with a later turn.</summary>
     /// <param name="scope">The scope within which turns are counted: a cluster's uid or a branch's volume.</param>
     /// <param name="turn">Null for a replica, which gets it with its promotion.</param>
     public static void AddTurn(string scope, V1Pod pod, long? turn)
@@ -35,7 +35,7 @@ internal static class SuccessorParts
 
     public static void Avoid(V1Pod pod, IEnumerable<string> nodes)
     {
-        // A requirement on a field takes one value; those of a term must all hold.
+        // A requirement on a field takes only one value, so each node gets its own. All requirements of a term must hold.
         List<V1NodeSelectorRequirement> others =
         [
             .. nodes.Distinct().Order(StringComparer.Ordinal)
@@ -46,7 +46,7 @@ internal static class SuccessorParts
             return;
         }
 
-        // Copies: the affinity of the pod may be the very object of the cluster's spec.
+        // The affinity is copied, not changed, because the pod may share that object with the cluster's spec.
         var own = pod.Spec.Affinity?.NodeAffinity ?? new V1NodeAffinity();
         var elsewhere = new V1PreferredSchedulingTerm { Weight = 100, Preference = new V1NodeSelectorTerm { MatchFields = others } };
         pod.Spec.Affinity = (pod.Spec.Affinity ?? new V1Affinity()) with

@@ -15,7 +15,7 @@ namespace Redoubt.Operator.Planning.Failover;
 /// <param name="IsHeard">A write quorum of every group may have heard the pod within <see cref="Suspicion"/>.</param>
 internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease, bool HoldsLease, bool IsHeard)
 {
-    /// <summary>A writer sends at least once a second; one that has missed five does not commit.</summary>
+    /// <summary>A writer sends at least once a second, so one that is silent for this long is not committing.</summary>
     public static readonly TimeSpan Suspicion = TimeSpan.FromSeconds(5);
 
     private const int DefaultLeaseMs = 10_000;
@@ -46,7 +46,7 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
             isWriter && silences.All(group => MayHear(group, lease) > copies - quorum),
             isWriter && silences.All(group => MayHear(group, Suspicion) >= quorum));
 
-        // While one copy hears the writer, so may those that the operator cannot ask.
+        // Counts the copies that may have heard the writer in time. If any copy did, those that do not report are assumed to have too.
         int MayHear(List<TimeSpan> group, TimeSpan within) =>
             group.Exists(s => s < within) ? copies - group.Count(s => s >= within) : 0;
     }

@@ -19,7 +19,7 @@ public static class GatewayBuilder
 
     /// <param name="cluster">A cluster with gateways.</param>
     /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
-    /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
+    /// <param name="certificate">The name of the Secret with the server certificate, or null for the cluster's own.</param>
     public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
     {
         var spec = cluster.Spec;
@@ -53,7 +53,7 @@ public static class GatewayBuilder
         };
         PodParts.Hashed(cluster, pod, more: null);
 
-        // After the hash: no gateway is outdated for lacking these.
+        // These are added after the hash is taken, so that no running gateway is outdated for lacking them.
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayDomains, string.Join(',', Domains(cluster))));
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.BranchListen, $"[::]:{Ports.GatewayBranches}"));
         pod.Spec.Containers[0].Ports.Add(new() { Name = BranchPort, ContainerPort = Ports.GatewayBranches, Protocol = "TCP" });
@@ -122,7 +122,7 @@ public static class GatewayBuilder
             TlsDir = PodParts.TlsFolder,
             ServerTlsDir = ServerTlsFolder,
 
-            // Every address: kubectl port-forward comes over loopback.
+            // Listen on every address, because kubectl port-forward connects over loopback.
             Listen = $"[::]:{Ports.Postgres}",
             LinkListen = $"$(POD_IP):{Ports.GatewayLink}",
             HttpListen = $"$(POD_IP):{Ports.GatewayHttp}",

@@ -14,10 +14,10 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
     /// <summary>Builds the pod with a given number, as the spec wants it now.</summary>
     public required Func<int, V1Pod> Build { get; init; }
 
-    /// <summary>Whether Kubernetes has given up its node.</summary>
+    /// <summary>Whether Kubernetes has given up a pod's node.</summary>
     public required Predicate<V1Pod> IsLost { get; init; }
 
-    /// <summary>Whether its node is silent or drained.</summary>
+    /// <summary>Whether a pod's node is silent or being drained.</summary>
     public required Predicate<V1Pod> IsAway { get; init; }
 
     /// <summary>Whether the first pod could run in place of the second.</summary>
@@ -56,7 +56,7 @@ internal sealed class GatewaySet(IReadOnlyList<V1Pod> pods, int instances)
         int present = counted.Count(living.Contains);
         int missing = Math.Max(instances - present - away.Count, present == 0 && away.Count <= instances ? 1 : 0);
 
-        // With a toleration for every taint, a new pod may be bound to the same lost node.
+        // The total is capped at twice the wanted number: a pod that tolerates every taint may be bound to the same lost node.
         foreach (var pod in NewPods().Take(Math.Min(missing, (2 * instances) - living.Count)))
         {
             Create(pod, asked, new PlannedEvent(false, "GatewayStarted", "A gateway is started"));

@@ -11,7 +11,7 @@ namespace Redoubt.Operator.Planning.Health;
 /// <param name="Message">What is awaited, or what to do.</param>
 internal sealed record Shortfall(string Type, string Reason, string Message)
 {
-    /// <summary>Warnings about an object that does all that its spec asks for.</summary>
+    /// <summary>The reasons that are mere warnings: the object still does all that its spec asks for.</summary>
     private static readonly HashSet<string> Warnings =
     [
         "Placement", "CopySlow", "NodeNotReady", "ArchiveNotRestorable", "ComputeEnded", "StorageDegraded", "BackupFailing",
@@ -35,7 +35,7 @@ internal sealed record Shortfall(string Type, string Reason, string Message)
         ? null
         : new(Transient.Contains(reason) ? ConditionTypes.Reconciling : ConditionTypes.Stalled, reason, message);
 
-    /// <summary>The first that is stalled, or else the first; null when there is none.</summary>
+    /// <summary>Returns the first shortfall that is stalled, or else the first of any kind, or null.</summary>
     public static Shortfall? Worst(IEnumerable<Shortfall?> all) =>
         all.OfType<Shortfall>().OrderBy(s => s.Type != ConditionTypes.Stalled).FirstOrDefault();
 }

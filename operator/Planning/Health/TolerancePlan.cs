@@ -25,7 +25,7 @@ internal static class TolerancePlan
             return (Losses.Nothing, []);
         }
 
-        // An operator that has just started has not asked every pod yet.
+        // An operator that has just started has not asked every pod yet, so it repeats the last status.
         var old = draft.OldStatus;
         if (draft.Copies.Any(copy => draft.Remembered(copy, 0) is not null))
         {

@@ -11,10 +11,10 @@ internal static class ImportHealth
 {
     public const string Refused = "ImportRefused", CutoverRefused = "CutoverRefused", Stalled = "ImportStalled", Failed = "ImportFailed";
 
-    /// <summary>An import's lag changes even while nothing is written to this cluster.</summary>
+    /// <summary>The poll interval of an unfinished import, whose lag changes even while nothing is written to this cluster.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether clients must not write yet.</summary>
+    /// <summary>Whether an import into this cluster is before its cutover, so that clients must not write yet.</summary>
     public static bool IsImporting(PlanDraft draft) =>
         draft.Import is { IsUnfinished: true, Status: { IsExport: false, IsCutOver: false, Phase: not ImportPhases.Cancelling } };
 

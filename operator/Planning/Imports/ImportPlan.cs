@@ -20,7 +20,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>Reason of the event that says what stays on the other server.</summary>
     public const string LeftBehind = "ImportLeftBehind";
 
-    /// <summary>The API server limits the size of an object.</summary>
+    /// <summary>The most findings or warnings in the status, because the API server limits the size of an object.</summary>
     private const int MostListed = 200;
 
     /// <summary>A refused start has changed nothing, so it is retried: the user may have fixed the source or the Secret.</summary>
@@ -35,17 +35,20 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
     /// <summary>Whether the other server may have a slot or a subscription, or is about to.</summary>
     public bool IsUnfinished => Order is { Goal: not ImportGoal.Check } && !Status!.IsSettled;
 
-    /// <summary>True as long as there is an order, so that no later goal needs a restart.</summary>
+    /// <summary>
+    /// Whether PostgreSQL needs <c>wal_level=logical</c>. It does with any logical order, so no later goal needs a restart.
+    /// </summary>
     public bool NeedsLogical => Order is { Method: ImportMethod.Logical };
 
     /// <summary>Whether the order stays out of the ConfigMap, because a pod would begin it with the server of another Secret.</summary>
     private bool IsWithheld { get; init; }
 
+    /// <summary>The order as it is written to the ConfigMap, or null if there is none or it is withheld.</summary>
     private string? Handed => IsWithheld ? null : Order?.ToJson();
 
     private string Hash => PodParts.Hash(Handed ?? "");
 
-    /// <summary>Call it once for a plan: it may add an event.</summary>
+    /// <summary>Decides the import's status and order. Call it only once in a plan, because it may add an event.</summary>
     public static ImportPlan Of(PlanDraft draft)
     {
         var (spec, isExport) = (draft.Spec.Export ?? draft.Spec.Bootstrap.Import, draft.Spec.Export is not null);
@@ -63,6 +66,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             return old.VolumeId == draft.VolumeId ? Steer(draft, spec, old) : new(old, null);
         }
 
+        // The spec no longer asks for an import that is under way, so that import is cancelled.
         if (old is { IsSettled: false } && old.VolumeId == draft.VolumeId && draft.OldStatus.ComputeGeneration is not null)
         {
             var cancel = Ordered(old, ImportGoal.Cancel, "", draft.Snapshot.Now);
@@ -90,7 +94,8 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
             Method = Enum.Parse<ImportMethod>(spec.Method ?? nameof(ImportMethod.Logical)),
         };
 
-        // An object without its status does not tell whether an earlier volume has met this spec, so only the volume's record may go on.
+        // A cluster that has lost its status cannot tell whether an earlier volume has already done this import. It is marked as begun, so
+        // the agent continues only what the volume itself records, and starts nothing anew.
         bool mayBeMet = draft is { OldStatus.Import: null, StorageGeneration: > 1 } && spec.Goal != nameof(ImportGoal.Check)
             && draft.OldStatus is { VolumeId: null } or { Phase: Adoption.ClusterAdoption.Adopting };
         var status = ImportStatus.Of(first) with { VolumeId = draft.VolumeId, Reached = mayBeMet ? nameof(ImportMilestone.Begun) : null };
@@ -125,7 +130,9 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         }
     }
 
-    /// <summary>Whether a pod can carry the order out. None is replaced for having a Secret that is needed no more.</summary>
+    /// <summary>
+    /// Whether a pod mounts the Secret that the order needs. A pod is not replaced for a Secret that is no longer needed.
+    /// </summary>
     public bool Fits(V1Pod pod) => Order is null || ImportParts.IsMounted(pod, Status!.SecretName);
 
     /// <summary>A refusal stays while its check is repeated, so that the conditions do not flap.</summary>
@@ -139,6 +146,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         });
     }
 
+    /// <summary>Builds the order that moves an import towards the spec's goal. <c>spec.promote</c> counts as a cutover.</summary>
     private static ImportPlan Steer(PlanDraft draft, ImportSpec spec, ImportStatus old)
     {
         var goal = Enum.Parse<ImportGoal>(spec.Goal ?? nameof(ImportGoal.Follow));
@@ -150,7 +158,7 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         string own = $"{Names.ReadWriteService(draft.Name)}.{draft.Cluster.Metadata.NamespaceProperty}.svc:{Ports.Postgres}";
         return plan with
         {
-            // A new pod without the order of a physical import would create a database.
+            // A physical import's order is never withheld, because a new pod without it would create an empty database.
             IsWithheld = old is { IsPhysical: false, Phase: ImportPhases.Checking or ImportPhases.Checked or ImportPhases.Refused }
                 && goal != ImportGoal.Cancel && draft.ComputePods.Concat(draft.Replicas)
                     .Any(p => p.IsLiving() && ImportParts.IsMounted(p) && !ImportParts.IsMounted(p, spec.SecretName)),
@@ -166,7 +174,10 @@ internal sealed record ImportPlan(ImportStatus? Status, ImportOrder? Order)
         };
     }
 
-    /// <summary>A request is "ASKED/GOAL/SERIAL". The serial number makes a return to an earlier goal a new request too.</summary>
+    /// <summary>
+    /// Builds an order, with a new request if the goal or the user's request has changed. A request has the form "ASKED/GOAL/SERIAL". The
+    /// serial number makes a return to an earlier goal a new request too.
+    /// </summary>
     private static ImportPlan Ordered(ImportStatus status, ImportGoal goal, string asked, DateTime now, bool isRepeated = false)
     {
         string prefix = $"{asked}/{goal}/";

@@ -4,8 +4,9 @@ using k8s.Models;
 namespace Redoubt.Operator.Planning.Moves;
 
 /// <summary>
-/// The disks of one copy, each identified by the name that its claim and pod share. The claims' names, roles and <see cref="MemberProof"/>s
-/// are the only record of a move (docs/decisions/0257).
+/// The disks of one copy, each identified by the name that its claim and pod share. Each move adds a disk, whose name is the copy's first
+/// name with the suffix -m1, -m2, and so on. The claims' names, roles and <see cref="MemberProof"/>s are the only record of a move
+/// (docs/decisions/0257).
 /// </summary>
 /// <param name="Holder">The disk that holds the copy now. Its claim may not exist yet.</param>
 /// <param name="Successor">The disk that the copy moves to; null: none.</param>
@@ -19,8 +20,8 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
         CultureInfo.InvariantCulture, $"{FirstName(Holder)}{Infix}{Leaving.Append(Holder).Append(Successor ?? Holder).Max(NumberOf) + 1}");
 
     /// <summary>
-    /// The disks of each copy of one volume. A copy that has lost its claim and its pod keeps its name in <paramref name="known"/>. If
-    /// its number went back, a pool could not lead a claim from an older backup to it.
+    /// Finds the disks of each copy of one volume. A copy that has lost both its claim and its pod keeps the name that it has in
+    /// <paramref name="known"/>. Its move number must not go back, or a pool could not match a claim from an older backup to the copy.
     /// </summary>
     public static List<CopyDisks> Of(
         string cluster, int generation, int copies, IEnumerable<V1PersistentVolumeClaim> claims, IEnumerable<V1Pod> pods,
@@ -42,6 +43,9 @@ internal sealed record CopyDisks(string Holder, string? Successor, IReadOnlyList
     private static CopyDisks Of(string last, List<V1ObjectMeta> claims, List<V1ObjectMeta> pods)
     {
         string? successor = claims.FindLast(c => c.Label(Names.RoleLabel) == Names.Successor && c.DeletionTimestamp is null)?.Name;
+
+        // The holder is the best-ranked claim with the storage role. Failing that, it is the successor, then the newest storage pod, and
+        // finally the last known name.
         string holder = claims.OrderBy(claim => MemberProof.Rank(claim, claims)).LastOrDefault(IsHolder)?.Name
             ?? successor ?? pods.FindLast(IsHolder)?.Name ?? last;
         successor = successor is not null && NumberOf(successor) > NumberOf(holder) ? successor : null;

@@ -35,7 +35,10 @@ internal sealed class CopyMove
     /// <summary>The successor has no space, or has not become ready within its start timeout.</summary>
     public bool IsStalled => Successor is { Claim: not null } disk && (LacksSpace(disk) || (!disk.IsReady && HasTimedOut(disk)));
 
-    /// <remarks>A move that was given up cannot go back to a pool's lost node, so its disk waits for the end of the next one.</remarks>
+    /// <remarks>
+    /// A move is under way until its leaving disks are gone, unless it has stalled. If the holder's pool node is down, the disk of a
+    /// cancelled move does not count: the copy cannot go back to that holder, so the disk stays until the next move has ended.
+    /// </remarks>
     public bool IsUnderWay => Successor is null
         ? _leaving.Exists(disk => disk.Pod is { } pod ? _draft.NodeTrouble(pod) is null
             : disk.Claim!.DeletionTimestamp() is null && !HasNodeDown(_holder))
@@ -65,7 +68,10 @@ internal sealed class CopyMove
             HasRoomBeside: true, IsMember(stage == CopyReplacement.Stage.Started ? Successor! : _holder)));
     }
 
-    /// <summary>Records the move. The pod follows in the next plan: the issuer must know both disks before it answers.</summary>
+    /// <summary>
+    /// Records the move by creating the successor's claim. The pod follows in the next plan, because the issuer must know both disks before
+    /// the new one answers.
+    /// </summary>
     public void Start(Move move)
     {
         Successor = Observe(_draft.Disks[_holder.Index].NextName) with { Zone = move.Zone };
@@ -127,7 +133,7 @@ internal sealed class CopyMove
 
         if (!MemberProof.IsOn(Successor!.Claim))
         {
-            // With the role alone it would count as leaving.
+            // The proof is written before the role. With the role alone, the successor would count as a leaving disk.
             _draft.Steps.Add(MemberProof.Record(Successor));
             _draft.Activities.Add($"Ending the move of {_holder.Name}");
             return true;
@@ -137,15 +143,19 @@ internal sealed class CopyMove
         return true;
     }
 
-    /// <summary>Safe at any time: the issuer makes the holder the member again, and the claim stays until then.</summary>
+    /// <summary>
+    /// Cancels the move. That is always safe: the issuer makes the holder the member again, and the claim stays until then.
+    /// </summary>
     public void GiveUp(string why) =>
         SetRole(Names.Leaving, new PlannedEvent(false, "MoveCancelled", $"{_holder.Name} does not move to {Successor!.Name}: {why}"));
 
-    /// <summary>Records which disk is the member, unless the holder is proven. That disk is the holder from then on.</summary>
+    /// <summary>
+    /// Writes a <see cref="MemberProof"/> on the disk that is the member, unless the holder has one. That disk is the holder from then on.
+    /// </summary>
     public IEnumerable<PlanStep> Prove() => MemberProof.IsOn(_holder.Claim) ? []
         : _leaving.Prepend(_holder).Where(disk => MayHold(disk) && IsMember(disk)).Take(1).Select(MemberProof.Record);
 
-    /// <summary>Leads the copy's host name to the holder, and removes the disks that the copy does not need any more.</summary>
+    /// <summary>Points the copy's host name at the holder, and removes the disks that the copy no longer needs.</summary>
     public void Tidy()
     {
         _draft.Steps.AddRange(Prove());
@@ -154,7 +164,7 @@ internal sealed class CopyMove
         {
             if (disk.Pod is { } pod)
             {
-                // Callers look the name up again only when their connections end.
+                // The pod is deleted to end its connections, because only then do callers resolve the host name again.
                 SetRole(pod, Names.Leaving);
                 _draft.DeletePod(pod, $"{_holder.Name} holds the copy");
             }
@@ -185,12 +195,14 @@ internal sealed class CopyMove
     private bool HasTimedOut(CopyState disk) =>
         !_draft.Waits((disk.Claim?.CreationTimestamp() ?? _draft.Snapshot.Now) + StartTimeout - _draft.Snapshot.Now);
 
-    /// <summary>A branch or a snapshot that no copy has any more may still be on the old disk.</summary>
+    /// <summary>
+    /// Whether an old disk may be deleted. It stays while a branch or a snapshot is lost, because it may be the last to have that data.
+    /// </summary>
     private bool IsSpare(V1PersistentVolumeClaim claim) => claim.Metadata.Label(Names.VolumeLabel) == _draft.VolumeId
         && Steps(CopyReplacement.Stage.Switched) is [CopyReplacement.Step.Retire] && _holder.IsComplete(_draft.Groups)
         && !_draft.Inventory.Incomplete.Any(holding => holding.IsLost || holding.Lacking.Contains(_holder.Name));
 
-    /// <summary>A write quorum has stored the configuration in which it votes, and no copy has a newer one.</summary>
+    /// <summary>Whether a disk votes in a configuration that a write quorum has stored, and no copy has a newer configuration.</summary>
     private bool IsMember(CopyState disk) => Votes(disk) && disk.Report!.Storage!.Segments.All(own =>
     {
         var others = _draft.Copies.Where(copy => copy != _holder).Select(copy => SegmentsOf(copy, own.Group)).ToList();
@@ -198,7 +210,9 @@ internal sealed class CopyMove
             <= 1 + others.Count(copy => copy.Exists(s => s.Generation == own.Generation && s.Membership == MembershipStates.Member));
     });
 
-    /// <summary>Until a copy's holder is proven, its member may be any of its disks.</summary>
+    /// <summary>
+    /// The reports of a copy for one group. Until its holder is proven, any disk with the storage role may be the member.
+    /// </summary>
     private List<SegmentReport> SegmentsOf(CopyState holder, int group)
     {
         var rivals = MemberProof.IsOn(holder.Claim) ? [] : _draft.Disks[holder.Index].Leaving.Select(Observe).Where(MayHold);
@@ -236,7 +250,10 @@ internal sealed class CopyMove
         }
     }
 
-    /// <summary>It has the hash of the holder that it becomes, and may share a node with the one that it replaces.</summary>
+    /// <summary>
+    /// Builds the successor's pod. It has the hash of a holder's pod, so it is not replaced after the switch. Its anti-affinity lets it
+    /// share a node with the holder that it replaces.
+    /// </summary>
     private V1Pod PodOf(CopyState disk)
     {
         var pod = DefaultHistory.PodOf(_draft, disk);

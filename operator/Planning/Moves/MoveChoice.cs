@@ -28,7 +28,7 @@ internal sealed class MoveChoice(PlanDraft draft)
         return [.. all.Select(move => draft.Tenancy.Enters(move.Copy) ? move with { Zone = draft.Tenancy.ZoneFor(move.Copy) } : move)];
     }
 
-    /// <summary>The node that a copy's volume cannot leave; null: it can, or that is unknown.</summary>
+    /// <summary>The node to which a copy's local PersistentVolume is tied. Null if the volume is not local, or that is unknown.</summary>
     public V1Node? LocalNode(CopyState copy)
     {
         var volume = draft.Snapshot.Volumes.FirstOrDefault(v => v.Name() == copy.Claim?.Spec.VolumeName);
@@ -38,7 +38,7 @@ internal sealed class MoveChoice(PlanDraft draft)
             return null;
         }
 
-        // Drivers of local disks have their own keys, so the value decides.
+        // Each driver of local disks uses its own label key, so any rule whose only value is the node's name counts.
         return (term.MatchExpressions ?? []).Concat(term.MatchFields ?? []).Any(
             rule => rule is { OperatorProperty: "In", Values: [var only] }
                 && (only == node.Name() || only == node.Metadata.Label("kubernetes.io/hostname"))) ? node : null;
@@ -48,7 +48,7 @@ internal sealed class MoveChoice(PlanDraft draft)
     public bool HasSpareNode(CopyState copy) => draft.Drains.OpenNodes(copy.Zone).Any(node => node != LocalNode(copy)
         && (draft.Spec.Storage.AntiAffinity != "Required" || draft.Copies.All(other => other.Pod?.Spec.NodeName != node.Name())));
 
-    /// <summary>The same move into a zone that has a node, for a disk that would be deleted with its node; null: there is none.</summary>
+    /// <summary>Redirects an evacuation from a retiring node to another zone that has an open node. Null if that does not apply.</summary>
     public Move? Elsewhere(Move move) => move.IsEvacuation && NodeDrains.IsRetiring(LocalNode(move.Copy)!)
         && OpenZones.FirstOrDefault(zone => zone != move.Zone) is { } other ? move with { Zone = other } : null;
 

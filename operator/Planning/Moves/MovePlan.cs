@@ -17,10 +17,10 @@ internal sealed class MovePlan(PlanDraft draft)
     private readonly MoveChoice _choice = new(draft);
     private readonly List<CopyMove> _copies = [.. draft.Copies.Select(copy => new CopyMove(draft, copy))];
 
-    /// <summary>A copy may lose its vote at any time, or has not got it back, so no other may be taken away.</summary>
+    /// <summary>Whether some copy is moving. It may lose its vote at any time, so no other copy may be taken down meanwhile.</summary>
     public bool IsUnderWay => _copies.Exists(copy => copy.IsUnderWay);
 
-    /// <summary>Whether no copy may be evicted, because one would then be without its disk before it has another.</summary>
+    /// <summary>Whether evictions of storage pods must be refused, because a copy has to move off its local disk first.</summary>
     public bool HoldsEvictions => Due.Find(move => move.IsEvacuation) is { } first
         ? NodeDrains.IsRetiring(_choice.LocalNode(first.Copy)!) || !_copies.Exists(copy => copy.IsStalled)
         : draft.Copies.Any(MustMoveFirst) && !IsDraining;
@@ -133,7 +133,7 @@ internal sealed class MovePlan(PlanDraft draft)
     /// <summary>No drain waits for kept volumes' pods that started after it began, so this volume's pods hold it for them.</summary>
     private bool IsHeldForKept(V1Node node) => draft.KeptVolumes.Any(kept => kept.Moves.CanLeave(node));
 
-    /// <summary>Whether a copy has to leave a node, and enough members are left for that. Stopped ones count.</summary>
+    /// <summary>Whether a copy has to leave a node, and a write quorum of members is left for that. Stopped copies count.</summary>
     private bool CanLeave(V1Node node) => Due.Exists(move => move.IsEvacuation && LocalNode(move.Copy) == node)
         && draft.Copies.Count(copy => copy.Claim?.IsBound() == true && copy.Segment(0)?.Membership != MembershipStates.Learner)
             >= draft.Shape.WriteQuorum;

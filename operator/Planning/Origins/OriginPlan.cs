@@ -126,7 +126,7 @@ internal static class OriginPlan
         string keep = IsUnfinished(draft) ? "They still lack pages. To finish them, write that spec.bootstrap again"
             : $"To go on with their data: {kubectl} patch dbc {name} --type merge -p '{{\"spec\":{{\"bootstrap\":{{\"{field}\":null}}}}}}'";
 
-        // Its pods hold the claims, and its id would come back with other contents.
+        // A cluster that has begun must be deleted too: its pods hold the claims, and its volume id would be reused for other data.
         bool hasBegun = draft.VolumeId == draft.Cluster.Uid() || draft.ComputeGeneration > 0;
         return $"The volumes of {name} exist already, and {finding}. {keep}. To carry this manifest out, give the cluster another name. "
             + (hasBegun ? $"Or delete it and the volumes with their data, and apply it again: {kubectl} delete dbc {name} && "

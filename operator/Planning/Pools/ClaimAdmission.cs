@@ -17,7 +17,7 @@ internal sealed class ClaimAdmission(PoolView view)
 
     private readonly ILookup<ObjectKey, PoolClaim> _claimsOf = view.Claims.ToLookup(claim => claim.Cluster());
 
-    /// <summary>The copies with data whose volume no claim names, or only one that is still reserved.</summary>
+    /// <summary>The copies with data whose volume no claim names, apart from claims that are reserved for an upgrade.</summary>
     private readonly List<TenantStatus> _unrecorded =
     [
         .. view.Answers.Values.SelectMany(node => node.Tenants).Where(HasData).ExceptBy(
@@ -34,7 +34,7 @@ internal sealed class ClaimAdmission(PoolView view)
         var later = _unrecorded.Find(copy => copy.Owner.Split('/') is [var ns, var name] && ns == claim.Namespace()
             && Names.StorageGeneration(claim.Cluster().Name, name) > Math.Max(1, GenerationOf(newest)));
 
-        // Only the answers of all nodes show that the volume which has replaced this one is deleted.
+        // While a node is silent, it may have the later volume. The copies' own record of their replacement is then believed.
         return later is not null || view.Answers.Count >= view.Disks.Count ? later?.Id.Volume
             : _copiesOf[newest.Volume()].FirstOrDefault(copy => copy.ReplacedBy.Length > 0)?.ReplacedBy;
     }

@@ -14,6 +14,7 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
     public static TenantId IdOf(PoolClaim claim) => new() { Volume = claim.Volume(), Placement = claim.Spec.Placement ?? "" };
 
+    /// <summary>Describes the placing of a claim's copy as a move without a source.</summary>
     public static WantedMove Arrival(PoolClaim claim, long quota) =>
         new(claim.Volume(), claim.Copy(), null, claim.Zone(), 0, false) { QuotaBytes = quota };
 
@@ -39,11 +40,14 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
     private static PoolClaimStatus Waiting(string why) => new() { Phase = ClaimPhases.Pending, Message = why };
 
-    /// <summary>Its volume's quota on other nodes. A larger size that cannot be granted must not stop a repair or a drain.</summary>
+    /// <summary>
+    /// The smallest quota that the claim accepts: the lowest one granted to its volume, or the claim's size if that is less. A larger size
+    /// that cannot be granted must not stop a repair or a drain.
+    /// </summary>
     private long LeastQuota(PoolClaim claim) => Math.Min(claim.Bytes(), draft.Admission.OfSameCluster(claim)
         .Where(other => other.Volume() == claim.Volume()).Min(other => other.Status?.QuotaBytes) ?? long.MaxValue);
 
-    /// <returns>Null: it is being bound.</returns>
+    /// <summary>Chooses a node for an unbound claim. Returns why the claim waits, or null if it is being bound.</summary>
     private PoolClaimStatus? Bind(PoolClaim claim)
     {
         if (draft.Admission.Against(claim) is { } why)
@@ -56,6 +60,8 @@ internal sealed class ClaimPlan(PoolDraft draft)
         string? granted = siblings.Where(other => other.Copy() == claim.Copy()).Max(other => other.Status?.MoveTo);
         var others = draft.Members.Select(member => member.Name).Where(name => name != granted);
         long quota = LeastQuota(claim);
+
+        // The first choice is the node that the pool has granted for this copy's move, and the second is any node without a copy.
         if ((Choose([.. taken, .. others]) ?? Choose(taken)) is not { } node || claim.DeletionTimestamp() is not null)
         {
             string place = claim.Zone().Length > 0 ? $" in zone {claim.Zone()}" : "";
@@ -76,14 +82,15 @@ internal sealed class ClaimPlan(PoolDraft draft)
         var (node, old) = (draft.Node(claim.Spec.Node), claim.Status ?? new());
         if (draft.Admission.Against(claim) is { } why)
         {
-            // A status that was restored with the claim must not lead to another's copy.
+            // A status that was restored with the claim must not keep the address of a copy that another claim owns.
             return node?.Find(IdOf(claim)) is { Owner: [_, ..] owner } && owner != ObjectKey.Of(claim).ToString() ? Waiting(why)
                 : old with { Phase = old.Phase ?? ClaimPhases.Pending, Message = why };
         }
 
         if (node?.Answer is null)
         {
-            // Only an answer shows that the copy is this claim's. It may also be the operator that is cut off.
+            // A new address is published only after the node has answered, which shows that the copy is this claim's. The old address stays
+            // valid while the pod keeps it, because the operator may be the one that is cut off.
             bool isSame = node?.Pod is { Status.PodIP: { } address } pod && pod.IsLiving() && address == old.PodAddress;
             return isSame && node!.IsUp ? old : old with
             {
@@ -95,6 +102,8 @@ internal sealed class ClaimPlan(PoolDraft draft)
 
         var tenant = node.Find(IdOf(claim));
         long had = Math.Max((long)(tenant?.QuotaBytes ?? 0), old.QuotaBytes ?? 0), wanted = claim.Bytes();
+
+        // Grant the wanted size if it fits, or else the least acceptable one, or else the quota that the copy already has.
         long quota = ((long[])[wanted, Math.Max(had, LeastQuota(claim))])
             .FirstOrDefault(bytes => bytes <= had || _placement.Fits(node.Member(), claim.Volume(), bytes), had);
         string? shortage = quota == wanted ? null

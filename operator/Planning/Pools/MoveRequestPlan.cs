@@ -10,9 +10,10 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>Asks clusters to move copies, in the sequence of <see cref="MoveOrder"/>. A claim's status records the request.</summary>
 internal sealed class MoveRequestPlan(PoolDraft draft)
 {
+    /// <summary>The reason of an optional move, which only evens out the nodes.</summary>
     private const string Balance = "another node of the pool has more room";
 
-    /// <summary>A node that is down for longer is not being restarted.</summary>
+    /// <summary>A node that is down for longer than this counts as lost rather than restarting, and its copies move.</summary>
     private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(10);
 
     public void Plan()
@@ -43,7 +44,10 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         ReportProgress(candidates, requests.Count);
     }
 
-    /// <summary>A request ends with its reason, and gives way when the volume needs a repair first.</summary>
+    /// <summary>
+    /// Whether an earlier request to move still stands. It ends when its reason is gone or its target is no longer usable. It also gives
+    /// way when the volume lacks spare copies and another of its copies is on a lost node.
+    /// </summary>
     private bool Continues(Candidate copy, HashSet<string> members) => copy.Claim.Status is { MoveTo: { } to } status
         && (copy.Reason is not null || status.MoveReason == Balance)
         && (copy.Successor?.Spec.Node is { } target ? ReasonOf(target) is null : members.Contains(to) && MoveOrder.CanFinish(copy.Move))
@@ -101,10 +105,11 @@ internal sealed class MoveRequestPlan(PoolDraft draft)
         }
     }
 
-    /// <param name="Successor">Null: its cluster has not begun a move.</param>
-    /// <param name="Reason">Null: it may stay.</param>
+    /// <param name="Successor">The claim that the copy moves to, or null if its cluster has not begun a move.</param>
+    /// <param name="Reason">Why the copy must leave its node, or null if it may stay.</param>
     private sealed record Candidate(PoolVolume Volume, PoolClaim Claim, PoolClaim? Successor, WantedMove Move, string? Reason)
     {
+        /// <summary>All copies of the volume are complete and none is moving, so an optional move may start.</summary>
         public bool IsIdle => Volume.Complete.Count == Volume.Disks.Count && Move.Taken.Count == Volume.Disks.Count;
     }
 }

@@ -13,7 +13,7 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <summary>Builds the objects of a pool. None has the pool as its owner, so no cascading deletion bypasses its finalizer.</summary>
 internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 {
-    /// <summary>On a pod: its image before any webhook has rewritten that.</summary>
+    /// <summary>The annotation with a pod's image as the operator set it, before any webhook rewrote it.</summary>
     public const string ImageAnnotation = "redoubt.dev/image";
 
     public const string RunFolder = "/run/redoubt";
@@ -26,7 +26,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
 
     private V1LabelSelector Pods => PoolNames.Selector(pool.Name(), PoolNames.Role);
 
-    /// <summary>A cluster whose storage pods would be scheduled as the pool's nodes are.</summary>
+    /// <summary>A stand-in cluster with the pool's scheduling settings, so that the clusters' pod builders can be reused.</summary>
     public static DatabaseCluster AsCluster(StoragePool pool) => new()
     {
         Metadata = new() { Name = PoolNames.Shared(pool.Name()), NamespaceProperty = pool.Namespace() },
@@ -43,7 +43,7 @@ internal sealed class NodeBuilder(StoragePool pool, OperatorOptions options)
         },
     };
 
-    /// <summary>The last <c>spec.size</c> that a volume has met. One that somebody else has grown keeps its size.</summary>
+    /// <summary>The <c>spec.size</c> last applied to a disk, in bytes, or 0. The disk is larger if somebody else has grown it.</summary>
     public static decimal AskedSize(V1PersistentVolumeClaim disk) =>
         decimal.TryParse(disk.Metadata.Annotation(SizeAnnotation), CultureInfo.InvariantCulture, out decimal bytes) ? bytes : 0;
 

@@ -29,7 +29,7 @@ internal sealed class NodePlan(PoolDraft draft, string poolId)
     private bool IsEmpty(PoolNode node) => IsUnused(node) && (node.Answer is { } answer ? answer.Tenants.Count == 0
         : node.IsStranded || node.Disk is null or { Metadata.DeletionTimestamp: not null } || IsNew(node.Disk));
 
-    /// <summary>A claim that a backup has brought back is unbound too, but names its last machine.</summary>
+    /// <summary>Whether a disk was never used. A claim restored from a backup is unbound too, but names its last machine.</summary>
     private static bool IsNew(V1PersistentVolumeClaim disk) =>
         disk.Spec.VolumeName is null or "" && disk.Metadata.Annotation(Names.NodeAnnotation) is null;
 

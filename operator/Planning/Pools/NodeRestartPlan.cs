@@ -22,7 +22,7 @@ internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
             && volumes.TrueForAll(volume => !volume.IsMoving && (volume.Copies.Count == 1 || volume.Copies.All(copy => copy.IsComplete)));
         var next = NodeRoll.Next(nodes.ConvertAll(Describe), volumes);
 
-        // A deletion does not ask the budget, so no eviction may meet a roll.
+        // Deleting a pod bypasses the disruption budget, so evictions are refused during a rolling restart.
         bool mayEvict = isWhole && next is (null, null);
         draft.Apply(draft.Builder.Budget(draft.View.Machines.Count == 1 ? 0 : draft.Nodes.Count - (mayEvict ? 1 : 0)));
         if (draft.Node(next.Restart) is { } due)
@@ -45,7 +45,7 @@ internal sealed class NodeRestartPlan(PoolDraft draft, string poolId)
     {
         bool isOutdated = node.Pod?.IsLiving() == true && !PlanDraft.IsCurrent(node.Pod, draft.Builder.Pod(node, poolId));
 
-        // Kubernetes calls every pod of a machine unready that it cannot reach, and such a node may serve.
+        // Kubernetes marks every pod of an unreachable machine as not ready, although such a node may still serve.
         bool isInDoubt = draft.View.Machines.Any(machine => machine.Name() == node.Pod?.Spec.NodeName && !machine.IsReady());
         return new(node.Name, isOutdated, isOutdated ? node.IsUp || isInDoubt : HasSettled(node));
     }

@@ -11,7 +11,7 @@ internal sealed class NodeSet(PoolView view)
     private StoragePoolSpec Spec => view.Pool.Spec;
 
     /// <summary>The pool's nodes, oldest first. New ones have no objects yet.</summary>
-    /// <param name="isEnding">The pool is deleted, and nothing needs it.</param>
+    /// <param name="isEnding">The pool is being deleted, and nothing needs it.</param>
     /// <param name="mayAdd">Whether nodes that leave are replaced.</param>
     public List<PoolNode> Read(bool isEnding, bool mayAdd)
     {

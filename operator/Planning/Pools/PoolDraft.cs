@@ -47,10 +47,10 @@ internal sealed class PoolDraft
 
     public ClaimAdmission Admission { get; }
 
-    /// <summary>The claims that count, by node.</summary>
+    /// <summary>By node, the claims that have or will have a copy here (see <see cref="ClaimAdmission.Counts"/>).</summary>
     public ILookup<string, PoolClaim> ClaimsOn { get; }
 
-    /// <summary>The volumes of the claims that count.</summary>
+    /// <summary>The volumes of the claims in <see cref="ClaimsOn"/>.</summary>
     public List<PoolVolume> Volumes { get; }
 
     public List<PlanStep> Steps { get; } = [];
@@ -63,10 +63,10 @@ internal sealed class PoolDraft
     /// <summary>The numbers of shared gateways; null while no cluster shares them.</summary>
     public (int Ready, int Outdated)? Gateways { get; set; }
 
-    /// <summary>Null: the pool is about to vanish.</summary>
+    /// <summary>The status to write, or null if the pool is about to vanish.</summary>
     public StoragePoolStatus? Status { get; set; }
 
-    /// <summary>Takes the pool's finalizer off an object. The version guards the finalizers of others.</summary>
+    /// <summary>Removes the pool's finalizer. The patch names the resource version, so it cannot drop another's new finalizer.</summary>
     public static PlanStep.Patch Release(IKubernetesObject<V1ObjectMeta> value, string why) =>
         new(ResourceType.Of(value), ObjectKey.Of(value), Finalizers(value, isPresent: false), why);
 

@@ -5,8 +5,8 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Planning.Pools;
 
-/// <summary>One node of a pool. Its Service and its volume are the whole record of it.</summary>
-/// <param name="Name">Also that of its objects.</param>
+/// <summary>One node of a pool: a storage pod with its disk and Service. The Service and the disk are the only record of it.</summary>
+/// <param name="Name">The name of the node, and of its pod, disk and Service.</param>
 /// <param name="Zone">Empty when zones are unknown.</param>
 internal sealed record PoolNode(string Name, string Zone)
 {
@@ -14,19 +14,19 @@ internal sealed record PoolNode(string Name, string Zone)
     public V1PersistentVolumeClaim? Disk { get; init; }
     public V1Pod? Pod { get; init; }
 
-    /// <summary>Null: it is silent.</summary>
+    /// <summary>The status that the node has reported, or null if it does not answer.</summary>
     public NodeStatus? Answer { get; init; }
 
-    /// <summary>Why it is emptied and removed; null: it stays.</summary>
+    /// <summary>Why the node is being emptied and removed, or null if it stays.</summary>
     public string? LeavesBecause { get; init; }
 
-    /// <summary>Kubernetes has lost its disk, or the machine to which that is bound.</summary>
+    /// <summary>Kubernetes has lost the node's disk, or the machine to which the disk is bound.</summary>
     public bool IsStranded { get; init; }
 
     /// <summary>Its pod is ready, according to its kubelet or its own answer.</summary>
     public bool IsUp => Pod?.IsLiving() == true && (Answer is not null || Pod.IsReady());
 
-    /// <summary>When its pod last became ready or ceased to be, UTC.</summary>
+    /// <summary>When the readiness of the node's pod last changed, in UTC.</summary>
     public DateTime? Since => Pod?.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime
         ?? Pod?.CreationTimestamp();
 

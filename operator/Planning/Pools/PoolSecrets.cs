@@ -31,14 +31,14 @@ internal static class PoolSecrets
         string Pem(string key) => Text(secret, key) ?? "";
     }
 
-    /// <returns>The pool's id; null: it has none yet.</returns>
+    /// <returns>The pool's id, or null if it has none yet or its Secret is lost.</returns>
     public static string? Plan(PoolDraft draft)
     {
         string name = PoolNames.Shared(draft.Pool.Name());
         var existing = draft.View.Secrets.FirstOrDefault(secret => secret.Name() == name);
         if (Text(existing, Id) is { } id)
         {
-            // A forced uninstall removes it.
+            // Restore the finalizer if it is missing, as after a forced uninstall.
             if (existing!.DeletionTimestamp() is null && !existing.HasFinalizer(PoolNames.Finalizer))
             {
                 draft.Steps.Add(new PlanStep.Patch(
@@ -57,7 +57,7 @@ internal static class PoolSecrets
 
         if (draft.View.Claims.FirstOrDefault(claim => claim.Status?.QuotaBytes is not null) is { } placed)
         {
-            // A new key and empty disks would take the names that the old ones need.
+            // No new pool is set up: its Secret and its empty disks would take the names under which the old ones must be restored.
             draft.Problems.Add(new Problem(
                 "KeyLost",
                 $"An earlier pool of this name has the data of {placed.Cluster()}: restore its PersistentVolumeClaims, and then "

@@ -9,23 +9,23 @@ namespace Redoubt.Operator.Planning.Pools;
 /// <param name="Now">UTC.</param>
 internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateTime Now)
 {
-    /// <summary>The pods of its nodes.</summary>
+    /// <summary>The pods of the pool's nodes.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 
     public IReadOnlyList<V1Pod> Gateways { get; init; } = [];
 
     public IReadOnlyList<V1Service> GatewayServices { get; init; } = [];
 
-    /// <summary>The clusters that its gateways shall serve. Of two with one gateway volume, the first is served.</summary>
+    /// <summary>The clusters that want the pool's gateways. If two have the same gateway volume, the first is served.</summary>
     public IReadOnlyList<DatabaseCluster> Sharers { get; init; } = [];
 
-    /// <summary>By gateway, how many lists in a row it has not answered.</summary>
+    /// <summary>By gateway pod, how many consecutive calls with the list of clusters it has not answered.</summary>
     public IReadOnlyDictionary<string, int> Misses { get; init; } = new Dictionary<string, int>();
     public IReadOnlyList<V1PersistentVolumeClaim> Disks { get; init; } = [];
     public IReadOnlyList<V1Service> Services { get; init; } = [];
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
-    /// <summary>The nodes of Kubernetes.</summary>
+    /// <summary>The Kubernetes nodes. They are called machines here, because "node" means a node of the pool.</summary>
     public IReadOnlyList<V1Node> Machines { get; init; } = [];
 
     public IReadOnlyList<V1StorageClass> StorageClasses { get; init; } = [];
@@ -37,7 +37,7 @@ internal sealed record PoolView(StoragePool Pool, OperatorOptions Options, DateT
     /// <summary>The volumes of its claims whose cluster exists and has had a database.</summary>
     public IReadOnlyList<PoolVolume> Volumes { get; init; } = [];
 
-    /// <summary>By node. One that is silent has none.</summary>
+    /// <summary>The nodes' statuses, by node name. A node that does not answer has no entry.</summary>
     public IReadOnlyDictionary<string, NodeStatus> Answers { get; init; } = new Dictionary<string, NodeStatus>();
 
     /// <summary>By the claim's uid. A new operator sends all orders again.</summary>

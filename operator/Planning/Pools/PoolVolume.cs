@@ -10,19 +10,19 @@ using Redoubt.Protocol;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>The health of a volume that has a claim in a pool, as its cluster sees it.</summary>
-/// <param name="Disks">By copy.</param>
-/// <param name="Complete">The holders that vote, and have all WAL, pages, branches and snapshots.</param>
+/// <param name="Disks">The disks of each copy, by index.</param>
+/// <param name="Complete">The names of the holders that vote, and have all WAL, pages, branches and snapshots.</param>
 internal sealed record PoolVolume(DatabaseCluster Cluster, string Id, IReadOnlyList<CopyDisks> Disks, IReadOnlySet<string> Complete)
 {
     /// <summary>False for a kept volume that is stopped.</summary>
     public bool Runs { get; init; } = true;
 
-    /// <summary>A successor runs, so a joint configuration may begin at any time. One that finds no place does not count.</summary>
+    /// <summary>A move's successor runs, so a joint configuration may begin at any time. A pending successor does not count.</summary>
     public bool IsMoving { get; init; }
 
     public int Spare => (Runs ? Complete.Count : Disks.Count) - VolumeShape.ForCopies(Disks.Count).WriteQuorum;
 
-    /// <summary>Null: it has never had a database.</summary>
+    /// <summary>Judges a volume by its pods' reports. Returns null if it is only reserved, or has never had a database.</summary>
     public static PoolVolume? Of(
         DatabaseCluster cluster, VolumeLedger volume, IReadOnlyList<V1Pod> pods, IReadOnlyDictionary<string, PodReport> reports)
     {

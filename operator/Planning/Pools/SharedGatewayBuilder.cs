@@ -31,8 +31,8 @@ internal sealed class SharedGatewayBuilder
         Service(GatewayBuilder.Links(_cluster), PoolNames.GatewayLinks(Pool)),
     ];
 
-    /// <param name="poolId">What its certificate is for.</param>
-    /// <param name="owner">kubectl drain refuses a pod without a controller.</param>
+    /// <param name="poolId">The pool's id, for which the gateway's certificate is issued.</param>
+    /// <param name="owner">The Service that owns the pod, because kubectl drain refuses a pod without a controller.</param>
     public V1Pod Pod(int number, string poolId, V1Service owner)
     {
         string name = string.Create(CultureInfo.InvariantCulture, $"{PoolNames.Gateways(Pool)}-{number}");

@@ -34,12 +34,12 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
             Name, Names.Gateway, draft.View.Sharers.Select(cluster => cluster.Namespace()), (Ports.GatewayLink, Ports.GatewayHttp),
             new() { Ports = [PolicyBuilder.Port(Ports.Postgres), PolicyBuilder.Port(Ports.GatewayBranches)] }));
 
-        // While no other one answers, the operator may be the one that is cut off.
+        // Silent gateways leave the Service only while another one answers. Otherwise the operator itself may be cut off.
         var silent = _living.FindAll(IsSilent);
         bool hasOther = _living.Exists(pod => pod.IsReady() && Misses(pod) == 0);
         draft.Steps.AddRange(ReachabilityPlan.Marks(_living, hasOther ? silent : [], Name));
 
-        // Clusters lead their clients to these names once a gateway is ready, so the names must be the pool's first.
+        // No gateway starts before the pool owns its Services' names, because clusters send clients there once a gateway is ready.
         int outdated = services.All(wanted => Service(wanted.Name()) is not null) ? SetOf(builder, poolId).Plan([]) : 0;
         draft.Gateways = (_living.Except(silent).Count(pod => pod.IsReady()), outdated);
         ReportHealth(silent, draft.Gateways.Value.Ready);
@@ -60,7 +60,7 @@ internal sealed class SharedGatewayPlan(PoolDraft draft)
         IsLost = pod => draft.View.Machines.Any(machine => machine.Name() == pod.Spec.NodeName && !machine.IsReady()),
         IsAway = IsSilent,
 
-        // The others stay until its successor is ready.
+        // No check is needed: the other gateways keep running until the replacement is ready.
         WouldBeTaken = (_, _) => true,
         Create = (pod, why, told) => draft.Steps.Add(new PlanStep.Create(pod, why) { Told = [told] }),
         Delete = (pod, why, told) =>

@@ -7,8 +7,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Planning.Pools;
 
 /// <summary>
-/// Handles copies that no claim names. A claim from a backup that is older than a move or a repair gets its copy back. The volume's
-/// membership still decides whether that copy counts.
+/// Handles copies on the nodes that no claim names. They appear when claims are restored from a backup that is older than a move or a
+/// repair, and such a claim gets its copy back. The volume's membership still decides whether that copy counts.
 /// </summary>
 internal sealed class UnclaimedPlan(PoolDraft draft)
 {

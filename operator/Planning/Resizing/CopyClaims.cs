@@ -8,8 +8,8 @@ namespace Redoubt.Operator.Planning.Resizing;
 internal static class CopyClaims
 {
     /// <summary>
-    /// The largest <c>spec.storage.size</c> that a claim has met, in bytes. Only a spec below it asks for a smaller volume: a claim that
-    /// has grown by itself, or by hand, keeps its size.
+    /// The annotation with the largest <c>spec.storage.size</c> that was applied to a claim, in bytes. Only a spec below that value asks
+    /// for a smaller volume, so a claim that has grown automatically or by hand keeps its size.
     /// </summary>
     private const string SpecSize = "redoubt.dev/spec-size";
 
@@ -30,7 +30,7 @@ internal static class CopyClaims
         return draft.Tenancy.PoolOf(disk) is { } pool ? new PooledClaim(claim, pool) : claim;
     }
 
-    /// <summary>A pool counts as a class.</summary>
+    /// <summary>Whether a claim has another StorageClass, or is in another pool, than the spec asks for.</summary>
     public static bool HasOtherClass(PlanDraft draft, V1PersistentVolumeClaim claim) => claim.InPool() != draft.Tenancy.Target
         || (claim is not PooledClaim && draft.Spec.Storage.StorageClassName is { } wanted && claim.Spec.StorageClassName != wanted);
 

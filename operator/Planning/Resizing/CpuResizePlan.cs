@@ -13,19 +13,19 @@ namespace Redoubt.Operator.Planning.Resizing;
 /// </summary>
 internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod wanted)
 {
-    /// <summary>On a pod: the hash that it is resized to, and when that began or <see cref="GivenUp"/>.</summary>
+    /// <summary>A pod annotation with two words: the target hash, and the time when the resize began or <see cref="GivenUp"/>.</summary>
     private const string ResizeAnnotation = "redoubt.dev/resize";
     private const string GivenUp = "given-up";
     private const string Cpu = "cpu";
 
-    /// <summary>For a kubelet that defers the resize, because other pods hold the node's CPUs.</summary>
+    /// <summary>How long a resize may take. A kubelet defers it while other pods hold the node's CPUs.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly string _hash = wanted.Metadata.Annotations[Names.SpecHashAnnotation];
     private readonly ResourceQuantity? _request = CpuOf(draft.Spec.Compute.Resources?.Requests);
     private readonly ResourceQuantity? _limit = CpuOf(draft.Spec.Compute.Resources?.Limits);
 
-    /// <summary>The same for every amount of CPU, and like no hash of a whole spec.</summary>
+    /// <summary>The hash of a pod during a resize. It is the same for every amount of CPU, and equals no hash of a real spec.</summary>
     private string InterimHash => field ??= "resizing-" + HashWith(_request is null ? null : new("1"), _limit is null ? null : new("1"));
 
     public void Plan()
@@ -83,7 +83,7 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
             .Metadata.Annotations[Names.SpecHashAnnotation];
     }
 
-    /// <returns>False when the pod has to be replaced.</returns>
+    /// <summary>Takes the next step of a pod's resize. Returns false when the pod has to be replaced instead.</summary>
     private bool Resize(V1Pod pod)
     {
         bool isAsked = Matches(pod.Container(Names.Compute).Resources);
@@ -129,7 +129,7 @@ internal sealed class CpuResizePlan(PlanDraft draft, ComputeImages images, V1Pod
         _ => unfinished?.Message ?? "its kubelet has not done it within a minute",
     };
 
-    /// <summary>The API server rounds up to thousandths.</summary>
+    /// <summary>Whether resources have the spec's CPU. They are compared in millicores, to which the API server rounds up.</summary>
     private bool Matches(V1ResourceRequirements? resources) => Milli(CpuOf(resources?.Requests)) == Milli(_request ?? _limit)
         && (_limit is null || Milli(CpuOf(resources?.Limits)) == Milli(_limit));
 

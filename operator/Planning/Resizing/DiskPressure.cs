@@ -7,7 +7,7 @@ internal static class DiskPressure
 {
     private const int ForecastSeconds = 3600;
 
-    /// <summary>Two WAL files are held in ordinary operation.</summary>
+    /// <summary>Held WAL up to this size is not named as a cause, because two WAL files are held in ordinary operation.</summary>
     private const long LeastCause = 32 << 20;
 
     /// <summary>Why it should, in words that do not change with each report; null: it has enough free space, or does not say.</summary>
@@ -17,11 +17,11 @@ internal static class DiskPressure
         {
             var free when free < disk.Total / 5 => "has less than 20% free",
 
-            // Small volumes shorten their history, and stop their branches, with more than 20% free.
+            // A small volume shortens its history and stops its branches with more than 20% free, so it grows at 1.5 times that threshold.
             _ when disk.Free < disk.LowBelow + (disk.LowBelow / 2) || disk.State is not (null or DiskStates.Ample) =>
                 "is short of free space",
 
-            // A volume cannot shrink, and a fast load may end long before the hour.
+            // The forecast counts only once the volume is half full: a volume cannot shrink, and a fast load may end within the hour.
             var free when free < disk.Total / 2 && free < report.FillRate * ForecastSeconds => "would be full within an hour",
             _ => null,
         };

@@ -6,7 +6,7 @@ namespace Redoubt.Operator.Planning.Resizing;
 /// <summary>Tracks, on a claim, the four resizes in 24 hours that Amazon EBS allows a volume (docs/decisions/0256).</summary>
 internal sealed class ResizeQuota(V1PersistentVolumeClaim claim, DateTime now)
 {
-    /// <summary>On a claim: times in RFC 3339, separated by spaces.</summary>
+    /// <summary>The annotation with the times of a claim's recent resizes, in RFC 3339 and separated by spaces.</summary>
     private const string Annotation = "redoubt.dev/resized-at-v1";
     private const int Changes = 4;
     private const decimal LeastStep = 10L << 30;
@@ -25,7 +25,7 @@ internal sealed class ResizeQuota(V1PersistentVolumeClaim claim, DateTime now)
     /// <summary>When <see cref="Left"/> grows.</summary>
     public DateTime RenewsAt => _times.TakeLast(Changes).FirstOrDefault(now) + Window;
 
-    /// <returns>Null: the claim's provider has no such quota.</returns>
+    /// <returns>The claim's quota, or null if its provider has none.</returns>
     public static ResizeQuota? Of(PlanDraft draft, V1PersistentVolumeClaim claim) =>
         draft.Snapshot.StorageClasses.Any(s => s.Name() == claim.Spec.StorageClassName && Provisioners.Contains(s.Provisioner))
             ? new ResizeQuota(claim, draft.Snapshot.Now)

@@ -38,7 +38,7 @@ internal sealed class VolumeGrowthPlan
     /// <summary>The condition <see cref="ConditionTypes.VolumesCanGrow"/>.</summary>
     public V1Condition? Condition { get; private set; }
 
-    /// <summary>Since when some resize has been unfinished without a pause; null: none is.</summary>
+    /// <summary>Since when at least one resize has been unfinished at all times, or null if none is.</summary>
     public DateTime? ResizingSince { get; private set; }
 
     private decimal Limit => Math.Floor(VolumeSizes.Of(_grow.Limit));
@@ -97,7 +97,7 @@ internal sealed class VolumeGrowthPlan
     private static bool IsResizing(CopyState copy) => copy.Claim!.Capacity() < copy.Claim!.Requested()
         || (copy.Claim!.Metadata.Annotation(GrownFromAnnotation) is { } from && from == FileSystemBytes(copy));
 
-    /// <summary>What the provider or the kubelet has against the resize of a claim; null: nothing.</summary>
+    /// <summary>The error that the pool, the provider or the kubelet reports for the resize of a claim, or null.</summary>
     private static string? ErrorOf(V1PersistentVolumeClaim claim) => (claim as PooledClaim)?.Stored!.Status?.Message
         ?? claim.Status.Conditions?.FirstOrDefault(
             c => c is { Type: "ControllerResizeError" or "NodeResizeError", Status: "True" })?.Message

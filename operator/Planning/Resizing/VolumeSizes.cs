@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Redoubt.Operator.Planning.Resizing;
 
-/// <summary>Volume sizes in bytes. The claims record their growth, since the spec is the user's and a status can be lost.</summary>
+/// <summary>Computes volume sizes, in bytes. Growth is recorded in the claims: the spec is the user's, and a status can be lost.</summary>
 internal static class VolumeSizes
 {
     private const string Storage = "storage";

@@ -7,9 +7,9 @@ using Redoubt.Operator.Planning.Gateways;
 namespace Redoubt.Operator.Planning.Sleep;
 
 /// <summary>
-/// Deletes the pod of a primary that has slept for long, and decides when a new one is needed. The status names the pod before it is
-/// deleted, so that no operator takes its absence for a failure. A primary that wakes too late to stop the deletion drains as for any
-/// planned stop, and its clients' next message asks for a new pod.
+/// Releases a primary that has slept for long by deleting its pod, and decides when a new pod is needed. The status names the pod before it
+/// is deleted, so that no operator takes its absence for a failure. A primary that wakes too late to prevent the deletion drains as for any
+/// planned stop, and the next message of its clients asks for a new pod.
 /// </summary>
 internal static class ReleasePlan
 {
@@ -29,13 +29,13 @@ internal static class ReleasePlan
         _ when draft.UpgradeNeedsPrimary => "a major upgrade needs it",
         var old when old.ReleasedWith != Fingerprint(draft) => "the spec or a password has changed",
 
-        // One silent gateway would wake all clusters of its pool, which takes it out of its Services instead.
+        // A silent shared gateway would wake all clusters of its pool, so the pool takes it out of its Services instead.
         _ when draft.Sharing.Pool is not null => null,
         _ => SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there" : null,
     };
 
     /// <summary>Takes the next step towards the deletion of a pod that sleeps.</summary>
-    /// <param name="status">With the time since when it sleeps.</param>
+    /// <param name="status">The sleep status so far. Its <c>Since</c> must be set.</param>
     public static SleepStatus Plan(PlanDraft draft, V1Pod pod, SleepStatus status)
     {
         if (draft.Spec.GatewayInForce()!.ReleaseDelay() is not { } delay)
@@ -64,7 +64,7 @@ internal static class ReleasePlan
             return status;
         }
 
-        // Without a pod, only the operator can wake it: it must be able to hear every gateway.
+        // Only the operator can wake a primary without a pod, so it must first be able to hear every gateway.
         draft.WatchesGateways = true;
         var ready = GatewayPlan.Ready(draft);
         if (ready.Count == 0 || SilentGateway(draft) is not null)

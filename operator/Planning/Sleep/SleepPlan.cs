@@ -13,7 +13,7 @@ namespace Redoubt.Operator.Planning.Sleep;
 /// </summary>
 internal static class SleepPlan
 {
-    /// <summary>A pod that takes longer to start counts as one that is not ready.</summary>
+    /// <summary>How long a starting primary counts as waking. After that it counts as not ready.</summary>
     private static readonly TimeSpan LongWake = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan OrderAgain = TimeSpan.FromSeconds(1);
 
@@ -37,21 +37,21 @@ internal static class SleepPlan
         draft.Sleep = status.Since is not null && pod is not null && !isNeeded ? ReleasePlan.Plan(draft, pod, status) : status;
     }
 
-    /// <summary>The status as the primary's report and the plan so far have it. It adds no step.</summary>
+    /// <summary>Derives the sleep status from the primary's report and the plan so far. It may add events, but no steps.</summary>
     public static SleepStatus Observe(PlanDraft draft)
     {
         var (old, now) = (draft.OldStatus.Sleep ?? new SleepStatus(), draft.Snapshot.Now);
         var status = Awake(draft);
         if (ReleasePlan.IsReleased(draft) && draft.Primary is null)
         {
-            // With a reason to wake, the API server has refused the new pod.
+            // If there is a reason to wake and still no primary, the API server has refused the new pod.
             return ReleasePlan.ReasonToWake(draft) is null ? old : old with { Since = null, WakingSince = old.WakingSince ?? now };
         }
 
         var pod = Primary(draft);
         if (pod is not null && IsAsleep(draft, pod))
         {
-            // Every wake begins an epoch, so one between two reports is noticed too.
+            // Every wake begins a new epoch, so a wake between two reports is noticed too, and restarts the time of sleep.
             var report = draft.ReportOf(pod)?.Compute;
             var since = old.Since is { } known && !(report?.Epoch > draft.OldStatus.Epoch) ? known
                 : now.AddSeconds(-((report?.SleepingMs ?? 0) / 1000));
@@ -105,7 +105,7 @@ internal static class SleepPlan
             : status;
     }
 
-    /// <returns>Whether the request is handled.</returns>
+    /// <summary>Carries out the steps of a <see cref="SleepRequest"/>, and returns whether the request is handled.</summary>
     private static bool Pass(PlanDraft draft, V1Pod? pod, SleepRequest.View view)
     {
         foreach (var step in SleepRequest.Plan(view))
@@ -134,7 +134,7 @@ internal static class SleepPlan
         || draft.Replicas.Any(p => p.IsLiving() && p.Status?.Phase == "Running" && !draft.IsUp(p)
             && draft.Snapshot.Now - p.Metadata.CreationTimestamp < LongWake);
 
-    /// <summary>An operator that has just started repeats what was known.</summary>
+    /// <summary>Whether the primary sleeps. Without a report, as just after the operator's start, the last status decides.</summary>
     private static bool IsAsleep(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod)?.Compute is { } report
         ? report.State == ProcessStates.Sleeping
         : draft.OldStatus is { Sleep.Since: not null } old && old.Primary == pod.Metadata.Name;

@@ -24,7 +24,7 @@ internal sealed class StreamBuilder
     private const string EventsVolume = "stream-events", EventsFolder = "/var/lib/redoubt/events";
     private const string ReaderPort = "reader-http";
 
-    /// <summary>A reader has no clients, and its role never changes.</summary>
+    /// <summary>The volumes of a replica's pod that the reader does not need: it has no clients, and its role never changes.</summary>
     private static readonly string[] UnusedVolumes = ["server-tls", "superuser", "app", "roles", ComputePodBuilder.PodVolume];
 
     private static readonly string[] UnusedVariables =
@@ -78,7 +78,7 @@ internal sealed class StreamBuilder
         },
     };
 
-    /// <summary>The cluster's files, with the reader's cache.</summary>
+    /// <summary>The reader's ConfigMap: the cluster's configuration files, with the reader's own cache size.</summary>
     public V1ConfigMap Config() => new()
     {
         Metadata = Metadata(StreamNames.Config(_stream.Name())),
@@ -92,7 +92,7 @@ internal sealed class StreamBuilder
     {
         var status = _view.Cluster!.Status!;
 
-        // The reader follows an upgrade only when that has worked for the primary.
+        // The reader gets a new image only after that image has worked for the primary.
         var images = ComputeImages.From(status.LastGoodComputeImage, status.LastGoodAgentImage)
             ?? ComputeImages.Wanted(_cluster.Spec, _view.Options);
         var pod = ComputePodBuilder.Build(_cluster, _view.Options.RunAsUser, generation, status.VolumeId!, images, isReplica: true);
@@ -112,7 +112,7 @@ internal sealed class StreamBuilder
         spec.Containers = [AsReader(spec.Containers[0]), Publisher(own.Select(v => v.Mount))];
         PodParts.Hashed(_cluster, pod, more: null);
 
-        // A hot standby stalls with smaller limits than its primary's, so parameters replace the pod too.
+        // The hash covers the parameters too, because a hot standby stalls if its limits are lower than its primary's.
         var annotations = pod.Metadata.Annotations;
         annotations[Names.SpecHashAnnotation] = PodParts.Hash(
             annotations[Names.SpecHashAnnotation] + config.Data[PostgresConfigBuilder.ParametersKey]
@@ -120,17 +120,17 @@ internal sealed class StreamBuilder
         annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         annotations["kubectl.kubernetes.io/default-container"] = Names.Stream;
 
-        // After the hash, which must be the same for every generation.
+        // The generation is added after the hash is taken, because the hash must be the same for every generation.
         spec.Containers[1].Env.Add(PodParts.Env(Variables.StreamGeneration, generation.ToString(CultureInfo.InvariantCulture)));
         UnhashedParts.AddTo(pod, _cluster, _view.Options, _view.Refusals);
         return pod;
     }
 
-    /// <summary>A reader's memory does not depend on the cluster's parameters.</summary>
+    /// <summary>The default resources of each container. A reader's memory does not depend on the cluster's parameters.</summary>
     private static ContainerResources UsualResources() =>
         new() { Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("100m"), ["memory"] = new("256Mi") } };
 
-    /// <summary>Its port has another name than a replica's, so that no monitor scrapes it as one.</summary>
+    /// <summary>Turns a replica's container into the reader. Its port is renamed, so that no PodMonitor scrapes it as a replica.</summary>
     private static V1Container AsReader(V1Container replica)
     {
         foreach (var probe in (V1Probe[])[replica.StartupProbe, replica.LivenessProbe])
@@ -169,7 +169,7 @@ internal sealed class StreamBuilder
             Drop = Drops ? true : null,
         };
 
-        // The kubelet would expand $(NAME) and $$ in a table's name.
+        // Dollar signs in the definition are doubled, or the kubelet would expand $(NAME) and $$ in a table's name.
         var variables = settings.ToVariables().Select(v => PodParts.Env(
             v.Key, v.Key == Variables.StreamDefinition ? v.Value.Replace("$", "$$", StringComparison.Ordinal) : v.Value));
         return PodParts.Server(_cluster) with

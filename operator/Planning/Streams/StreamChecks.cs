@@ -10,7 +10,7 @@ namespace Redoubt.Operator.Planning.Streams;
 /// <summary>Checks what a stream needs before it gets a pod, beyond what the API server's admission can check.</summary>
 internal static class StreamChecks
 {
-    /// <summary>Linux starts no program with a variable of more than 128 KiB.</summary>
+    /// <summary>The definition is passed in an environment variable, and Linux starts no program with one of more than 128 KiB.</summary>
     private const int LongestDefinition = 120_000;
 
     /// <summary>Why the cluster can have no reader now; null: it can.</summary>
@@ -59,7 +59,7 @@ internal static class StreamChecks
         return AgainstReferences(draft);
     }
 
-    /// <summary>What is missing of the Secrets and the claim that a pod mounts. The kubelet would say it only in an event.</summary>
+    /// <summary>Checks the Secrets and the claim that the pod mounts. The kubelet would report a missing one only in an event.</summary>
     public static Problem? AgainstReferences(StreamDraft draft)
     {
         var (spec, view) = (draft.Stream.Spec, draft.View);

@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning.Streams;
 /// <summary>The plan of a change stream while it is being made.</summary>
 internal sealed class StreamDraft(StreamView view)
 {
-    /// <summary>A node that has joined so recently may not have been seen yet.</summary>
+    /// <summary>A pod must be this old before its missing node counts as gone, because a new node may not be in the cache yet.</summary>
     private static readonly TimeSpan NewNode = TimeSpan.FromSeconds(10);
 
     public StreamView View => view;
@@ -28,10 +28,10 @@ internal sealed class StreamDraft(StreamView view)
     /// <summary>The first obstacle that the operator has found. It takes precedence over the process's report.</summary>
     public (string Phase, string Reason, string Message)? Obstacle { get; private set; }
 
-    /// <summary>The pod that stays; null when there is none, or a new one is made.</summary>
+    /// <summary>The pod that keeps running. Null if there is none, or a new one is being created.</summary>
     public V1Pod? Pod { get; set; }
 
-    /// <summary>Number of the newest pod that there has been. After a restore of etcd, only the destination knows it.</summary>
+    /// <summary>The highest generation of any pod of this stream. After a restore of etcd, only the destination knows it.</summary>
     public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf)
         .Append(StreamIdentity.Known(view.Stream)?.PodGeneration ?? 0).Append(view.Report?.SupersededBy ?? 0).Max();
 
@@ -39,8 +39,8 @@ internal sealed class StreamDraft(StreamView view)
     public ChangeStreamReport? Report => Pod is null ? null : view.Report;
 
     /// <summary>
-    /// The slot that a stream without a record takes over; null: none. The destination has that slot's position, and a deletion of its
-    /// stream would have dropped it.
+    /// The replication slot that a stream takes over when it has lost its status, or null. The destination holds that slot's position. The
+    /// slot is free to take, because a regular deletion of its stream would have dropped it.
     /// </summary>
     public string? AdoptedSlot => Report?.DestinationOwner is { } owner && !Stream.HasBegun() && !IsDeleted
         ? view.FreeSlots.FirstOrDefault(slot => slot == StreamIdentity.SlotOf(owner))
@@ -60,7 +60,7 @@ internal sealed class StreamDraft(StreamView view)
         }
     }
 
-    /// <summary>What Kubernetes has against the node of a pod; null when nothing, or when nodes cannot be seen.</summary>
+    /// <summary>Says that a pod's node is gone or not ready. Null if it is fine, or if the operator cannot see nodes.</summary>
     public string? NodeTrouble(V1Pod pod)
     {
         if (pod.Spec?.NodeName is not { Length: > 0 } name || view.Nodes.Count == 0)

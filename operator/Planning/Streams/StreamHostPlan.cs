@@ -13,7 +13,7 @@ internal static class StreamHostPlan
 {
     public const string WalLevel = "wal_level";
 
-    /// <summary>Whether the user has asked for a level at which nothing can be decoded.</summary>
+    /// <summary>Whether the spec sets a <c>wal_level</c> that is too low for logical decoding.</summary>
     public static bool IsReplicaLevel(DatabaseClusterSpec spec) => StreamLife.IsLevelTooLow(ParameterText.Of(spec.Postgres).Good);
 
     /// <summary>Whether <c>wal_level</c> is set for a stream. One that has begun overrules the spec: it would lose its slot.</summary>

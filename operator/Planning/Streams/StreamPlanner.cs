@@ -15,7 +15,7 @@ public static class StreamPlanner
             return Release(draft, hasFinalizer);
         }
 
-        // Without a cluster there may be no operator either when the stream is deleted.
+        // The stream has a finalizer only while its cluster exists. After that, there may be no operator left to remove it.
         if (hasFinalizer != hasCluster)
         {
             return new StreamPlan([new PlanStep.SetFinalizer(hasCluster)], null, [], null);

@@ -14,13 +14,13 @@ internal static class StreamPodPlan
     /// <summary>A pod on a node that Kubernetes has given up is replaced after this silence.</summary>
     private static readonly TimeSpan LostSilence = TimeSpan.FromSeconds(10);
 
-    /// <summary>With a toleration for every taint, a new pod may be bound to the same lost node.</summary>
+    /// <summary>How long a pod may be pending on a lost node. A replacement that tolerates every taint may be bound there again.</summary>
     private static readonly TimeSpan LostNodeWait = TimeSpan.FromMinutes(1);
 
-    /// <summary>Attaching a volume and pulling an image take a while.</summary>
+    /// <summary>How long a pod may take to answer before that is reported. Attaching a volume and pulling an image take a while.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(2);
 
-    /// <summary>After a pod that has run for less than a minute, the next one waits, so that a node is not flooded.</summary>
+    /// <summary>The backoff: after repeated runs shorter than the first value, pods are created at most once in the second.</summary>
     private static readonly TimeSpan ShortRun = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromSeconds(30);
 
     public static void Plan(StreamDraft draft)
@@ -60,7 +60,7 @@ internal static class StreamPodPlan
         }
         else if (draft.IsDeleted && draft.Stream.Metadata.Finalizers.Any(f => f is "foregroundDeletion" or "orphan"))
         {
-            // The garbage collector would take each new pod away.
+            // With these finalizers the garbage collector would delete or orphan each new pod, so none is started yet.
             Stop(draft, "the stream is deleted");
             draft.Starting("Waiting until the garbage collector has dealt with the stream's objects");
         }

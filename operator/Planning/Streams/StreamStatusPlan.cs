@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Planning.Streams;
 /// <summary>Builds the status and the events of a change stream from the plan so far and its process's report.</summary>
 public static class StreamStatusPlan
 {
-    /// <summary>An object has at most 1.5 MiB, and a database may have any number of tables.</summary>
+    /// <summary>The most tables in the status. An object has at most 1.5 MiB, and a database may have any number of tables.</summary>
     private const int MostTables = 100;
 
     /// <summary>An answer or two that are missed change no status.</summary>
@@ -19,10 +19,10 @@ public static class StreamStatusPlan
     /// <summary>The condition <see cref="ConditionTypes.Ready"/>.</summary>
     public static V1Condition? Ready(ChangeStreamStatus? status) => Find(status, ConditionTypes.Ready);
 
-    /// <summary>Whether a stream in this phase sends events. With a held table it does, and is not ready.</summary>
+    /// <summary>Whether a stream in this phase sends events. A stream with a held table does, although it is not ready.</summary>
     public static bool Publishes(string? phase) => phase is StreamStates.Streaming or StreamStates.Snapshotting;
 
-    /// <summary>Whether two statuses differ at most in figures, which may be written later.</summary>
+    /// <summary>Whether two statuses differ at most in details such as the position and the lag, whose writing can be delayed.</summary>
     public static bool SayTheSame(ChangeStreamStatus one, ChangeStreamStatus other) => Facts(one).Equals(Facts(other));
 
     internal static bool RepeatsLastReport(StreamDraft draft) =>
@@ -87,7 +87,7 @@ public static class StreamStatusPlan
         return new StreamPlan(draft.Steps, status, [.. events], again) { NeedsReferences = draft.NeedsReferences };
     }
 
-    /// <summary>A slot that was at risk stays so while nobody measures it: it only grows then.</summary>
+    /// <summary>The condition SlotAtRisk. It stays true while nothing measures the slot, because the held WAL then only grows.</summary>
     private static V1Condition Slot(StreamDraft draft, ConditionBuilder conditions) => draft.Report switch
     {
         { SlotWarning: { } warning } => conditions.Build(ChangeStreamStatus.SlotAtRisk, true, "SlotNearLimit", warning.TrimEnd('.')),

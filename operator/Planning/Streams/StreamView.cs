@@ -9,7 +9,7 @@ public sealed record StreamView
 {
     public required ChangeStream Stream { get; init; }
 
-    /// <summary>Null: there is none of that name.</summary>
+    /// <summary>The cluster that <c>spec.cluster</c> names, or null if it does not exist.</summary>
     public required DatabaseCluster? Cluster { get; init; }
 
     public required OperatorOptions Options { get; init; }
@@ -27,13 +27,13 @@ public sealed record StreamView
     /// <summary>All nodes; empty when the operator may not see nodes.</summary>
     public IReadOnlyList<V1Node> Nodes { get; init; } = [];
 
-    /// <summary>What the process in <see cref="Current"/> has just answered; null: nothing.</summary>
+    /// <summary>The report that the process in <see cref="Current"/> has just given, or null if it has not answered.</summary>
     public ChangeStreamReport? Report { get; init; }
 
-    /// <summary>The slots of the cluster's primary that no stream has; listed only when the destination is another stream's.</summary>
+    /// <summary>The primary's slots that no stream owns. They are listed only when the destination belongs to another stream.</summary>
     public IReadOnlyList<string> FreeSlots { get; init; } = [];
 
-    /// <summary>UTC: since when <see cref="Current"/> runs and does not answer.</summary>
+    /// <summary>Since when <see cref="Current"/> has been running without answering, in UTC.</summary>
     public DateTime? SilentSince { get; init; }
 
     /// <summary>Those of <see cref="KafkaSecret.Of"/> that exist. Read when <see cref="StreamPlan.NeedsReferences"/>.</summary>
@@ -44,6 +44,6 @@ public sealed record StreamView
 
     public IReadOnlyList<Refusal> Refusals { get; init; } = [];
 
-    /// <summary>Its newest pod that has neither ended nor been deleted.</summary>
+    /// <summary>The stream's newest pod that has neither ended nor been deleted.</summary>
     public V1Pod? Current => Pods.Where(p => p.IsLiving() && Builders.Owners.Include(p.Metadata, Stream)).MaxBy(StreamNames.GenerationOf);
 }

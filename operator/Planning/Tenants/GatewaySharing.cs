@@ -10,7 +10,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
 {
     public ObjectKey? Wanted => draft.Cluster.WantedGateways();
 
-    /// <summary>The pool to whose gateways its Services lead; null: to its own.</summary>
+    /// <summary>The pool whose gateways the cluster's Services lead to, or null if they lead to the cluster's own.</summary>
     public ObjectKey? Pool => !draft.Spec.Paused && AreWantedReady() ? Wanted : draft.Cluster.PresentGateways();
 
     public IEnumerable<V1Pod> Ready => Of(Pool).Where(Serves);
@@ -35,7 +35,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
         });
     }
 
-    /// <summary>Keeps the logins of a primary without a pod, for gateways that start during its sleep.</summary>
+    /// <summary>Keeps the logins of a primary without a pod in a Secret, for gateways that start while it sleeps.</summary>
     public void KeepLogins()
     {
         string name = PoolNames.Logins(draft.Name);
@@ -54,7 +54,7 @@ internal sealed class GatewaySharing(PlanDraft draft)
         }
     }
 
-    /// <summary>Adds why the wanted gateways do not serve it as asked. The loss of some of them is the pool's problem.</summary>
+    /// <summary>Reports why the wanted gateways do not serve the cluster. The loss of only some gateways is reported by the pool.</summary>
     public void Report(string reason, TimeSpan timeout)
     {
         var pool = (Wanted ?? Pool)!.Value;

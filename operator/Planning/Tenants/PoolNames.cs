@@ -9,12 +9,12 @@ internal static class PoolNames
 {
     public const string Label = "redoubt.dev/pool", Role = "pool";
 
-    /// <summary>On a pool, on its key and its nodes' volumes, and on each bound claim.</summary>
+    /// <summary>The finalizer on a pool, on its key's Secret, on its nodes' volumes, and on each bound claim.</summary>
     public const string Finalizer = "redoubt.dev/pool";
 
     public const int MostZones = 3;
 
-    /// <summary>Its key's Secret, its ServiceAccount and its policies.</summary>
+    /// <summary>The name shared by the pool's key Secret, its ServiceAccount and its policies.</summary>
     public static string Shared(string pool) => pool + "-pool";
 
     public static string TlsSecret(string pool) => pool + "-pool-certificates";
@@ -27,7 +27,7 @@ internal static class PoolNames
     /// <summary>The name of the objects that a cluster has for its copies in a pool.</summary>
     public static string Routes(string cluster) => cluster + "-pooled";
 
-    /// <summary>The Service for clients of its shared gateways, and their policies.</summary>
+    /// <summary>The name of the shared gateways' Service for clients, and of their policies.</summary>
     public static string Gateways(string pool) => pool + "-gateways";
 
     public static string BranchGateways(string pool) => pool + "-gateways-branch";

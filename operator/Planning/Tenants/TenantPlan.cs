@@ -38,7 +38,7 @@ internal sealed class TenantPlan(PlanDraft draft)
             IsTransient = Pool?.Status?.Nodes is null || why == AwaitsDns,
         };
 
-    /// <summary>A compute of a new release must not come before its storage.</summary>
+    /// <summary>Whether the cluster's pools run their wanted image. A compute must not get a new release before its storage has.</summary>
     public bool AreNodesCurrent => draft.Snapshot.Pools.Where(pool => draft.Claims.Any(claim => claim.InPool() == ObjectKey.Of(pool)))
         .All(pool => pool.Status?.Image == (pool.Spec.Image ?? draft.Snapshot.Options.StorageImage));
 

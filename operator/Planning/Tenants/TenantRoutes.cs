@@ -29,7 +29,7 @@ internal static class TenantRoutes
         }
         else
         {
-            // An EndpointSlice from a backup may lead to the copies of another cluster.
+            // An EndpointSlice restored from a backup may lead to the copies of another cluster, so it must not stay.
             draft.Steps.Add(new PlanStep.Delete(ResourceType.EndpointSlices, draft.Key(name), null, null, "no node serves a copy"));
         }
 

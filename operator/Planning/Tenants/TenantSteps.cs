@@ -10,7 +10,7 @@ internal sealed class TenantSteps(Func<ObjectKey, V1PersistentVolumeClaim?> clai
 {
     private readonly HashSet<ObjectKey> _stopped = [];
 
-    /// <summary>Steps about other objects stay as they are.</summary>
+    /// <summary>Translates the steps of a plan. Steps about other objects stay as they are.</summary>
     public List<PlanStep> Translate(IEnumerable<PlanStep> steps) =>
     [
         .. from step in steps
@@ -29,7 +29,7 @@ internal sealed class TenantSteps(Func<ObjectKey, V1PersistentVolumeClaim?> clai
         PlanStep.Annotate annotate when IsClaim(annotate.Type, annotate.Key) => annotate with { Type = ResourceType.PoolClaims },
         PlanStep.Delete delete when IsClaim(delete.Type, delete.Key) => delete with { Type = ResourceType.PoolClaims },
 
-        // Tools that read JSON numbers as doubles must not change the id.
+        // The run's id stays below 2^52, so that tools which read JSON numbers as doubles do not change it.
         PlanStep.Create { Object: TenantPod pod } => SetRun(
             ObjectKey.Of(pod), JsonNode.Parse(KubernetesJson.Serialize(pod.ToRun(Random.Shared.NextInt64(1, 1L << 52)))), step.Why),
         PlanStep.Delete delete when delete.Type == ResourceType.Pods && podOf(delete.Key) is TenantPod =>

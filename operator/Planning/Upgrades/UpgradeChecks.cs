@@ -11,7 +11,7 @@ namespace Redoubt.Operator.Planning.Upgrades;
 /// <summary>Finds what holds a major upgrade back, and what needs the user's consent.</summary>
 internal static class UpgradeChecks
 {
-    /// <summary>The primary's report, once it has the slots and the signedness; null until then.</summary>
+    /// <summary>The primary's report, once it lists the replication slots and whether <c>char</c> is signed. Null until then.</summary>
     public static ComputeReport? Primary(PlanDraft draft) =>
         Report(draft) is { State: ProcessStates.Ready or ProcessStates.Sleeping, Slots: not null } report ? report : null;
 
@@ -32,7 +32,7 @@ internal static class UpgradeChecks
         _ => null,
     };
 
-    /// <summary>What the upgrade waits for that passes by itself, as the words after "waiting until"; null: nothing.</summary>
+    /// <summary>A passing condition that the upgrade waits for, as the words after "waiting until", or null.</summary>
     public static string? Awaited(PlanDraft draft) => draft switch
     {
         _ when InPlacePlan.IsAskedFor(draft) => "the in-place restore or the change of groups is done",

@@ -13,14 +13,14 @@ namespace Redoubt.Operator.Planning.Upgrades;
 /// <summary>Plans the job of a major upgrade: a pod that upgrades a temporary branch, with its Secret, budget and policy.</summary>
 internal static class UpgradeJob
 {
-    /// <summary>Not <c>http</c>, so that the PodMonitor does not take it for a primary.</summary>
+    /// <summary>The status port is not named <c>http</c>, so that the PodMonitor does not scrape the job as a primary.</summary>
     private const string Port = "status";
 
     private static readonly string[] UnusedVariables = [Variables.RoleFile, Variables.DeclaredFile, Variables.RolePasswordsDir];
 
     public static string BranchName(string volume) => $"redoubt-upgrade-{volume[..8]}";
 
-    /// <summary>The job of the recorded branch; null when it has none, or that is being deleted.</summary>
+    /// <summary>The pod of the branch in the status. Null if there is none, or it is being deleted.</summary>
     public static V1Pod? Pod(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(
         p => p.Role() == Names.Upgrade && !p.IsTerminating() && p.Metadata.Label(Names.VolumeLabel) == draft.Upgrade?.BranchVolumeId);
 
@@ -29,7 +29,7 @@ internal static class UpgradeJob
     {
         var compute = draft.ReportOf(pod)?.Compute;
 
-        // A branch inherits the report of the cluster's last upgrade.
+        // A branch inherits the report of the cluster's last upgrade, so a finished upgrade to another version is ignored.
         compute = compute?.Upgrade is { Stage: UpgradeStages.Done } done && done.To != draft.Upgrade!.To ? null : compute;
         string? failure = pod.IsTerminal() ? Endings.OfUpgrade(pod, compute)
             : draft.NodeTrouble(pod) is { } trouble && !draft.Answers(pod) ? $"its pod is lost: {trouble}"
@@ -51,7 +51,7 @@ internal static class UpgradeJob
         }
     }
 
-    /// <summary>Deletes all jobs but that of one branch.</summary>
+    /// <summary>Deletes all jobs except the one for the branch volume <paramref name="kept"/>, which may be null.</summary>
     public static void Sweep(PlanDraft draft, string? kept)
     {
         const string Why = "its upgrade has ended";
@@ -61,7 +61,7 @@ internal static class UpgradeJob
             draft.DeletePod(pod, Why);
         }
 
-        // The Secret goes last, so that it marks what is left to do.
+        // The Secret is deleted last, so after an interruption it shows that there is still something to clean up.
         foreach (var secret in draft.Snapshot.Secrets.Where(s => IsOver(s.Metadata)))
         {
             if (kept is null)
@@ -80,7 +80,7 @@ internal static class UpgradeJob
         new V1LabelSelector { MatchLabels = Names.Selector(draft.Name, Names.Upgrade) },
         PolicyBuilder.From(Ports.ComputeHttp, PolicyBuilder.Operator(draft.Snapshot.Options.Namespace)));
 
-    /// <summary>An evicted job would begin anew, while clients may be waiting for it.</summary>
+    /// <summary>Protects the job from eviction: it would have to begin again, while clients may be waiting for it.</summary>
     private static V1PodDisruptionBudget Budget(PlanDraft draft) => new()
     {
         Metadata = Owners.Owned(draft.Cluster, $"{draft.Name}.{Names.Upgrade}", Names.Upgrade),

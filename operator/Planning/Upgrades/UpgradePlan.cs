@@ -60,7 +60,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
     public static bool OverrulesPause(PlanDraft draft) => draft.Upgrade?.Phase is UpgradePhases.Pausing or UpgradePhases.Abandoning
         || (draft.Upgrade?.Phase == UpgradePhases.Switched && !draft.HasHadDatabase);
 
-    /// <returns>Null when the cluster goes on serving. Otherwise the whole plan, in which no compute starts.</returns>
+    /// <returns>Null if planning goes on as usual. Otherwise the whole plan, in which no compute starts.</returns>
     public ClusterPlan? Plan()
     {
         var view = Observe();
@@ -74,7 +74,7 @@ internal sealed class UpgradePlan(PlanDraft draft)
             plan = Do(step, view);
         }
 
-        // What a phase no longer needs goes only once the next one is recorded.
+        // Cleanup follows the stored status, not this plan's, so a phase's objects go only once the next phase is recorded.
         string? recorded = draft.OldStatus.Upgrade?.Phase;
         bool hasJob = recorded is UpgradePhases.Rehearsing or UpgradePhases.Preparing or UpgradePhases.Pausing;
         UpgradeJob.Sweep(draft, hasJob ? draft.OldStatus.Upgrade!.BranchVolumeId : null);
@@ -410,11 +410,11 @@ internal sealed class UpgradePlan(PlanDraft draft)
         }
     }
 
-    /// <summary>A name that no snapshot has, such as that of an upgrade which was rolled back.</summary>
+    /// <summary>A free name for the rollback snapshot. An upgrade that was rolled back may have left one with the usual name.</summary>
     private string SnapshotName() =>
         UpgradeTerms.FreeName($"{draft.Name}-{UpgradeTerms.SnapshotBefore(Wanted)}", draft.Snapshot.Snapshots!.Select(s => s.Name()));
 
-    /// <summary>A volume id that is the same for every plan of one observation, and differs between branches.</summary>
+    /// <summary>Derives a new volume id from the observation, so that planning the same observation twice gives the same id.</summary>
     private string NewId()
     {
         string seed = $"{draft.Cluster.Uid()} {draft.Cluster.Generation()} {draft.Snapshot.Now.Ticks} {draft.OldStatus.Upgrade?.Phase}";

@@ -9,8 +9,8 @@ namespace Redoubt.Operator.Planning.Upgrades;
 /// <summary>Switches a cluster to its upgraded volume, in one write of the status, and then retires the old storage.</summary>
 internal static class UpgradeSwitch
 {
-    /// <param name="kept">The old version's last state.</param>
-    /// <param name="upgraded">The snapshot of the branch.</param>
+    /// <param name="kept">The status of the snapshot with the old version's last state.</param>
+    /// <param name="upgraded">The snapshot of the upgraded branch, from which the new volume is restored.</param>
     public static ClusterPlan Plan(PlanDraft draft, DatabaseSnapshotStatus kept, Snapshot upgraded, UpgradeReport report)
     {
         var upgrade = draft.Upgrade!;

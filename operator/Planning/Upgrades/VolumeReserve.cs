@@ -38,7 +38,7 @@ internal static class VolumeReserve
         {
             if (copy.Claim is null)
             {
-                // Applied, so that the first apply after the switch takes the label off.
+                // The claim is applied rather than created, so that the first apply after the switch removes the label.
                 var claim = ClaimBuilder.Build(cluster, copy.Index, copy.Zone, next.VolumeId, Size(draft, next));
                 claim.Metadata.Labels[Names.ReservedLabel] = "yes";
                 DefaultHistory.Mark(draft, claim);
@@ -168,7 +168,7 @@ internal static class VolumeReserve
         string script = $"[ ! -e {StoragePodBuilder.DataDir} ] || exit {HasData}";
         spec.InitContainers = [spec.Containers[0] with { Name = "check", Command = ["/bin/sh", "-c", script] }];
 
-        // The disk decides where it runs.
+        // The pod has no placement rules, because it must run wherever the disk is.
         (spec.Affinity, spec.TopologySpreadConstraints) = (null, null);
         return pod;
     }
@@ -202,7 +202,7 @@ internal static class VolumeReserve
     {
         var pod = Idle(next, copy, name);
 
-        // They keep apart as the storage pods will, because a local volume stays on its first node.
+        // Placeholders avoid each other as the storage pods will, because a local volume stays on its first node.
         var apart = pod.Spec.Affinity.PodAntiAffinity;
         var own = apart.RequiredDuringSchedulingIgnoredDuringExecution is [var required, ..] && next.Spec.Storage.AntiAffinity == "Required"
             ? required : apart.PreferredDuringSchedulingIgnoredDuringExecution[0].PodAffinityTerm;

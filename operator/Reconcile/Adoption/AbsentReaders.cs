@@ -59,7 +59,7 @@ internal static class AbsentReaders
         claim.Metadata.Label(Names.ClusterLabel) is { } cluster
         && caches.Clusters.Get(new ObjectKey(claim.Namespace(), cluster))?.Status?.Restore?.Copied == true;
 
-    /// <summary>A restored ConfigMap gets an owner once its cluster has a status.</summary>
+    /// <summary>Reads the restore document of a ConfigMap without an owner. It gets an owner once its cluster has a status again.</summary>
     private static RestoreDocument? DocumentIn(V1ConfigMap? map)
     {
         try

@@ -35,7 +35,7 @@ internal sealed class OrphanReports
 
     public void Forget(ObjectKey cluster) => _clusters.TryRemove(cluster, out _);
 
-    /// <summary>Adds the condition and its event to a plan. One thread at a time for a cluster.</summary>
+    /// <summary>Adds the condition and its event to a plan. It must not be called concurrently for one cluster.</summary>
     public ClusterPlan AddTo(ClusterPlan plan, ClusterSnapshot seen, bool knowsStreams)
     {
         var cluster = seen.Cluster;
@@ -53,7 +53,7 @@ internal sealed class OrphanReports
         var due = found.Since.Where(o => o.Value + Delay <= seen.Now).Select(o => o.Key).ToList();
         var old = cluster.Status?.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.Orphans);
 
-        // An operator that has just started repeats what was known.
+        // The old condition is kept while it is too early to tell: just after the operator's start, or while no orphan is old enough.
         bool repeats = old is not null && due.Count == 0 && (found.Began + Delay > seen.Now || found.Since.Count > 0);
         status.Conditions = [.. conditions.Where(c => c.Type != ConditionTypes.Orphans)];
         if (repeats || due.Count > 0)
@@ -80,7 +80,7 @@ internal sealed class OrphanReports
 
         public DateTime? Began { get; set; }
 
-        /// <summary>As a primary last reported them.</summary>
+        /// <summary>The replication slots, as a primary last reported them.</summary>
         public IReadOnlyList<string> Slots { get; set; } = [];
 
         public Dictionary<Orphan, DateTime> Since { get; set; } = [];

@@ -14,9 +14,9 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
     private const string Subject = "annotation " + RecordAnnotation.Key;
     private readonly Refusals _refusals = new(time);
 
-    /// <summary>Takes the object from the cache, and returns it as it is after the write.</summary>
+    /// <summary>Writes the record of a cached object if it has changed, and returns the object as it is afterwards.</summary>
     /// <param name="planned">The object whose next plan waits until the cache shows the write.</param>
-    /// <exception cref="KubeApiException">An object without data has not got its record, on which its plan depends.</exception>
+    /// <exception cref="KubeApiException">The write failed, and the object has no data yet, so its plan needs the record.</exception>
     public async Task<T> KeepAsync<T>(T value, Informer<T> cache, ObjectKey planned, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -41,7 +41,7 @@ public sealed class RecordKeeper(KubeApi api, Expectations expectations, TimePro
         }
         catch (KubeApiException e) when (DurableStatus.Of(value) is not null)
         {
-            // No failover waits for a record. After a conflict the newer object brings the next attempt.
+            // The plan goes on without the record, so that no failover is delayed. After a conflict, the newer object triggers a retry.
             if (!e.IsConflict && !e.IsNotFound)
             {
                 _refusals.Add(key, Subject, text, e);

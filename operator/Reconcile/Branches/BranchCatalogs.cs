@@ -5,8 +5,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Operator.Reconcile.Branches;
 
 /// <summary>
-/// Caches the branches in each cluster's storage. The answer to a call overrides a list that was requested before that answer came, so a
-/// new branch never looks lost.
+/// Caches the branches in each cluster's storage. Entries come from periodic lists and from the answers to calls, and a logical clock
+/// orders the two. A list does not overwrite an answer that arrived after the list was requested, so a new branch never looks lost.
 /// </summary>
 public sealed class BranchCatalogs
 {
@@ -16,7 +16,7 @@ public sealed class BranchCatalogs
     /// <summary>A logical timestamp. Take it before requesting a list.</summary>
     public long Stamp() => Interlocked.Increment(ref _clock);
 
-    /// <summary>The branches of a name; null until the storage of that root has been listed.</summary>
+    /// <summary>The stored branches with a name. Null until the storage of the given root volume has been listed.</summary>
     public IReadOnlyList<Branch>? Of(ObjectKey cluster, string? root, string name)
     {
         if (_clusters.GetValueOrDefault(cluster) is not { } catalog || catalog.Root != root)
@@ -43,7 +43,7 @@ public sealed class BranchCatalogs
     }
 
     /// <summary>Stores a list that was requested at the stamp <paramref name="asked"/>. One thread at a time for a cluster.</summary>
-    /// <returns>The names whose branches have changed; null after the first list.</returns>
+    /// <returns>The names whose branches have changed, or null if this is the first list of that root volume.</returns>
     public IReadOnlySet<string>? Replace(ObjectKey cluster, string root, IEnumerable<Branch> branches, long asked)
     {
         var listed = branches.ToLookup(b => b.Name);

@@ -13,7 +13,7 @@ internal sealed class BranchController(
     OperatorServices services, BranchObserver observer, DataPlaneMonitor monitor, AgentOrders orders, StorageCalls calls)
     : DependentController<DatabaseBranch>(services, orders, services.Caches.Branches)
 {
-    /// <summary>A worker waits for its call to storage.</summary>
+    /// <summary>Several workers are needed, because each waits for its call to storage.</summary>
     private const int Workers = 8;
 
     public static async Task RunAsync(OperatorServices services, IBranchStorage storage, CancellationToken cancel)
@@ -65,7 +65,7 @@ internal sealed class BranchController(
         calls.Forget(key);
     }
 
-    /// <summary>What the plans of its branches depend on. The rest of a busy cluster's status changes every few seconds.</summary>
+    /// <summary>The parts of a cluster on which its branches' plans depend. The rest of its status may change every few seconds.</summary>
     private static object Facts(DatabaseCluster? cluster) => (
         cluster?.Metadata.Uid, cluster?.Metadata.Generation, cluster?.Metadata.DeletionTimestamp, InventoryPlan.Losses(cluster),
         cluster is null ? null : OperatorClaim.On(cluster)?.Operator, cluster?.Status?.VolumeId, cluster?.Status?.Restoring is null,

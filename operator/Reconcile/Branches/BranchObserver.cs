@@ -19,7 +19,7 @@ internal sealed class BranchObserver(
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Reads only caches and memory.</summary>
+    /// <summary>Builds the view from caches and memory, without a call to the API server or to storage.</summary>
     public BranchView Observe(DatabaseBranch branch, DatabaseCluster? cluster)
     {
         var (caches, now) = (services.Caches, services.Time.GetUtcNow());

@@ -80,7 +80,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
 
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
-        // Before the caches are read: a branch that comes later finds the cluster unlisted, or is seen here.
+        // The mark is removed before the caches are read. A new branch is then either seen below, or finds no mark and queues the cluster.
         _listed.TryRemove(key, out _);
         var cluster = _caches.Clusters.Get(key);
         var volume = VolumeLedger.Of(key.Name, _caches.Claims.OwnedBy(key)).Find(v => v.Id == Root(cluster));
@@ -100,7 +100,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
             return Period;
         }
 
-        // An order ends when its branch is gone, or when an object has that again.
+        // Carry out the deletion orders. An order is removed below once its branch is gone, or an object uses that branch again.
         foreach (string id in ordered.Except(InUse(key)).Where(id => Guid.TryParseExact(id, "D", out _)).ToList())
         {
             try
@@ -127,7 +127,7 @@ internal sealed class CatalogController(OperatorServices services, IBranchStorag
 
         if (volume is not null)
         {
-            // After the list: until then the order keeps a new object from adopting the deleted branch.
+            // The orders are removed only after the new list is cached. Until then they keep a new object from adopting a deleted branch.
             await volume.WriteAsync(services.Api, ordered.ToDictionary(id => VolumeLedger.BranchOrder + id, _ => (string?)null), cancel);
             var orphans = stored.ExceptBy(used.Concat(InUse(key)), b => b.Volume);
             _caches.Orphans.Set(

@@ -16,7 +16,7 @@ public sealed class RouteKeeper(
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Uid, string Host), Poll>> _clusters = new();
     private readonly Repeats _repeats = new(time);
 
-    /// <summary>Raised with a branch that has become wanted or routed, or is no longer.</summary>
+    /// <summary>Raised with a branch for which clients have begun or ceased to wait, or whose route has changed.</summary>
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Sets the routes of a cluster and its pods; no pods end its polls. One thread at a time for a cluster.</summary>
@@ -27,7 +27,7 @@ public sealed class RouteKeeper(
         Dictionary<(string Uid, string Host), Poll> polls = [];
         bool isSame = true;
 
-        // A gateway that stops has sessions too.
+        // Terminating gateways are included, because they still have sessions.
         foreach (var pod in pods.Where(p => p.Role() == Names.Gateway && p.Status is { Phase: "Running", PodIP.Length: > 0 }))
         {
             var poll = polls[(pod.Uid(), pod.Host())] = before.GetValueOrDefault((pod.Uid(), pod.Host())) ?? PollOf(cluster, pod, list);

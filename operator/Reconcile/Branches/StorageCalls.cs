@@ -18,7 +18,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
 
     public void Forget(ObjectKey branch) => _last.TryRemove(branch, out _);
 
-    /// <returns>When to plan again.</returns>
+    /// <returns>The delay until the next plan: zero after a call, or the rest of the backoff if no call was made.</returns>
     public async Task<TimeSpan> MakeAsync(DatabaseBranch branch, DatabaseCluster cluster, StorageCall call, CancellationToken cancel)
     {
         var (key, host) = (ObjectKey.Of(branch), ObjectKey.Of(cluster));
@@ -40,7 +40,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
         }
         catch (RpcException e) when (!cancel.IsCancellationRequested)
         {
-            // It may have been carried out, or have failed for an outdated list.
+            // The call may have been carried out anyway, or have failed because the cached list is outdated.
             result = CallResult.Of(call, e);
             refresh(host);
         }
@@ -51,7 +51,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
         _last[key] = new Attempt(result, branch.Metadata.Generation, times, time.GetUtcNow() + pause);
         if (result.Code == StatusCode.Aborted)
         {
-            // The next plan takes another id, whose call would not wait.
+            // The next plan picks another volume id, and a call with that id would bypass the backoff.
             await Task.Delay(TimeSpan.FromSeconds(1), time, cancel);
         }
 

@@ -25,7 +25,7 @@ public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, Canc
 
     public void Forget(ObjectKey cluster) => _results.TryRemove(cluster, out _);
 
-    /// <summary>Starts a call, unless one of the cluster runs.</summary>
+    /// <summary>Starts a call in the background, unless another call for the cluster is running.</summary>
     public void Start(ObjectKey cluster, UpgradeCall call)
     {
         if (_running.TryAdd(cluster, true))
@@ -39,7 +39,7 @@ public sealed class UpgradeCalls(IBranchStorage storage, TimeProvider time, Canc
         var results = _results.GetOrAdd(cluster, _ => new());
         try
         {
-            // A plan that was made while the call ran asks for it once more.
+            // A call that has succeeded is not repeated, although a plan that was made while it ran asks for it again.
             var last = results.GetValueOrDefault(call.Call.Subject);
             if (last is not { Error: null })
             {

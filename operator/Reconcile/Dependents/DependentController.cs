@@ -66,13 +66,13 @@ internal abstract class DependentController<T>
     protected abstract ObjectKey ClusterOf(T value);
 
     /// <summary>Observes an object, plans, and carries the plan out.</summary>
-    /// <returns>When to plan again though nothing changes.</returns>
+    /// <returns>The delay after which to plan again even if nothing changes, or null.</returns>
     protected abstract Task<TimeSpan?> StepAsync(T value, DatabaseCluster? host, IReadOnlyList<Refusal> refused, CancellationToken cancel);
 
-    /// <summary>The object is gone, or is another operator's.</summary>
+    /// <summary>Drops all state about an object that is gone, or belongs to another operator.</summary>
     protected abstract void Forget(ObjectKey key);
 
-    /// <param name="newPhase">The message of a phase that has changed, for the log.</param>
+    /// <param name="newPhase">The status message to log if the phase has changed; otherwise null.</param>
     protected async Task WriteAsync(T value, object status, string? newPhase, IEnumerable<PlannedEvent> events, CancellationToken cancel)
     {
         var written = await Services.Api.ApplyStatusAsync(value, status, cancel);
@@ -90,7 +90,7 @@ internal abstract class DependentController<T>
 
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
-        // Before the caches are read, or they could catch up in between.
+        // This is checked before the caches are read. Otherwise they could catch up in between, and a stale object would be planned.
         if (!_expectations.AreMet(key))
         {
             return _cachesBehind;

@@ -26,7 +26,7 @@ internal sealed class GatewayCalls(SharedGateways known, GatewayOrders orders)
             _manager = (certificates?.ResourceVersion(), PoolSecrets.Manager(certificates));
         }
 
-        // A gateway that stops has sessions too.
+        // Terminating gateways are included, because they still have sessions.
         var (pool, pods) = (ObjectKey.Of(view.Pool), view.Gateways.Where(p => p.Status is { Phase: "Running", PodIP: [_, ..] }).ToList());
         var (tenants, problems) = await orders.ListAsync(view.Sharers, cancel);
         var answers = await Task.WhenAll(pods.Select(pod => AskAsync(pod, ListFor(tenants, known.Answer(pool, pod)), cancel)));

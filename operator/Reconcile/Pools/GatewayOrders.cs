@@ -16,7 +16,7 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
 {
     private const int MaxPemBytes = 32 << 10;
 
-    /// <summary>An entry with its order for each cluster, and by name why one has none.</summary>
+    /// <summary>Builds each cluster's entry with its order. Also returns, by cluster, the problem that prevented an order.</summary>
     public async Task<(List<ListedTenant> Tenants, Dictionary<string, string> Problems)> ListAsync(
         IEnumerable<DatabaseCluster> clusters, CancellationToken cancel)
     {
@@ -29,7 +29,7 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
             var listed = new ListedTenant(ObjectKey.Of(cluster).ToString(), SharedGatewayPod.VolumeOf(cluster)!, Hash: null);
             if (!volumes.Add(listed.Volume))
             {
-                // Its agents would serve the other's clients.
+                // Two clusters have the same gateway volume. This one is left out, or its agents would serve the other's clients.
                 problems[listed.Name] = "they serve another cluster with the same gateway volume; remove spec.gateway.shared";
                 continue;
             }
@@ -54,7 +54,7 @@ internal sealed class GatewayOrders(ObjectCaches caches, OrderWriter files)
         string own = Names.TlsSecret(cluster.Name(), Names.GatewayGeneration(cluster)), issued = Names.ServerCertificate(cluster.Name());
         if (PoolSecrets.Text(Cached(own), Names.Gateway + ".crt") is null)
         {
-            // The cluster's next plan writes it.
+            // The gateway's certificate does not exist yet. The cluster's next plan writes it.
             return listed;
         }
 

@@ -14,7 +14,7 @@ namespace Redoubt.Operator.Reconcile.Pools;
 /// <summary>Queries the nodes of one pool, and sends each order that its node is not known to have.</summary>
 internal sealed class NodeCalls(OrderWriter writer) : IDisposable
 {
-    /// <summary>A node finishes an order that takes longer, and the next pass sees that.</summary>
+    /// <summary>The timeouts of a query and of an order. A node finishes an order that takes longer, and the next pass sees that.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2), OrderLimit = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, (TenantOrder? Accepted, OrderResult Result)> _sent = new();
@@ -95,7 +95,7 @@ internal sealed class NodeCalls(OrderWriter writer) : IDisposable
 
     private PoolService.PoolServiceClient ClientOf(V1Pod pod) => new(_client!.Value.Channels.ChannelTo(StoragePods.EndpointOf(pod)));
 
-    /// <summary>Channels last until the certificates or the pods change.</summary>
+    /// <summary>Opens new channels if the certificates or the pods have changed.</summary>
     private void Connect(V1Secret? secret, List<V1Pod> pods)
     {
         string purpose = string.Join(' ', [secret?.ResourceVersion(), .. pods.Select(pod => $"{pod.Host()} {pod.IsReady()}")]);

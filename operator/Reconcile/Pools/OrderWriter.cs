@@ -15,7 +15,7 @@ namespace Redoubt.Operator.Reconcile.Pools;
 /// <summary>Builds a tenant's order. Like a kubelet for a pod, it reads the files that the run names from its namespace.</summary>
 internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider time)
 {
-    /// <summary>Users' Secrets are not watched.</summary>
+    /// <summary>How long a user's Secret, which is not watched, stays cached: if it exists, and if it is missing.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromMinutes(1), Retry = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<ObjectKey, (V1Secret? Secret, DateTimeOffset Until)> _read = new();
@@ -23,7 +23,7 @@ internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider
     /// <summary>Drops the Secrets that are due to be read again.</summary>
     public void Expire() => _read.Where(each => each.Value.Until < time.GetUtcNow()).ToList().ForEach(each => _read.TryRemove(each));
 
-    /// <summary>The order without a revision.</summary>
+    /// <summary>Builds the order. The caller sets its revision.</summary>
     /// <exception cref="InvalidDataException">A file is missing, or the pool does not allow an object store.</exception>
     public async Task<TenantOrder> WriteAsync(StoragePool pool, NodeOrder wanted, CancellationToken cancel)
     {
@@ -59,7 +59,7 @@ internal sealed class OrderWriter(KubeApi api, ObjectCaches caches, TimeProvider
         return order;
     }
 
-    /// <returns>Null: the file is missing.</returns>
+    /// <returns>The contents of a ConfigMap's or Secret's entry, or null if it is missing.</returns>
     public async Task<ByteString?> ReadAsync(string ns, TenantFile file, CancellationToken cancel)
     {
         if (file.Secret is null)

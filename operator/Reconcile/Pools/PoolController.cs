@@ -116,12 +116,12 @@ internal sealed partial class PoolController(
             }
             catch (KubeApiException e) when (e.IsConflict || e.IsNotFound)
             {
-                // Its change brings the next pass.
+                // The object has changed or is gone, which triggers the next pass.
             }
         }
     }
 
-    /// <summary>Releases the deleted claims of a pool that is gone. If it comes back, it lists their copies as unclaimed.</summary>
+    /// <summary>Releases the deleted claims of a pool that is gone. If the pool comes back, it lists their copies as unclaimed.</summary>
     private async Task ReleaseWithoutPoolAsync(ObjectKey key, CancellationToken cancel)
     {
         var held = await observer.ReleasedAsync(caches.PoolClaims.OwnedBy(key).Where(c => c.HasFinalizer(PoolNames.Finalizer)), cancel);

@@ -14,7 +14,7 @@ internal sealed class PoolObserver(OperatorOptions options, KubeApi api, ObjectC
     public bool IsForeign(StoragePool pool) => options.ExcludeNamespaces.Contains(pool.Namespace())
         || OperatorClaim.OfAnother(pool, options.Name, time.GetUtcNow().UtcDateTime) is not null;
 
-    /// <summary>All but the nodes' answers.</summary>
+    /// <summary>Builds the view, except for the answers of the nodes and gateways, which the controller adds.</summary>
     public async Task<PoolView> ObserveAsync(StoragePool pool, CancellationToken cancel)
     {
         var (parts, claims) = (ObjectCaches.PoolPartsKey(ObjectKey.Of(pool)), caches.PoolClaims.OwnedBy(ObjectKey.Of(pool)));

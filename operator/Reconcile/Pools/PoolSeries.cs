@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Reconcile.Pools;
 /// <summary>Fills the <see cref="PoolMetrics"/> of one pool.</summary>
 internal static class PoolSeries
 {
-    /// <summary>A null plan removes its series.</summary>
+    /// <summary>Replaces a pool's series. A null plan removes them.</summary>
     public static void Publish(PoolMetrics metrics, ObjectKey pool, PoolDraft? plan)
     {
         var nodes = plan?.Nodes ?? [];

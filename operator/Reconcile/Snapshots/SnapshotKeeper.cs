@@ -26,7 +26,7 @@ internal sealed class SnapshotKeeper(
 
     public void Forget(ObjectKey cluster) => _compared.TryRemove(cluster, out _);
 
-    /// <param name="objects">Its snapshots that are not being deleted.</param>
+    /// <param name="objects">The cluster's DatabaseSnapshots that are not being deleted.</param>
     /// <param name="now">UTC.</param>
     /// <exception cref="RpcException">The storage of a volume does not answer; try again.</exception>
     public async Task KeepAsync(DatabaseCluster cluster, List<DatabaseSnapshot> objects, DateTime now, CancellationToken cancel)
@@ -35,7 +35,8 @@ internal sealed class SnapshotKeeper(
         var volumes = VolumeLedger.Of(key.Name, caches.Claims.OwnedBy(key)).FindAll(v => v.Generation <= Names.StorageGeneration(cluster));
         var missing = objects.FindAll(s => s.Status?.Lsn is null);
 
-        // The absent ones first, or a cluster that gets its status in between would be in neither set.
+        // Collect the pins from which clusters still copy pages. Clusters without a status are read first, or one that gets its status in
+        // between would be in neither set.
         var copied = AbsentReaders.In(caches, key.Namespace).Select(r => r.Pin).ToHashSet();
         copied.UnionWith(caches.Clusters.All.Where(c => c.Namespace() == key.Namespace)
             .SelectMany(c => new[] { c.Status?.Restore, c.Status?.Restoring })
@@ -59,7 +60,7 @@ internal sealed class SnapshotKeeper(
                 var adoption = SnapshotAdoption.Of(missing[0], cluster, volumes, stored, objects, now);
                 held.Add(await FillAsync(cluster, missing[0], adoption, now, cancel));
 
-                // Removed only now: if storage fails, the catch block reports that on all that are left.
+                // The snapshot leaves the list only after success: if storage fails, the catch block reports that on all that are left.
                 missing.RemoveAt(0);
             }
 
@@ -94,7 +95,7 @@ internal sealed class SnapshotKeeper(
                 expectations.Expect(key, () => isSeen(caches));
             }
 
-            // Last, because a kept volume may not answer.
+            // This comes last, because the storage of a kept volume may not answer.
             await ListKeptAsync(cluster, objects, cancel);
             _compared[key] = facts;
         }
@@ -126,7 +127,7 @@ internal sealed class SnapshotKeeper(
         }
     }
 
-    /// <returns>The object's pin; null: it has none yet.</returns>
+    /// <summary>Adopts or takes the snapshot of an object, and writes its status. Returns its pin, or null if it has to wait.</summary>
     private async Task<string?> FillAsync(
         DatabaseCluster cluster, DatabaseSnapshot snapshot, SnapshotAdoption adoption, DateTime now, CancellationToken cancel)
     {
@@ -141,7 +142,7 @@ internal sealed class SnapshotKeeper(
             volume, Names.StoredSnapshotPrefix + snapshot.Uid(), StoredSnapshot.NeededByPrefix + snapshot.Name());
         var made = adoption.Found?.Snapshot.ToSnapshot() ?? (await storage.CallAsync(cluster, take, cancel)).Snapshot!;
 
-        // Before the status: whoever sees it ready asks storage for it by name.
+        // The stored name is written before the status, because whoever sees the snapshot as ready asks storage for it by that name.
         await NameAsync(snapshot, made.Name, cancel);
         var status = SnapshotPhases.Taken(snapshot, made, volume, now);
         await writeStatus(snapshot, status, cancel);
@@ -160,8 +161,13 @@ internal sealed class SnapshotKeeper(
             ResourceType.DatabaseSnapshots, ObjectKey.Of(snapshot),
             new JsonObject { ["annotations"] = new JsonObject { [DatabaseSnapshot.StoredNameAnnotation] = name } }, cancel);
 
-    /// <summary>Carries out the orders of the present volume. Those of a kept one stay, and it is deleted as a whole.</summary>
-    /// <returns>The annotations that its claims shall have. An order ends with its snapshot, or when an object has that again.</returns>
+    /// <summary>
+    /// Carries out the deletion orders of the present volume. A kept volume's orders stay, because it is deleted as a whole.
+    /// </summary>
+    /// <returns>
+    /// The changes to the claims' annotations, where null removes one. An order is removed once its snapshot is gone, or an object has
+    /// adopted the snapshot again.
+    /// </returns>
     private async Task<Dictionary<string, string?>> SettleAsync(
         DatabaseCluster cluster, VolumeLedger volume, List<StoredSnapshot> ordered, HashSet<string> copied, CancellationToken cancel)
     {

@@ -9,15 +9,15 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile.Snapshots;
 
 /// <summary>
-/// Turns the deletion of a DatabaseSnapshot into an order on its volume's claims. The finalizer stays only until that is written, so no
-/// deletion waits for storage.
+/// Turns the deletion of a DatabaseSnapshot into an order on its volume's claims. The finalizer stays only until the order is written, so
+/// no deletion waits for storage.
 /// </summary>
 internal sealed class SnapshotOrders(KubeApi api, ObjectCaches caches, Expectations expectations)
 {
     /// <summary>After this timeout the finalizer is removed even if the order was not recorded, which leaves an orphan.</summary>
     private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
 
-    /// <summary>Adds the finalizer, or writes the order and removes it.</summary>
+    /// <summary>Adds the finalizer. For a deleted snapshot, writes the order and then removes the finalizer.</summary>
     /// <exception cref="KubeApiException">The cache is behind, or the server refuses.</exception>
     public async Task KeepAsync(DatabaseSnapshot snapshot, SnapshotsView view, CancellationToken cancel)
     {
@@ -39,7 +39,7 @@ internal sealed class SnapshotOrders(KubeApi api, ObjectCaches caches, Expectati
         }
         catch (KubeApiException) when (snapshot.DeletionTimestamp() + DeletionLimit <= view.Now)
         {
-            // The cluster reports the orphan.
+            // The order is given up. The snapshot stays in storage, and the cluster reports it as an orphan.
         }
 
         var wanted = isHeld ? finalizers.Append(Names.SnapshotFinalizer) : finalizers.Where(f => f != Names.SnapshotFinalizer);

@@ -11,13 +11,13 @@ namespace Redoubt.Operator.Reconcile.Streams;
 internal sealed class StreamController(OperatorServices services, AgentOrders orders)
     : DependentController<ChangeStream>(services, orders, services.Caches.Streams)
 {
-    /// <summary>A worker waits for its stream's answer.</summary>
+    /// <summary>Many workers are needed, because each waits for the answer of its stream's process.</summary>
     private const int Workers = 16;
 
     private readonly StreamObserver _observer = new(services);
     private readonly ConcurrentDictionary<ObjectKey, DateTimeOffset> _written = new();
 
-    /// <summary>The cluster in the labels of each stream's metric.</summary>
+    /// <summary>By stream, the cluster label of its metric, which is needed to remove the series.</summary>
     private readonly ConcurrentDictionary<ObjectKey, string> _measured = new();
 
     public Task RunAsync(CancellationToken cancel)

@@ -16,10 +16,10 @@ internal sealed class StreamObserver(OperatorServices services)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
 
-    /// <summary>By stream: the uid of its pod, and since when that does not answer.</summary>
+    /// <summary>By stream, the uid of its pod and the time since which that pod has not answered.</summary>
     private readonly ConcurrentDictionary<ObjectKey, (string Pod, DateTime Since)> _silent = new();
 
-    /// <summary>From the caches and the stream's process; the API server is not asked.</summary>
+    /// <summary>Builds the view from the caches and a query of the stream's process. The API server is not asked.</summary>
     public async Task<StreamView> ObserveAsync(ChangeStream stream, DatabaseCluster? cluster, CancellationToken cancel)
     {
         var (key, host) = (ObjectKey.Of(stream), ObjectCaches.ClusterOf(stream));

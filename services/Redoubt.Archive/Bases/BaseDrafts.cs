@@ -11,7 +11,7 @@ namespace Redoubt.Archive.Bases;
 internal static class BaseDrafts
 {
     /// <param name="manifest">In format 4.</param>
-    /// <param name="parent">The only base backup whose objects it may share; null: there is none.</param>
+    /// <param name="parent">The only base backup whose objects the manifest may share; null: there is none.</param>
     /// <returns>The manifest that the archive has now.</returns>
     /// <exception cref="ArchiveException">The parent is retired, so the shared objects may be deleted at any time.</exception>
     public static async Task<BaseManifest> PublishAsync(

@@ -10,7 +10,7 @@ internal static class ManifestObjects
     private const int SampledSections = 10;
     private static readonly ReadAhead Ahead = new(16, long.MaxValue);
 
-    /// <summary>The packs, then each change set.</summary>
+    /// <summary>The manifest's lists of packs: first the list of whole packs, then one for each change set.</summary>
     public static IEnumerable<PartList> Lists(this BaseManifest manifest) =>
         manifest.Changes.Select(set => set.Parts).Prepend(manifest.Parts).Select(PartList.Of);
 
@@ -22,7 +22,7 @@ internal static class ManifestObjects
     public static IEnumerable<string> Listed(this BaseManifest manifest) =>
         manifest.Metadata().Concat(manifest.Lists().SelectMany(list => list.Inline).Select(part => part.Id));
 
-    /// <summary>The sections whose ids meet a condition, each with its read.</summary>
+    /// <summary>Starts to read the sections whose ids <paramref name="reads"/> accepts, and returns each with its running read.</summary>
     public static IAsyncEnumerable<(PartSection Section, Task<PagePart[]> Read)> SectionsAsync(
         this BaseManifest manifest, Func<string, bool> reads, CancellationToken cancellation) =>
         manifest.Lists().ToAsyncEnumerable().SelectMany(list =>

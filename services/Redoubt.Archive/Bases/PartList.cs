@@ -10,7 +10,7 @@ namespace Redoubt.Archive.Bases;
 /// <remarks>The members of <see cref="IReadOnlyList{T}"/> block while a section loads. They serve the library's released surface.</remarks>
 internal sealed class PartList : IReadOnlyList<PagePart>
 {
-    /// <summary>Sections that stay in memory, up to 350 KB each.</summary>
+    /// <summary>The most sections that are cached in memory. Each takes up to 350 KB.</summary>
     private const int MostKept = 64;
     private readonly VolumeArchive? _archive;
     private readonly int _group;
@@ -63,7 +63,7 @@ internal sealed class PartList : IReadOnlyList<PagePart>
         return (await LoadAsync(Sections[section], cancellation).ConfigureAwait(false))[index - _starts[section]];
     }
 
-    /// <summary>The pack that answers for a key, which is hexadecimal; -1: it is before all of them.</summary>
+    /// <summary>The index of the last pack that begins at or before a hexadecimal key; -1 if the key is before all packs.</summary>
     public async ValueTask<int> IndexOfAsync(string key, CancellationToken cancellation)
     {
         int section = LastUpTo(Sections, s => s.First, key);

@@ -36,7 +36,9 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
         return record;
     }
 
-    /// <summary>The volume that has taken a volume's place; null: none has, or that volume is in use again.</summary>
+    /// <summary>
+    /// Finds the volume that has replaced a volume. Returns null if there is none, or if the replaced volume is in use again.
+    /// </summary>
     public async Task<Successor?> SuccessorAsync(string volume, CancellationToken cancellation)
     {
         Successor? newest = null;
@@ -49,7 +51,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             }
         }
 
-        // A branch takes commits until its reset is decided, and never after.
+        // A replaced branch takes no commits once its reset is decided, so it cannot be in use again.
         if (newest is null || newest.Record.IsOfReset())
         {
             return newest;
@@ -57,7 +59,8 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
 
         var end = await EndAsync(volume, cancellation).ConfigureAwait(false);
 
-        // An archive that begins after the switch has that time for its newest transaction, although the volume ends at the fork.
+        // A transaction after the successor began means that the volume is in use again. The exception is a volume that ends exactly at the
+        // fork: an archive that was started after the switch reports its start as the time of its newest transaction.
         bool endsAtFork = newest.Record.Parent == volume && new Lsn(end?.At ?? 0).ToString() == newest.Record.ForkLsn;
         return !endsAtFork && NewestTransaction(end) > newest.Record.Began
             ? null
@@ -80,9 +83,9 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     }
 
     /// <summary>
-    /// Lists the volumes, and finds those with a base backup that a cluster of this name may have had last, newest first. There are several
-    /// if clusters of that name have run at the same time. A volume whose record cannot be read may be that cluster's, under a key that
-    /// was lost with it.
+    /// Finds the volumes that a cluster of this name may have used last, newest first. Only volumes with a base backup count. There are
+    /// several if clusters of that name have run at the same time. A volume whose lineage record cannot be read counts too, because its
+    /// encryption key may have been lost with the cluster.
     /// </summary>
     public async Task<List<string>> LastOfAsync(string cluster, CancellationToken cancellation)
     {
@@ -98,6 +101,8 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             }
         }
 
+        // The best candidate is the newest volume that nothing has replaced. Another is added if it was still running after that one began,
+        // or if that one's beginning is unknown.
         if (found.OrderByDescending(each => (each.IsCurrent, each.Began)).ToList() is not [var newest, .. var others])
         {
             return [];
@@ -118,7 +123,9 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             (await ArchiveEnd.ReadAsync(Open(volume), cancellation).ConfigureAwait(false)).Time > time;
     }
 
-    /// <summary>Why the end of a volume without a successor may not be its cluster's last state; null: it is.</summary>
+    /// <summary>
+    /// Checks that the end of a volume without a successor is its cluster's last state. Returns the reason for doubt, or null.
+    /// </summary>
     public async Task<string?> DoubtOfEndAsync(RestorePoint end, CancellationToken cancellation) =>
         await AlternativeAsync(end.Base.Volume, TransactionTime.ToMoment(end.Time), DateTimeOffset.UtcNow, cancellation)
             .ConfigureAwait(false) is { } other
@@ -147,8 +154,8 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
     }
 
     /// <summary>
-    /// Why the archive of a volume's parent may not have the history that the volume was forked from; null: it has. An archive that
-    /// storage has refused, because the disks were put back, has other WAL at the same LSNs, and has stopped before the fork.
+    /// Checks that the archive of a volume's parent leads up to the fork. Returns the reason for doubt, or null. If the parent's disks were
+    /// put back, storage has refused to continue its archive. That archive stops before the fork, and has other WAL at the same LSNs.
     /// </summary>
     internal async Task<string?> DoubtOfParentAsync(string volume, CancellationToken cancellation)
     {
@@ -159,7 +166,7 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
 
         var end = await ArchiveEnd.ReadAsync(Open(parent), cancellation).ConfigureAwait(false);
 
-        // An upgrade forks at the very end.
+        // An upgrade forks at the parent's very end, so the LSNs must be equal. For a restore, the archive need only reach the fork's time.
         bool isUpgrade = record.PgVersion > end.PgVersion;
         return end.At.ToString() == record.ForkLsn || (!isUpgrade && end.Time >= forked) ? null
             : $"its archive does not lead to the fork of volume {volume} at {VolumeRecord.Show(forked)}, and has another history if the "
@@ -184,6 +191,8 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             }
         }
 
+        // A breadth-first search visits the volumes that are linked to this one by replacements, in either direction. It returns one that
+        // began, or was in use, after the given volume's last transaction.
         HashSet<string> seen = [volume];
         var pending = new Queue<string>(seen);
         while (pending.TryDequeue(out string? known))
@@ -204,7 +213,8 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
 
         return null;
 
-        // The storage of a kept volume runs too, so an earlier one counts only if it has committed again.
+        // A replaced volume's storage keeps running, so having run proves nothing. It counts only if it has committed again, in which case
+        // it has no successor.
         async Task<bool> HasServedAsync(string other, bool isLater) =>
             (isLater || await SuccessorAsync(other, cancellation).ConfigureAwait(false) is null)
             && (await ArchiveEnd.ReadAsync(Open(other), cancellation).ConfigureAwait(false)).RanUntil > newest;

@@ -54,7 +54,7 @@ internal sealed class LineageCheck(ArchiveCatalog catalog, Action<long, long> pr
         string Named(string finding) => $"earlier volume {volume}: {finding}";
         if (!catalog.Volumes.Contains(volume))
         {
-            // Removing its folder is how its backups expire.
+            // This is only a warning, because users expire an earlier volume's backups by removing its folder.
             _warnings.Add(Named("it has no archive under this URL, so its points in time cannot be restored from here"));
             return null;
         }

@@ -34,7 +34,7 @@ public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
     /// <summary>Major version of a volume that has a <see cref="Parent"/>; null: it is not known.</summary>
     public int? PgVersion { get; init; }
 
-    /// <summary>True when the reset of a branch has made the volume: it shares no history with the one that it replaces.</summary>
+    /// <summary>Whether the reset of a branch has made the volume. It then shares no history with the volume that it replaces.</summary>
     public bool IsOfReset() => Replaces is not null && Parent is null;
 
     /// <summary>Returns null if there is no readable record.</summary>

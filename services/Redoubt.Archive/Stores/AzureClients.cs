@@ -32,7 +32,7 @@ internal sealed class AzureClients(AzureLocation location) : IDisposable
         {
             if (_client is null || Stopwatch.GetElapsedTime(_keyReadAt) >= KeyKeptFor)
             {
-                // A client is kept as long as it can be: it holds the identity's access token.
+                // The client is replaced only when the key changes, because it caches the workload identity's access token.
                 string? key = location.Credentials is { } folder ? ReadKey(folder) : Variable(KeyName);
                 if (_client is null || key != _key)
                 {
@@ -56,7 +56,7 @@ internal sealed class AzureClients(AzureLocation location) : IDisposable
 
     private BlobContainerClient Create(string? key)
     {
-        // The first version whose listings take startFrom. The SDK's default is its newest, which a region may not have yet.
+        // This is the first API version whose listings take startFrom. The SDK's default is its newest, which a region may not have yet.
         var options = Configured(new BlobClientOptions(BlobClientOptions.ServiceVersion.V2026_02_06));
         var uri = new Uri($"{location.Endpoint}/{location.Container}");
 
@@ -88,7 +88,7 @@ internal sealed class AzureClients(AzureLocation location) : IDisposable
             throw new InvalidOperationException("a workload identity's token is sent only over TLS; write an https endpoint");
         }
 
-        // Discovery would ask the public cloud about AZURE_AUTHORITY_HOST, which the platform has set.
+        // Instance discovery would ask the public cloud to validate AZURE_AUTHORITY_HOST, although the platform itself has set that host.
         return new WorkloadIdentityCredential(Configured(new WorkloadIdentityCredentialOptions { DisableInstanceDiscovery = true }));
     }
 

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 namespace Redoubt.Archive.Stores;
 
 /// <summary>A parsed <c>azure://account/container/prefix?endpoint=URL&amp;credentials=/folder&amp;ca=/file</c>.</summary>
-/// <param name="Container">It must exist.</param>
-/// <param name="Prefix">Before all names; empty, or ends in <c>/</c>.</param>
+/// <param name="Container">The blob container, which must already exist.</param>
+/// <param name="Prefix">The prefix of all object names. It is empty or ends in <c>/</c>.</param>
 internal sealed partial record AzureLocation(string Account, string Container, string Prefix)
 {
-    /// <summary>Anything longer before a <c>=</c> may be a key in Base64.</summary>
+    /// <summary>A longer parameter name is not quoted in errors, because it may be a pasted Base64 key that ends in <c>=</c>.</summary>
     private const int LongestName = 24;
 
     /// <summary>The account's blob service, without a final <c>/</c>.</summary>

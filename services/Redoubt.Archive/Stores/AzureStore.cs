@@ -86,7 +86,7 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
         }
         catch (ObjectStoreException e) when (e.InnerException is RequestFailedException { ErrorCode: "BlobNotFound" })
         {
-            // The SDK's DeleteIfExists would also pass over a missing container.
+            // The blob is gone already. The SDK's DeleteIfExists is not used, because it would also ignore a missing container.
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class AzureStore(AzureLocation location) : IObjectStore
         {
             deadline.CancelAfter(Requests.UploadTimeout(contents.Length));
 
-            // A copy: the connection may still read it after a cancellation, when the caller uses its buffer again.
+            // The contents are copied, because the connection may still read them after a cancellation, when the caller reuses its buffer.
             using var stream = new MemoryStream(contents.ToArray(), writable: false);
             var options = new BlobUploadOptions { TransferValidation = new() { ChecksumAlgorithm = StorageChecksumAlgorithm.MD5 } };
             return await Blob(name).UploadAsync(stream, options, deadline.Token).ConfigureAwait(false);

@@ -24,7 +24,7 @@ internal sealed class StoreConnections(string? authorities, string? variable)
         return new HttpClient(wrap?.Invoke(sockets) ?? sockets) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    /// <exception cref="AuthenticationException">Thrown instead of returning false, for which .NET gives no reason.</exception>
+    /// <exception cref="AuthenticationException">The certificate is refused. Returning false would give the user no reason.</exception>
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors == SslPolicyErrors.None)

@@ -4,16 +4,16 @@ namespace Redoubt.Archive.Stores;
 /// Applies deadlines and retries to a store's requests (docs/decisions/0124). An SDK's own timeout may cover only the headers, and an SDK
 /// may not retry a request whose body breaks off.
 /// </summary>
-/// <param name="Place">URL that an object's name is appended to in errors.</param>
+/// <param name="Place">The store's URL. Error messages append the object's name to it.</param>
 /// <param name="StallTimeout">A request fails when the server sends nothing for so long.</param>
 /// <param name="IsOfSdk">Whether the SDK reports a failed request with this exception.</param>
-/// <param name="Reason">A failure in one line.</param>
+/// <param name="Reason">Describes a failure in one line.</param>
 internal readonly record struct StoreRequests(
     string Place, TimeSpan StallTimeout, Func<Exception, bool> IsOfSdk, Func<Exception, string> Reason)
 {
     private const double SlowestUploadBytesPerSecond = 32 * 1024;
 
-    /// <summary>An upload gets time for its size: socket buffers hide its progress.</summary>
+    /// <summary>The deadline of an upload. It grows with the size, because socket buffers hide whether the upload makes progress.</summary>
     public TimeSpan UploadTimeout(int bytes) => StallTimeout + TimeSpan.FromSeconds(bytes / SlowestUploadBytesPerSecond);
 
     /// <summary>Runs a request, which may extend its deadline. One that stalls or breaks off is run once more.</summary>

@@ -9,7 +9,7 @@ namespace Redoubt.Archive.Targets;
 internal sealed record ArchivedTime(Lsn Point, long Time)
 {
     /// <summary>Searches group 0, which has the ends of all transactions.</summary>
-    /// <param name="completeAt">The log up to here is known to reach the time; null: nothing is known.</param>
+    /// <param name="completeAt">An LSN below which all commits up to the target time lie; null if none is known.</param>
     /// <returns>Null when the log is not known to reach the time.</returns>
     /// <exception cref="ArchiveException">Log is missing or damaged.</exception>
     public static async Task<ArchivedTime?> FindAsync(

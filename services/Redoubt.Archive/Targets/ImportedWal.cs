@@ -11,7 +11,7 @@ internal sealed class ImportedWal(VolumeArchive archive)
     private const int RowHeader = 6, ControlKey = 'C';
 
     /// <param name="start">Group 0's part of a base backup.</param>
-    /// <param name="target">An LSN from there on.</param>
+    /// <param name="target">An LSN at or after that base backup.</param>
     public async Task<bool> IsBeforeCutoverAsync(BaseManifest start, ulong target, CancellationToken cancellation)
     {
         if (start.Rows is not [var first, ..])

@@ -5,7 +5,7 @@ namespace Redoubt.Archive.Targets;
 
 /// <summary>
 /// Finds a recovery target for the command line and for the operator: under the volume that is named, or under an earlier volume of the
-/// same cluster. It returns what was asked for or refuses.
+/// same cluster. It never settles for another point: if the archive cannot prove the target, it throws.
 /// </summary>
 /// <param name="notice">Receives messages for the user.</param>
 public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
@@ -20,7 +20,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     /// <summary>The user has not named the volume, so a time at which the cluster may have had another one is refused.</summary>
     public bool IsVolumeImplied { get; init; }
 
-    /// <summary>Finds the point. Its base names the volume that has it.</summary>
+    /// <summary>Finds the restore point for a target. The point's base backup names the volume that has it.</summary>
     /// <exception cref="ArchiveException">The archive does not hold the target.</exception>
     public async Task<RestorePoint> FindAsync(string volume, RecoveryTarget target, CancellationToken cancellation)
     {

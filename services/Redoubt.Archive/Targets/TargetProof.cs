@@ -36,7 +36,7 @@ internal sealed class TargetProof(VolumeArchive archive)
                 }
                 catch (Stores.ObjectStoreException)
                 {
-                    // One failure among thousands of requests says nothing about the object.
+                    // The read is repeated once, because one failure among thousands of requests says nothing about the object.
                     _ = await archive.ReadPartAsync(manifest.Group, id, cancellation).ConfigureAwait(false);
                 }
             }
@@ -74,14 +74,14 @@ internal sealed class TargetProof(VolumeArchive archive)
         }
     }
 
-    /// <returns>The end of the last entry.</returns>
+    /// <returns>The end of the last entry, after checking that each entry beyond <paramref name="last"/> continues the chain.</returns>
     private static ulong Follow(ReadOnlyMemory<byte> frames, ulong from, ulong last)
     {
         foreach (var frame in LogFrames.Split(frames))
         {
             foreach (var entry in LogFrame.Checked(frame.Span).Entries)
             {
-                // The start may be an LSN of the volume, between two entries of this group.
+                // The first entry may name a predecessor that ends before `from`, because `from` may lie between two entries of this group.
                 if (entry.End.Value > last && Math.Max(entry.PrevEnd.Value, from) != last)
                 {
                     throw new ArchiveException($"the archived WAL reaches {new Lsn(last)}, and its next entry follows {entry.PrevEnd}");

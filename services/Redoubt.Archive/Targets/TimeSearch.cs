@@ -9,8 +9,8 @@ namespace Redoubt.Archive.Targets;
 /// or before the time. The search ends at the first transaction that ended later.
 /// </summary>
 /// <remarks>
-/// PostgreSQL stops before that later transaction's last record instead. That keeps what it changed in place, such as the mark with which
-/// <c>DROP DATABASE</c> makes a database invalid.
+/// PostgreSQL's recovery instead stops just before the later transaction's last record. That would keep changes which the transaction made
+/// in place, such as the mark with which <c>DROP DATABASE</c> makes a database invalid.
 /// </remarks>
 public sealed class TimeSearch(DateTimeOffset target)
 {

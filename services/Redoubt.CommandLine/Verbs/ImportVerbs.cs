@@ -70,7 +70,7 @@ internal abstract class ImportVerbs<TCall> : VerbSet
 
     protected Option<string?> Address { get; } = Text("--address", "HOST:PORT", "Where the other server reaches this cluster.");
 
-    /// <summary>The names from <c>--database</c> and <c>--databases</c>. Only the first option takes a name with a comma.</summary>
+    /// <summary>Merges the names from <c>--database</c> and <c>--databases</c>. Only <c>--database</c> takes a name with a comma.</summary>
     internal static string[] Databases(string[]? each, string? list) => [.. (each ?? []).Union(list?.Split(',') ?? [])];
 
     protected static Report Cancelled(ImportStatus status, string cluster, params string[] notes) =>

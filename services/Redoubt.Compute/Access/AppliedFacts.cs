@@ -16,7 +16,7 @@ internal sealed class AppliedFacts
 
     private AppliedFacts(IEnumerable<Entry> entries) => _values = entries.ToDictionary(entry => entry.Fact, entry => entry.Value);
 
-    /// <summary>Whether the volume's record lacks a change.</summary>
+    /// <summary>Whether this object has changes that are not yet written to the volume.</summary>
     public bool IsChanged { get; set; }
 
     public IReadOnlyList<Fact> All => [.. _values.Keys];
@@ -26,7 +26,7 @@ internal sealed class AppliedFacts
     public static AppliedFacts Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
         new(KeptRecord.Find(files, Path, AccessJson.Default.Record, record => record.Format == AccessJson.Format)?.Applied ?? []);
 
-    /// <summary>Null if it was never applied.</summary>
+    /// <summary>The value that was last applied for a fact; null if none was.</summary>
     public string? ValueOf(Fact fact) => _values.GetValueOrDefault(fact);
 
     public void Set(Fact fact, string value)

@@ -12,7 +12,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
 {
     private readonly byte[] _own = ArchitectureRecord.Encode(options.Architecture);
 
-    /// <summary>The volume's architecture; null: it does not matter, or nothing shows it.</summary>
+    /// <summary>The architecture that has written the volume; null if it is unknown, or does not matter for this major version.</summary>
     public string? Written { get; private set; }
 
     private bool Matters => CpuArchitecture.Matters((int)options.PgVersion);
@@ -31,7 +31,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
         }
     }
 
-    /// <summary>Call it before PostgreSQL starts.</summary>
+    /// <summary>Checks that this machine may run the volume. Call it before PostgreSQL starts.</summary>
     /// <exception cref="ConfigurationException">The volume needs another architecture.</exception>
     public async Task CheckAsync(BootstrapData data, PageFetcher fetcher, ILogger logger, CancellationToken cancellation)
     {
@@ -60,7 +60,7 @@ internal sealed class ArchitectureGuard(ComputeOptions options)
     /// <summary>After the check, returns the record that a primary must append to the log; null if none is due.</summary>
     public MadeRecord? Advance(BootstrapData data, ControlState control)
     {
-        // Without evidence only the user can say that this architecture is right.
+        // If the volume's architecture is unknown, this machine's is recorded only when the user has allowed any architecture.
         bool isKnown = Written is not null || options.AllowsAnyArchitecture;
         if (!Matters || !isKnown || ArchitectureRecord.Find(data.Files) == options.Architecture)
         {

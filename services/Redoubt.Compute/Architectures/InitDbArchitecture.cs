@@ -23,7 +23,7 @@ internal static class InitDbArchitecture
         var buffer = new byte[PagesAtOnce * PageRedo.PageSize];
         string? found = null;
 
-        // The row is among the last.
+        // The search runs backwards, because the row of make_interval is among the last.
         for (long end = data.Forks.BlocksOf(Functions, Fork.Main); end > 0 && found is null; end -= PagesAtOnce)
         {
             int count = (int)Math.Min(PagesAtOnce, end);

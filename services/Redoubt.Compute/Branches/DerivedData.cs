@@ -4,8 +4,8 @@ namespace Redoubt.Compute.Branches;
 internal static class DerivedData
 {
     /// <summary>
-    /// Runs after the commit, because deleted rows are not dead before it. <c>EXPLAIN ANALYZE</c> counts their index entries for any role,
-    /// which reveals their keys.
+    /// Removes the old row versions. It runs after the script's commit, because deleted rows are not dead before then. Without it, any role
+    /// could learn their keys, because <c>EXPLAIN ANALYZE</c> counts their index entries.
     /// </summary>
     public const string Vacuum = "VACUUM (INDEX_CLEANUP ON)";
 
@@ -40,7 +40,7 @@ internal static class DerivedData
         END $$
         """;
 
-    /// <summary>For the other databases. Each has statistics of its own for the catalogs that all share.</summary>
+    /// <summary>Deletes the statistics of the shared catalogs. It runs in every other database, because each has its own.</summary>
     public const string ForgetShared =
         "DELETE FROM pg_catalog.pg_statistic WHERE starelid IN (SELECT oid FROM pg_catalog.pg_class WHERE relisshared)";
 

@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Branches;
 
 /// <summary>
-/// Tracks the scripts of a branch that its volume has no record of. A start that finds any runs them on a private server and ends. The next
-/// start records them, and serves clients.
+/// Tracks the branch's masking scripts that are not yet recorded as done in its volume. If a start of PostgreSQL finds any, it runs them on
+/// a server that admits no clients, and stops. The next start records them in the volume, and serves clients.
 /// </summary>
 /// <remarks>One instance lasts for all starts of the agent.</remarks>
 /// <param name="file">The file with the <see cref="BranchScripts"/>; null if there are none.</param>

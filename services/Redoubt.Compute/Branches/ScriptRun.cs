@@ -40,7 +40,7 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
                     return error;
                 }
 
-                // Also after a script that has committed in an earlier run, which may have ended before this.
+                // The cleanup also follows a script that committed in an earlier run, because that run may have ended before its cleanup.
                 try
                 {
                     await CleanUpAsync(script, connection, cancellation).ConfigureAwait(false);

@@ -58,7 +58,7 @@ internal sealed class ScriptSession(NetworkStream output) : IDisposable
             switch ((char)header[0])
             {
                 case 'G':
-                    // Not awaited: PostgreSQL may send notices or an error before it has read everything.
+                    // The copy is not awaited here, because PostgreSQL may send notices or an error before it has read all the data.
                     copying = SendCopyAsync(copyData, cancellation);
                     break;
                 case 'E':

@@ -7,7 +7,7 @@ namespace Redoubt.Compute.Cache;
 /// The state shared by all threads that put pages into the data directory. They use it only between <see cref="TryEnter"/> and
 /// <see cref="Exit"/>, and never wait for storage in between, so that stopping PostgreSQL need not wait for storage either.
 /// </summary>
-/// <param name="page">Free space, and the limits of dirty pages.</param>
+/// <param name="page">The shared memory with the free space and the limits of dirty pages.</param>
 internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, PageMap map)
 {
     private int _users;
@@ -23,15 +23,15 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
 
     public PgVersion Version => version;
 
-    /// <summary>Null where all files exist.</summary>
+    /// <summary>The relation files that are created at their first use; null if all files exist.</summary>
     public DeferredFiles? Deferred { get; init; }
 
-    /// <summary>Null where no record is skipped.</summary>
+    /// <summary>The LSNs of the records that a replica has skipped, by page; null on a server that skips no records.</summary>
     public IPageMarks? Marks { get; set; }
 
     public string NameOf(in RelFileLocator rel, uint segment) => RelPath.RelationFile(version, rel, Fork.Main, segment);
 
-    /// <summary>False after <see cref="Close"/>.</summary>
+    /// <summary>Registers the calling thread as a user of the files. Returns false after <see cref="Close"/>.</summary>
     public bool TryEnter()
     {
         Interlocked.Increment(ref _users);
@@ -46,7 +46,7 @@ internal sealed class CacheFiles(string root, PgVersion version, CachePage page,
 
     public void Exit() => Interlocked.Decrement(ref _users);
 
-    /// <summary>When it returns, nobody writes a file or reads the shared memory any more.</summary>
+    /// <summary>Refuses new users and waits for the current ones. Afterwards no thread writes a file or reads the shared memory.</summary>
     public void Close()
     {
         Interlocked.Exchange(ref _isClosed, 1);

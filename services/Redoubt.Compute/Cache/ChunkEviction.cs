@@ -5,7 +5,10 @@ using Redoubt.Processes.PageMaps;
 
 namespace Redoubt.Compute.Cache;
 
-/// <summary>Evicts pages from one open file, first in the map and then on the disk. Each call returns the bytes freed.</summary>
+/// <summary>
+/// Evicts pages from one open file: it marks them absent in the page map, and then punches holes in the file. It works on chunks of 16
+/// pages, with masks that have one bit for each page. Each call returns the bytes freed.
+/// </summary>
 /// <param name="file">The file as it was listed.</param>
 /// <param name="handle">Owned by this object.</param>
 /// <param name="serial">The serial number of the file's map entry, read before the file was opened.</param>
@@ -29,7 +32,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // Dropped.
+            // The relation was dropped since the listing.
         }
 
         return null;
@@ -47,9 +50,13 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
             }
 
             ref var entry = ref hold.Entry;
+
+            // Pinned pages must stay. All pages with contents must stay if the chunk's newest change is not yet durable in storage.
             ushort local = entry.PagesAbove(PageSum.Zeros);
             stay = entry.Newest <= durable ? (ushort)(local & entry.Pinned) : local;
             go = (ushort)(entry.Stored & ~stay);
+
+            // Dropped is raised to the chunk's newest change if a page with contents goes.
             entry.Dropped = (go & local) == 0 ? entry.Dropped : Math.Max(entry.Dropped, entry.Newest);
             hold.Evict(go);
             entry.Used = 0;
@@ -67,6 +74,8 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
     {
         int pages = RandomAccess.Read(handle, buffer, chunk * (long)PageMap.ChunkLength) / Size;
         var sums = cache.Map.Look(file.Id, chunk).Sums;
+
+        // A page is sent only if what was read matches its checksum in the map, so not while it is being written.
         uint sent = 0;
         for (int i = 0; i < pages; i++)
         {
@@ -78,12 +87,13 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         {
             using (var hold = cache.Map.Enter(file.Id, chunk))
             {
+                // A page whose checksum has changed since then was written meanwhile, and stays.
                 for (int i = 0; i < pages; i++)
                 {
                     sent &= hold.Entry.Sums[i] == sums[i] ? uint.MaxValue : ~(1u << i);
                 }
 
-                // The map alone has a page of zeros.
+                // Pages of zeros can go without being sent, because the map records that they are zeros.
                 sent |= (uint)(hold.Entry.Stored & ~hold.Entry.PagesAbove(PageSum.Zeros));
                 if (sent != 0)
                 {
@@ -98,6 +108,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
     /// <summary>Frees the space of chunks without a page, which XFS allocates for an extent size hint or a reflink.</summary>
     public long FreeGaps() => Locked(() =>
     {
+        // `from` is the start of the current run of empty chunks. The loop goes one step past the file's end to close the last run.
         long from = 0;
         for (long at = 0; at < file.Length + PageMap.ChunkLength; at += PageMap.ChunkLength)
         {
@@ -119,6 +130,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
 
     public void Dispose() => handle.Dispose();
 
+    /// <summary>Runs the work under the file's lock. Returns 0 instead if the file's serial number shows that it was replaced.</summary>
     private long Locked(Func<long> work)
     {
         cache.Locks.Enter(file.Id.Low);
@@ -138,6 +150,7 @@ internal sealed class ChunkEviction(CacheFiles cache, LocalFiles.RelationFile fi
         long freed = 0;
         for (int first = 0; first < PageMap.ChunkPages; first++)
         {
+            // Each round takes the run of pages from `first` up to the next page that stays, or to the chunk's end.
             int count = BitOperations.TrailingZeroCount((stay | (1 << PageMap.ChunkPages)) >> first);
             int going = BitOperations.PopCount((uint)((go >> first) & ((1 << count) - 1)));
             if (going > 0 && NativeFile.PunchHole(handle, (((long)chunk * PageMap.ChunkPages) + first) * Size, (long)count * Size))

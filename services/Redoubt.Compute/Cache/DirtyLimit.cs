@@ -19,7 +19,7 @@ internal sealed class DirtyLimit
     private const long LeastBatch = 128 << 10;
     private const long MostBatch = 32 << 20;
 
-    /// <summary>Saturation ends when the disk has been idle for half of such a period.</summary>
+    /// <summary>Saturation is reviewed after each period of this length, and ends if the disk was idle for half of it.</summary>
     private const double PeriodSeconds = 10;
 
     private double _bytes;

@@ -9,7 +9,7 @@ internal sealed class ForkSizes
 {
     private readonly ReadOnlyMemory<byte> _bytes;
 
-    /// <exception cref="InvalidDataException">They are out of order, so a search could miss one.</exception>
+    /// <exception cref="InvalidDataException">The list is cut off, or is out of order so that a search could miss a fork.</exception>
     public ForkSizes(ReadOnlyMemory<byte> packed)
     {
         _bytes = packed;
@@ -34,7 +34,7 @@ internal sealed class ForkSizes
 
     public int Count => _bytes.Length / PackedFork.Length;
 
-    /// <param name="forks">In any order, each once.</param>
+    /// <param name="forks">The forks in any order, without duplicates.</param>
     public static ForkSizes Of(IEnumerable<PackedFork> forks)
     {
         PackedFork[] sorted = [.. forks];
@@ -42,7 +42,7 @@ internal sealed class ForkSizes
         return new ForkSizes(MemoryMarshal.AsBytes(sorted.AsSpan()).ToArray());
     }
 
-    /// <summary>Negative if there is no such fork.</summary>
+    /// <summary>Finds a fork's index by binary search. Returns -1 if there is no such fork.</summary>
     public int IndexOf(in RelFileLocator rel, Fork fork)
     {
         var all = All;
@@ -61,7 +61,7 @@ internal sealed class ForkSizes
         return -1;
     }
 
-    /// <summary>0 also if there is no such fork.</summary>
+    /// <summary>A fork's size in blocks; 0 if the fork is empty or not in the list.</summary>
     public uint BlocksOf(in RelFileLocator rel, Fork fork) => IndexOf(rel, fork) is >= 0 and int index ? All[index].Blocks : 0;
 
     public bool IsUnlogged(in RelFileLocator rel) => IndexOf(rel, Fork.Init) >= 0;
@@ -99,7 +99,7 @@ internal sealed class ForkSizes
         }
     }
 
-    /// <summary>A fork that both have gets the larger size.</summary>
+    /// <summary>Merges two sorted lists. A fork that is in both gets the larger size.</summary>
     public ForkSizes Union(ForkSizes other)
     {
         if (Count == 0 || other.Count == 0)

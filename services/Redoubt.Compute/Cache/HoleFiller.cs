@@ -214,7 +214,7 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
         }
         catch (IOException)
         {
-            // The disk or the map is full. The other pages stay absent, whatever was written of them.
+            // The disk or the map is full. The remaining pages stay absent in the map, so any bytes that were written for them are ignored.
         }
 
         return placed;

@@ -15,7 +15,7 @@ internal sealed class KnownRelations(ForkSizes atStart)
     /// <summary>The logged relations that <see cref="SetLogged"/> has named.</summary>
     public IReadOnlyDictionary<RelFileLocator, LoggedSince> Changed => _logged;
 
-    /// <summary>True also if all unlogged relations have been dropped.</summary>
+    /// <summary>Whether any unlogged relation may exist. It can stay true after all of them have been dropped.</summary>
     public bool MayHaveUnlogged => _unlogged.Count > 0 || (_hadUnlogged ??= atStart.InitForks().Length > 0);
 
     public bool IsLogged(in RelFileLocator rel, out LoggedSince since) => _logged.TryGetValue(rel, out since)

@@ -12,7 +12,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
     private readonly Dictionary<(RelFileLocator Rel, uint Segment), OpenFile> _files = [];
     private long _closedAt;
 
-    /// <summary>The file of a page, with its present length; null if there is none.</summary>
+    /// <summary>Opens the file of a page, or reuses an open one, and updates its length. Returns null if there is no such file.</summary>
     public OpenFile? Of(in PageKey key)
     {
         if ((key.Rel.SpcOid == RelPath.GlobalSpace) != (key.Rel.DbOid == 0))
@@ -30,7 +30,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
                 return file;
             }
 
-            // It was dropped, and its name may be another file's by now.
+            // The serial number differs, so the open file was dropped. Its name may belong to another file by now.
             file.Handle.Dispose();
             _files.Remove(name);
         }
@@ -48,8 +48,8 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
     }
 
     /// <summary>
-    /// Closes all files if there are many, and every few seconds, since one may be a dropped database's. No result of <see cref="Of"/> may
-    /// be in use.
+    /// Closes all files if too many are open, and every few seconds in any case, because an open file of a dropped database keeps its disk
+    /// space. The caller must not be using any result of <see cref="Of"/>.
     /// </summary>
     public void Trim()
     {
@@ -71,7 +71,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         _closedAt = Environment.TickCount64;
     }
 
-    /// <summary>Holds the file's lock, which an unlink takes too, so that the file and its map entry belong together.</summary>
+    /// <summary>Opens a file under its lock. An unlink takes that lock too, so the handle and the map entry are of the same file.</summary>
     private OpenFile? Open(string name)
     {
         var id = FileId.Of(name);

@@ -11,8 +11,8 @@ internal sealed class SavedMap(byte[] bytes)
 {
     public byte[] Bytes => bytes;
 
-    /// <summary>Nobody may change the map meanwhile.</summary>
-    /// <param name="map">Its processes may have been killed, unless <paramref name="withFiles"/> is set.</param>
+    /// <summary>Serializes a map. Nothing may change the map meanwhile.</summary>
+    /// <param name="map">The processes that used it may have been killed, unless <paramref name="withFiles"/> is set.</param>
     /// <param name="withFiles">Whether to save the files' lengths too.</param>
     public static SavedMap Of(PageMap map, bool withFiles)
     {
@@ -40,7 +40,7 @@ internal sealed class SavedMap(byte[] bytes)
         return new SavedMap(saved.ToArray());
     }
 
-    /// <summary>Fills a map in which no page is local.</summary>
+    /// <summary>Restores the saved state into a map in which no page is local yet.</summary>
     /// <exception cref="IOException">Shared memory is full.</exception>
     public void CopyTo(PageMap map) => Read(map.SetLength, chunk =>
     {
@@ -52,7 +52,7 @@ internal sealed class SavedMap(byte[] bytes)
         hold.NoteStored(chunk.Dirty);
     });
 
-    /// <exception cref="IOException">It is cut off or damaged.</exception>
+    /// <exception cref="IOException">The saved map is cut off or damaged.</exception>
     public Dictionary<(FileId File, uint Chunk), ChunkSums> Sums()
     {
         var sums = new Dictionary<(FileId, uint), ChunkSums>();

@@ -28,9 +28,9 @@ internal sealed class Writeback : IDisposable
     private volatile bool _isSaturated;
     private long _measuredAt;
 
-    /// <param name="cache">The thread ends when it is closed.</param>
+    /// <param name="cache">The thread ends when this cache is closed.</param>
     /// <param name="fileCache">Measures <see cref="DirtyLimit.FileCache"/>.</param>
-    /// <param name="keepsPages">False: every page is dropped that may be.</param>
+    /// <param name="keepsPages">If false, the limit is 0, so pgshim drops every write that it may drop.</param>
     public Writeback(CacheFiles cache, Func<long> fileCache, bool keepsPages)
     {
         _cache = cache;
@@ -112,7 +112,7 @@ internal sealed class Writeback : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // No descriptor is left, or the cgroup has just changed. The last figures stand.
+            // No file descriptor is left, or the cgroup has just changed. The previous measurements stay in use.
         }
 
         _isSaturated = _limit.IsSaturated;
@@ -179,7 +179,7 @@ internal sealed class Writeback : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The file was dropped. A page that the disk loses fails its checksum.
+            // The file was dropped. An I/O error can be ignored too, because a page that the disk loses fails its checksum when it is read.
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Collations;
 
 /// <summary>
 /// Keeps the primary's collation mismatches in the status. A version changes only when PostgreSQL starts on other libraries, so a database
-/// that has no mismatch is checked once for each start, and the watch ends when none is left.
+/// that has no mismatch is checked only once for each start. The watch ends when every database is known to match.
 /// </summary>
 internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILogger logger)
 {
@@ -96,7 +96,7 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
             }
         }
 
-        // An incomplete check does not take back what an earlier primary has reported.
+        // A failed check that has found nothing reports nothing, so that it does not clear what an earlier primary has reported.
         if (!failed || _mismatches.Count > 0 || before.Count > 0)
         {
             Report([.. _mismatches.Values]);

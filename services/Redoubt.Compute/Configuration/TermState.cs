@@ -6,13 +6,16 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Configuration;
 
 /// <summary>
-/// Tracks whether the cluster is the primary or the standby of its peer. The WAL, the peer's archive and the peer file can each make it a
-/// standby. Only a record in its own WAL makes it the primary again. Thread-safe.
+/// Tracks whether the cluster is the primary or the standby of its peer. A term is the time for which one of the two is the primary, and a
+/// <see cref="TermRecord"/> begins each term. A record from the WAL, the peer's archive or the peer file can make the cluster a standby.
+/// Only a record in its own WAL makes it the primary again. Thread-safe.
 /// </summary>
 internal sealed class TermState(string volume, string? file)
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The peer file's contents at the last successful read; null if there was no file.</summary>
     private string? _text;
 
     public PeerSettings Settings { get; private set; } = new();
@@ -29,12 +32,12 @@ internal sealed class TermState(string volume, string? file)
     /// <summary>The standby to which the run of an epoch shall hand over.</summary>
     public (string Successor, ulong Epoch)? Approved { get => Get(() => field); set => Change(() => field = value); }
 
-    /// <summary>The peer is about to hand over, so its archive is read without the usual pauses.</summary>
+    /// <summary>Whether the peer is about to hand over, so that its archive must be read without the usual pauses.</summary>
     public bool IsUrgent { get; set => Change(() => field = value); }
 
     public bool HasFile => file is not null;
 
-    /// <summary>The file has been there, so the cluster has or had a peer.</summary>
+    /// <summary>Whether the peer file has ever existed during this process, which means that the cluster has or had a peer.</summary>
     public bool WasPaired { get; private set; }
 
     public long Term => Get(() => Math.Max(Newest?.Term ?? TermRecord.First, Stored?.Term ?? TermRecord.First));
@@ -44,20 +47,32 @@ internal sealed class TermState(string volume, string? file)
     /// <summary>The WAL has the record that makes this volume the primary, and no later one is known.</summary>
     public bool IsSuccessor => Get(() => HasRead && Newest is not null && !IsStandby);
 
-    /// <summary>A third volume to which the followed one has handed over. It does not read this one's archive.</summary>
+    /// <summary>
+    /// A third volume to which the followed peer has handed over; null if there is none. That volume does not read this one's archive.
+    /// </summary>
     public string? OtherSuccessor => Get(() =>
         Newest is not null && Stored is { } stored && stored.Primary != volume && stored.Term > Newest.Term
         && stored.Demotes(Newest.PeerOf(volume)) ? stored.Primary : null);
 
-    /// <summary>The settings under which the follower has proved that it has all of the archive.</summary>
+    /// <summary>
+    /// The settings object under which the follower has proved that it has applied the whole archive. New settings void the proof.
+    /// </summary>
     public PeerSettings? CaughtUpFor { get; set; }
 
+    /// <summary>
+    /// Whether this standby shall become the primary: promotion is requested for the current term, and is either forced or the standby has
+    /// caught up.
+    /// </summary>
     public bool IsPromotionDue =>
         Get(() => IsStandby && Settings.Promote == Term && (Settings.PromotesNow || ReferenceEquals(CaughtUpFor, Settings)));
 
+    /// <summary>Completes at the next change of the state.</summary>
     public Task Changed => Get(() => _changed.Task);
 
-    /// <summary>Whether the database is a restored copy. Peers are one database, so a handover passes the copy id on.</summary>
+    /// <summary>
+    /// Returns the id that marks the database as a restored copy, or null if it is the original. Peers are one database, so the id in the
+    /// newest term record overrides the configured one.
+    /// </summary>
     public Guid? CopyId(Guid? configured)
     {
         if (Settings is { Url: null, Known: null } || Newest is not { Lsn: not null } newest)
@@ -94,6 +109,7 @@ internal sealed class TermState(string volume, string? file)
         }
     }
 
+    /// <summary>Notes a record that does not come from the volume's writer, if it is newer than the known one.</summary>
     public void Hear(TermRecord? record) => Change(() => Newest = TermRecord.NewestOf(volume, Newest, record));
 
     /// <summary>Takes the last record of the durable WAL from the volume's writer.</summary>
@@ -123,7 +139,7 @@ internal sealed class TermState(string volume, string? file)
             CopyId = Guid.NewGuid().ToString("D"),
         });
 
-    /// <summary>The record of a later term that the WAL has yet to reach, or has missed.</summary>
+    /// <summary>The record of a later term that this volume's WAL has yet to reach, or has missed; null if there is none.</summary>
     public TermRecord? Awaited() =>
         Get(() => Newest is { Lsn: not null } newest && !newest.Is(Stored) && !(Stored?.Term > newest.Term) ? newest : null);
 
@@ -143,6 +159,7 @@ internal sealed class TermState(string volume, string? file)
         }
     }
 
+    /// <summary>Applies a change under the lock, and completes <see cref="Changed"/> if the observable state differs afterwards.</summary>
     private void Change(Action change)
     {
         lock (_gate)

@@ -7,8 +7,8 @@ namespace Redoubt.Compute.Configuration;
 
 /// <summary>How the agent of a branch upgrades its parent's data to the branch's major version.</summary>
 /// <param name="OldBin">Folder with the programs of the parent's version.</param>
-/// <param name="Only">The agent only upgrades, and serves no client.</param>
-/// <param name="Rehearses">The new version is also started when no index needs a rebuild.</param>
+/// <param name="Only">Whether the agent only upgrades, and serves no client.</param>
+/// <param name="Rehearses">Whether the new version is started as a trial, even if no index needs a rebuild.</param>
 /// <param name="Superuser">The expected name of the bootstrap superuser.</param>
 /// <param name="CharIsSigned">Whether <c>char</c> was signed where the data was written, unless the volume shows it.</param>
 public sealed record UpgradeOptions(string OldBin, bool Only, bool Rehearses, string Superuser, bool CharIsSigned)

@@ -62,7 +62,7 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
 
     private HeldSubscription? ReadIfHeld(NpgsqlDataReader row)
     {
-        // The hold of an earlier release only disabled them.
+        // The hold of an earlier release only disabled subscriptions, without marking them. Such a row is recognized by its xmin.
         bool isDisabledByHold = !row.GetBoolean(3) && record.Wrote(uint.Parse(row.GetString(0), CultureInfo.InvariantCulture));
         bool isDetached = row.GetBoolean(4);
         return isDetached || isDisabledByHold ? new HeldSubscription(row.GetString(1), row.GetString(2)) { Detached = isDetached } : null;

@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Copies;
 /// The volume's record of the copies that have disabled its subscriptions, oldest first. It is a <see cref="KeptFile"/>, so it travels with
 /// snapshots, archives and followers. Format 1: a line <c>1</c>, then a line <c>copy-id first-xid end-xid</c> for each copy.
 /// </summary>
-/// <param name="Holds">Only the last one can be unfinished.</param>
+/// <param name="Holds">The holds, of which only the last can be unfinished.</param>
 internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
 {
     /// <summary>Stored among the statistics, because storage of earlier releases keeps files only in folders that it knows.</summary>
@@ -18,7 +18,7 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
     private const string Format = "1";
     private const int MostHolds = 32;
 
-    /// <summary>Reads it from the small files of a volume; it is empty when there is none.</summary>
+    /// <summary>Reads the record from the small files of a volume. Returns an empty record if there is none.</summary>
     /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
     public static HoldRecord Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
     {
@@ -37,7 +37,7 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
     /// <summary>Returns the record with a hold added. It replaces the same copy's unfinished hold.</summary>
     public HoldRecord With(Hold hold)
     {
-        // A source that was copied before it finished its own hold: its transactions end where this copy's begin.
+        // An earlier hold is unfinished if the source was copied in the middle of it. Its transaction IDs then end where this copy's begin.
         var earlier = Holds.SkipLast(Of(hold.Copy) is null ? 0 : 1).Select(h => h.IsFinished ? h : h with { End = hold.First });
         return new HoldRecord([.. earlier.Append(hold).TakeLast(MostHolds)]);
     }
@@ -55,8 +55,8 @@ internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
             ? new Hold(id, from, to)
             : throw KeptRecord.Unknown(Path);
 
-    /// <param name="First">The first full transaction id that it could use.</param>
-    /// <param name="End">The first one after it; 0 while it is unfinished.</param>
+    /// <param name="First">The first full transaction id that the hold could use.</param>
+    /// <param name="End">The first full transaction id after the hold; 0 while the hold is unfinished.</param>
     internal sealed record Hold(Guid Copy, ulong First, ulong End)
     {
         public bool IsFinished => End != 0;

@@ -33,7 +33,7 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
                           substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace({Connection}, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
             """);
 
-    /// <summary>Since 19 a foreign server can stand for the connection string.</summary>
+    /// <summary>Since PostgreSQL 19 a subscription can name a foreign server instead of a connection string.</summary>
     private bool HasServers => options.PgVersion >= PgVersion.Pg19;
 
     /// <summary>With retain_dead_tuples, a disabled subscription would stop VACUUM for good. Its worker resumes the retention.</summary>

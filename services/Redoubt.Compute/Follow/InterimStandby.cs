@@ -15,7 +15,7 @@ internal static class InterimStandby
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Waits until PostgreSQL has to start again; the result says why.</summary>
-    /// <param name="volume">Keeps itself up to date.</param>
+    /// <param name="volume">The watch of the volume, which updates itself in the background.</param>
     public static async Task<string> WaitUntilOutdatedAsync(
         VolumeWatch volume, FollowProgress progress, Lsn shown, CancellationToken cancellationToken)
     {

@@ -26,7 +26,7 @@ internal sealed class SharedHistory(TermState terms, OpenedVolume volume, IReadO
     }
 
     /// <summary>Compares the last entry of each group with the archive's, once the archive has later ones.</summary>
-    /// <exception cref="DivergedException">One differs, or terms were missed and nothing can be compared.</exception>
+    /// <exception cref="DivergedException">An entry differs, or terms were missed and nothing can be compared.</exception>
     public async Task RequireSameEndAsync(VolumeArchive archive, CancellationToken stop)
     {
         bool isProven = false;

@@ -78,7 +78,7 @@ internal sealed class GatewayConnection(Stream stream, IPEndPoint address) : IDi
         return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) as T : null;
     }
 
-    /// <param name="take">Gets every message that is no answer.</param>
+    /// <param name="take">Receives every message that is not an answer to a request.</param>
     public async Task RunAsync(Action<LinkMessage> take, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

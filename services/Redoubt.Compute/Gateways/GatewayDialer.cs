@@ -5,7 +5,7 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Gateways;
 
-/// <summary>Keeps one connection to every address that the gateways' names have. One caller at a time.</summary>
+/// <summary>Resolves the gateways' host names, and keeps one connection open to each of their addresses. Not thread-safe.</summary>
 /// <param name="identity">For mutual TLS; null: none.</param>
 /// <param name="serve">Runs a connection until it ends.</param>
 internal sealed class GatewayDialer(TlsIdentity? identity, Func<GatewayConnection, CancellationToken, Task> serve, ILogger logger)

@@ -14,7 +14,7 @@ internal sealed class GatewayFile(string path)
 
     public GatewaySettings Settings { get; private set; } = None;
 
-    /// <summary>The link ports of <see cref="Settings"/>.</summary>
+    /// <summary>The addresses of the gateways' link ports, parsed from <see cref="Settings"/>.</summary>
     public IReadOnlyList<DnsEndPoint> Gateways { get; private set; } = [];
 
     /// <summary>Why the file is not in force; empty when it is.</summary>

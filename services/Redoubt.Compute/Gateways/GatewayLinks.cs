@@ -99,7 +99,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>One answer for each linked gateway; null for one that gives none in time.</summary>
+    /// <summary>Asks each linked gateway for its clients' activity. The answer is null for one that does not reply in time.</summary>
     public async Task<ActivityAnswer?[]> AskActivityAsync(CancellationToken cancellation)
     {
         using var timeout = cancellation.WithTimeout(ActivityTimeout);
@@ -146,7 +146,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
     }
 
     /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
-    /// <param name="deadlineMs">For open transactions.</param>
+    /// <param name="deadlineMs">The time that open transactions get to finish.</param>
     /// <param name="cancellation">Ends the wait as the timeout does.</param>
     public async Task<DrainAnswer?[]> DrainAsync(int deadlineMs, bool force, int timeoutMs, CancellationToken cancellation)
     {
@@ -279,8 +279,8 @@ internal sealed class GatewayLinks : IAsyncDisposable
         Post(connection, _isDraining ? _published with { State = ProcessStates.Stopping } : _published);
 
     /// <summary>
-    /// Refuses a gateway older than 0.4.0. A gateway reports no version, but only lists sessions since that release. An older one keeps its
-    /// link, so that it can tell its clients why they are refused.
+    /// Refuses a gateway older than 0.4.0. Gateways report no version, so this asks for a session list, which older ones do not return. A
+    /// refused gateway keeps its link, so that it can tell its clients why they are refused.
     /// </summary>
     private async Task CheckReleaseAsync(GatewayConnection connection, CancellationToken cancellation)
     {

@@ -12,7 +12,7 @@ internal sealed class GatewayService : IDisposable
 {
     private const int DrainDeadlineMs = 5_000;
 
-    /// <summary>Extra time after the deadline, to end the remaining sessions and to answer.</summary>
+    /// <summary>The time that a gateway gets after the drain's deadline, to end the remaining sessions and to answer.</summary>
     private const int DrainAnswerMs = 1_000;
 
     private const string FreeConnections = "SELECT current_setting('max_connections')::int "

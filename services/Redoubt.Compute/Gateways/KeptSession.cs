@@ -82,7 +82,7 @@ internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDispos
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
-            // Finds out what the superuser and a database are called now.
+            // The superuser or the database may have been renamed. A login through AgentLogin finds their current names.
             await (await login.OpenAsync(cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         }
 

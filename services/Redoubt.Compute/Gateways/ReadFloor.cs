@@ -7,7 +7,7 @@ namespace Redoubt.Compute.Gateways;
 /// <summary>Tells the gateways how far a replica must have replayed (docs/internals/replica-reads.md).</summary>
 internal sealed class ReadFloor(VolumeWriter writer, LogPage page, KeptSession session)
 {
-    /// <summary>After this time the gateway has given up.</summary>
+    /// <summary>The gateway stops waiting for the answer after this time.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public async Task<FloorAnswer> AnswerAsync(FloorQuery query) =>

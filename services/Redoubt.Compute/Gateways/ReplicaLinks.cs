@@ -58,7 +58,7 @@ internal sealed class ReplicaLinks : IAsyncDisposable
         _stop.Dispose();
     }
 
-    // The primary reports a file that is unusable.
+    // Reads the gateway file periodically. An unusable file is not reported here, because the primary reports it.
     private async Task RunAsync(GatewayFile file)
     {
         while (!_stop.IsCancellationRequested)

@@ -7,9 +7,9 @@ using Redoubt.Processes;
 namespace Redoubt.Compute.Gateways;
 
 /// <summary>
-/// Passes <c>pg_cancel_backend</c> and <c>pg_terminate_backend</c> on to the gateways (pgshim's identity/signals.c). A connection brings a
-/// little-endian 32-bit process ID and a <see cref="SessionSignal"/> in one byte, and gets the session's role, or nothing. It may
-/// ask for a <see cref="SessionList"/> instead.
+/// Passes <c>pg_cancel_backend</c> and <c>pg_terminate_backend</c> from pgshim (identity/signals.c) on to the gateways. Each connection
+/// sends one request: a little-endian 32-bit process ID, and a <see cref="SessionSignal"/> in one byte. The answer is the session's role,
+/// or empty if no gateway has the session. With <see cref="SessionList.Request"/> in that byte, the answer is a session list.
 /// </summary>
 internal sealed class SignalServer : IDisposable
 {

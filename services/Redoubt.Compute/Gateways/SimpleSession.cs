@@ -13,7 +13,7 @@ internal sealed class SimpleSession(NetworkStream stream) : IDisposable
     private static readonly byte[] Terminate = Frame('X', []);
     private readonly BufferedStream _input = new(stream);
 
-    /// <summary>How the columns of rows are read.</summary>
+    /// <summary>The encoding in which column values are decoded.</summary>
     public Encoding TextEncoding { get; set; } = Encoding.UTF8;
 
     /// <summary>Logs in, with the agent's <see cref="SessionSettings"/>. Text is not converted.</summary>

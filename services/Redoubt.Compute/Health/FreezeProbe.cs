@@ -12,12 +12,12 @@ internal sealed partial class FreezeProbe(int postmaster)
     /// <summary>SIGURG. The loop that accepts connections reads it from a signalfd, and ignores it without a latch (latch.c).</summary>
     private const int WakeUp = 23;
 
-    /// <summary>The postmaster's children, with the names of the needed ones. Each title is read once.</summary>
+    /// <summary>The postmaster's children by process ID. The value is a needed process's name, and null for any other.</summary>
     private Dictionary<int, string?> _children = [];
     private Dictionary<int, ulong> _switches = [];
 
     /// <summary>Describes a process that has not run since the last call; null if there is none.</summary>
-    /// <param name="isServing">The postmaster has reached its loop.</param>
+    /// <param name="isServing">Whether the postmaster has reached its accept loop.</param>
     public string? Look(bool isServing)
     {
         var before = _switches;
@@ -87,7 +87,7 @@ internal sealed partial class FreezeProbe(int postmaster)
             }
             else if (ProcessSample.TitleOf(pid) is { } title && title.StartsWith("postgres: ", StringComparison.Ordinal))
             {
-                // Until a new child has set its title, it has the postmaster's.
+                // The title is read only once for each child.
                 _children[pid] = NeededTitle().Match(title) is { Success: true } match ? match.Groups[1].Value : null;
             }
         }

@@ -11,16 +11,16 @@ internal sealed partial class FreezeWatch(PostgresServer server, string data, st
 {
     private const int ReportAfter = 2, ContinueAfter = 5, KillAfter = 14;
 
-    /// <summary>The agent wakes that often anyway, for its configuration.</summary>
+    /// <summary>The time between rounds. The agent wakes that often anyway, to check its configuration.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    /// <summary>Every new session or checkpoint opens these. They stand for a data directory that somebody has emptied.</summary>
+    /// <summary>Every new session or checkpoint opens these. If one is missing, somebody has emptied the data directory.</summary>
     private static readonly string[] NeededFiles =
         ["PG_VERSION", "global/pg_control", "global/pg_filenode.map", "base", "pg_xact", "pg_wal"];
 
     private int _roundsWithoutSocket;
 
-    /// <summary>Ends with the postmaster.</summary>
+    /// <summary>Probes until the postmaster exits.</summary>
     public async Task RunAsync()
     {
         var probe = new FreezeProbe(server.Pid);

@@ -5,17 +5,17 @@ namespace Redoubt.Compute.Health;
 
 /// <summary>The kernel's state of a single-threaded process (proc_pid_status(5)).</summary>
 /// <param name="State">The letter of its state.</param>
-/// <param name="Switches">Its context switches. They stay the same only while it does not run, or never leaves the CPU.</param>
+/// <param name="Switches">Its count of context switches, which stays the same only while it does not run or never leaves the CPU.</param>
 /// <param name="PendingSignals">Bit n − 1 is set while it has not taken signal n.</param>
 internal readonly record struct ProcessSample(char State, ulong Switches, ulong PendingSignals)
 {
     /// <summary>Whether a signal or a debugger has stopped it.</summary>
     public bool IsStopped => State is 'T' or 't';
 
-    /// <summary>It runs, or waits for a CPU.</summary>
+    /// <summary>Whether the process is running, or waiting for a CPU.</summary>
     public bool IsRunnable => State == 'R';
 
-    /// <summary>Null when the process is gone. A field that the kernel lacks is 0.</summary>
+    /// <summary>Samples a process. Returns null if it is gone. A field that the kernel does not report is 0.</summary>
     public static ProcessSample? Of(int pid)
     {
         if (Read(pid, "status") is not { } text || Field(text, "\nState:\t") is not [var state, ..])

@@ -6,7 +6,7 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Http;
 
-/// <summary>Takes the operator's orders (<see cref="AgentOrder"/>), and answers each with the status after it.</summary>
+/// <summary>The HTTP endpoint for the operator's orders (<see cref="AgentOrder"/>). It answers each with the resulting status.</summary>
 public static class OrderEndpoints
 {
     /// <summary>Most preparations end within this time, so the operator need not poll for them.</summary>

@@ -12,8 +12,8 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Compute.Inspection;
 
 /// <summary>
-/// <c>Redoubt.Compute history</c>: runs the request on the first line of standard input. The end of that input stops it, so it cleans up
-/// after a caller that was killed.
+/// The entry point of <c>Redoubt.Compute history</c>. It runs the request that is on the first line of standard input. It stops when
+/// standard input ends, so it cleans up even if its caller was killed.
 /// </summary>
 internal static class HistoryMode
 {
@@ -31,7 +31,7 @@ internal static class HistoryMode
 
     public static async Task<int> RunAsync(string[] flags)
     {
-        // Not disposed: a signal or the end of the input may come until the process has ended.
+        // The token source is never disposed, because a signal or the end of the input may come at any time until the process exits.
         var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -149,7 +149,7 @@ internal static class HistoryMode
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Never made, a mount point, or the caller has files in it.
+            // The folder was never created, is a mount point, or has files of the caller.
         }
     }
 }

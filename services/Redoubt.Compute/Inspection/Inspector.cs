@@ -48,7 +48,7 @@ internal sealed class Inspector : IBranchServer
     public string ConnectionString { get; private set; } = "";
 
     /// <param name="root">The cluster's settings. Its certificate opens every branch.</param>
-    /// <exception cref="HistoryException">PostgreSQL does not start there.</exception>
+    /// <exception cref="HistoryException">PostgreSQL does not start on the branch.</exception>
     public static async Task<IBranchServer> StartAsync(
         ComputeOptions root, OsAccount account, Branch branch, CancellationToken cancellation)
     {

@@ -13,8 +13,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Life;
 
 /// <summary>Appends the agent's own records to the WAL while no PostgreSQL runs.</summary>
-/// <param name="router">Follows <paramref name="control"/>.</param>
-/// <param name="control">State at the end of the log; it moves with the records.</param>
+/// <param name="router">Chooses each record's protection groups. It must share <paramref name="control"/>.</param>
+/// <param name="control">The control state at the end of the log. It advances as records are appended.</param>
 internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
 {
     private Lsn _shipped;
@@ -55,8 +55,8 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
     }
 
     /// <summary>
-    /// Invalidates slots whose log is gone. A later compute, whose storage may have that log again, must not go on with them, because
-    /// nobody has kept dead rows for them meanwhile.
+    /// Invalidates the replication slots whose WAL is gone, and logs that. A later compute must not use them even if its storage has that
+    /// WAL again, because VACUUM has not kept dead rows for them meanwhile.
     /// </summary>
     public async Task InvalidateLostSlotsAsync(BootstrapData data, EarlierLog log, CancellationToken stop)
     {
@@ -90,8 +90,8 @@ internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, 
     }
 
     /// <summary>Appends records and a shutdown checkpoint to storage, and then to a directory that was shut down cleanly.</summary>
-    /// <param name="directory">Its log ends where storage's does, before and after.</param>
-    /// <param name="records">Each is made when the one before has been applied.</param>
+    /// <param name="directory">Its WAL must end where storage's does, and does so again afterwards.</param>
+    /// <param name="records">Enumerated lazily, so each record is made after the previous one has been applied.</param>
     /// <param name="stop">Cancels the append, and leaves the directory unchanged.</param>
     public async Task AppendAsync(DataDirectory directory, IEnumerable<MadeRecord> records, TimeSpan timeout, CancellationToken stop)
     {

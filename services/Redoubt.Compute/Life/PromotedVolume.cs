@@ -15,7 +15,7 @@ internal sealed class PromotedVolume : IAsyncDisposable
 {
     private readonly TaskCompletionSource<Action> _failure = new();
 
-    /// <param name="writer">Not started yet.</param>
+    /// <param name="writer">The volume's writer, which must not have been started yet.</param>
     /// <param name="owner">The identity under which the volume was opened.</param>
     public PromotedVolume(VolumeWriter writer, GrpcSegment[] segments, WriterId owner)
     {
@@ -34,13 +34,13 @@ internal sealed class PromotedVolume : IAsyncDisposable
 
     public WriterId Owner { get; }
 
-    /// <summary>After <see cref="EndsWith"/>, its end is that of the promotion's checkpoint.</summary>
+    /// <summary>The opened volume. After <see cref="EndsWith"/>, it ends with the promotion's checkpoint.</summary>
     public OpenedVolume Volume { get; private set; }
 
     /// <summary>The replica's idle page streams.</summary>
     public PageConnections? Connections { get; set; }
 
-    /// <summary>The writer is fenced or broken, or has lost its lease.</summary>
+    /// <summary>Whether the writer is fenced or broken, or has lost its lease.</summary>
     public bool HasFailed => _failure.Task.IsCompleted;
 
     /// <summary>Call it when the checkpoint is on a write quorum, and nothing was added after it.</summary>
@@ -50,11 +50,11 @@ internal sealed class PromotedVolume : IAsyncDisposable
         Volume = Volume with { End = new RecoveredEnd(checkpoint.End.Value, checkpoint.Start.Value, groupEnds) };
     }
 
-    /// <summary>Call it after replacing the writer's callbacks. The new ones then get a failure that went to the old ones.</summary>
+    /// <summary>Passes a failure that happened before the hand-over to the writer's new callbacks. Call it after replacing them.</summary>
     public void ForwardFailure() => _ = _failure.Task.ContinueWith(
         static failure => failure.Result(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    /// <summary>Ends the epoch. A run that has taken the writer disposes of it instead.</summary>
+    /// <summary>Ends the epoch. Do not call it once a run has taken over the writer, because the run then disposes of the writer.</summary>
     public ValueTask DisposeAsync()
     {
         Connections?.Dispose();

@@ -49,7 +49,7 @@ internal sealed class ConnectionPool
             }
             catch (SocketException)
             {
-                // It broke while it waited.
+                // The stream broke while it was in the pool.
             }
 
             connection.Dispose();

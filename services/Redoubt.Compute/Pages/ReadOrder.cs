@@ -3,20 +3,20 @@ using System.Runtime.InteropServices;
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// Orders the copies that a read asks. It keeps reads in the compute's zone, where they are faster and cost no traffic charge. If zones do
-/// not distinguish two copies, their fastest answers do.
+/// Sorts the storage copies into the order in which a read asks them. It keeps reads in the compute's zone, where they are faster and cost
+/// no traffic charge. Between two copies that are both inside or both outside the zone, the one with the faster best answer is nearer.
 /// </summary>
 internal static class ReadOrder
 {
     /// <summary>A copy is further away than another if its fastest answer took this much longer.</summary>
     private const double FurtherMs = 0.5;
 
-    /// <summary>A near copy is overloaded when it takes longer than this (ms), and that many times as long as another.</summary>
+    /// <summary>A copy is overloaded if its latency exceeds both <c>SlowMs</c> and <c>SlowTimes</c> the latency of another copy.</summary>
     private const double SlowMs = 50, SlowTimes = 4;
 
     /// <summary>
-    /// Copies apply their batches at different times, so the near one is often the last. It applies so many bytes at once for the first
-    /// read, in less time than <see cref="Hedging"/> waits.
+    /// A copy with at most this many bytes of unapplied WAL does not count as behind. Copies apply their batches at different times, so the
+    /// near one is often the last. A read makes it apply this much at once, in less time than <see cref="Hedging"/> waits.
     /// </summary>
     private const ulong SoonApplied = 512 << 10;
 

@@ -10,8 +10,8 @@ namespace Redoubt.Compute.Pages;
 /// one preferred holder, by rendezvous hashing: all computes agree on it, and a copy's absence moves only that copy's ranges.
 /// </summary>
 /// <remarks>
-/// Dividing ends the disk waits that caused it, so a switch would flap. The share of the ranges that are divided therefore grows quickly
-/// while a near copy waits for its disk, and shrinks slowly otherwise. Thread-safe: a race loses at most a step.
+/// Dividing the pages ends the disk waits that caused it, so an on/off switch would flap. Instead a share of the ranges is divided. That
+/// share grows quickly while a near copy waits for its disk, and shrinks slowly otherwise. Thread-safe: a race loses at most a step.
 /// </remarks>
 internal sealed class ReadSpread
 {
@@ -41,7 +41,7 @@ internal sealed class ReadSpread
     public bool IsActive => _amongNear > 0 || _amongAll > 0;
 
     /// <summary>Adjusts the divided shares by one step. Call it for each request.</summary>
-    /// <param name="copies">After <see cref="ReadOrder.Sort"/>.</param>
+    /// <param name="copies">The copies, as <see cref="ReadOrder.Sort"/> has left them.</param>
     public void Observe(ReadOnlySpan<ReadTarget> copies)
     {
         bool isReading = false, isFarFaster = false;

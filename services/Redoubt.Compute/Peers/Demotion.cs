@@ -10,7 +10,11 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Peers;
 
-/// <summary>One attempt to carry out an order to demote the primary. It changes nothing until it approves the handover.</summary>
+/// <summary>
+/// One attempt to carry out an order to demote the primary. The primary puts a random challenge into its note, and a standby that is ready
+/// to take over echoes it. If that standby has caught up and nothing would be lost, the attempt approves the handover. It changes nothing
+/// before then.
+/// </summary>
 internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentStatus status, ILogger logger)
 {
     private const int AnswerTimeoutMs = 30_000;
@@ -18,8 +22,12 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
     /// <summary>How long a refusal stands, so that whoever gave the order can withdraw it.</summary>
     private const int RetryMs = 120_000;
 
+    /// <summary>Until a refusal, the time by which the standby must be ready. Afterwards, the time at which the refusal expires.</summary>
     private long _deadline = Environment.TickCount64 + AnswerTimeoutMs;
+
+    /// <summary>The epoch and the VDL at the time of the challenge. The standby must have received the WAL up to that VDL.</summary>
     private (ulong Epoch, ulong Vdl)? _asked;
+
     private bool _isApproved;
 
     public DemoteOrder Order => order;
@@ -31,7 +39,7 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
 
     public bool IsOver => Refusal is not null && Environment.TickCount64 > _deadline;
 
-    /// <param name="notes">By volume.</param>
+    /// <param name="notes">The peers' notes, by volume.</param>
     /// <param name="problem">Why notes cannot be exchanged.</param>
     public async Task AdvanceAsync(Dictionary<string, PeerNote> notes, string? problem, CancellationToken stop)
     {
@@ -41,7 +49,8 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
             return;
         }
 
-        // A run that has ended without the handover is not stopped again and again.
+        // If the handover was approved but PostgreSQL runs again under a new epoch, the attempt is refused, so that PostgreSQL is not
+        // stopped again and again. A sleeping primary is woken first.
         status.Sleep.RequestWake();
         var (why, isFinal) = _isApproved ? ("PostgreSQL did not stop cleanly, and has restarted; see its log", true)
             : await JudgeAsync(notes, problem, stop).ConfigureAwait(false);
@@ -54,6 +63,7 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
         }
     }
 
+    /// <summary>Approves the handover if it can go ahead. Otherwise returns why not, and whether waiting longer is useless.</summary>
     private async Task<(string? Why, bool IsFinal)> JudgeAsync(Dictionary<string, PeerNote> notes, string? problem, CancellationToken stop)
     {
         if (status is not { State: ProcessStates.Ready, Writer: { HasWriteQuorum: true } writer })
@@ -66,6 +76,7 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
             return ("it has an unfinished import or export; finish or cancel that first", true);
         }
 
+        // Each epoch, including the first, gets a new challenge.
         if (_asked is not var (epoch, vdl) || epoch != writer.Volume.Epoch)
         {
             _asked = (writer.Volume.Epoch, writer.Vdl);
@@ -92,6 +103,9 @@ internal sealed class Demotion(DemoteOrder order, ComputeOptions options, AgentS
         return verdict;
     }
 
+    /// <summary>
+    /// Lists what the handover would lose or change, which the user must accept by forcing it. Returns null if there is nothing.
+    /// </summary>
     private async Task<string?> NeedsConsentAsync(PeerNote standby, VolumeWriter writer, CancellationToken stop)
     {
         var data = await new BootstrapReader(new ReadTargets(writer, options.Zone), options.Shape.Groups, fetcher: null, logger)

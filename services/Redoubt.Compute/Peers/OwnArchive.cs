@@ -9,16 +9,16 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Peers;
 
 /// <summary>The state of the cluster's own archive, as reported by the storage copies that write it.</summary>
-/// <param name="HasNote">The note that was passed is stored.</param>
-/// <param name="Problem">Why it is stalled, or cannot be restored.</param>
-/// <param name="At">The LSN up to which it has all groups.</param>
-/// <param name="LagMs">The age of the oldest WAL that it lacks.</param>
+/// <param name="HasNote">Whether the note that was passed to <see cref="AskAsync"/> is stored.</param>
+/// <param name="Problem">Why the archive is stalled or cannot be restored; null if it works.</param>
+/// <param name="At">The LSN up to which the archive has all groups.</param>
+/// <param name="LagMs">The age of the oldest WAL that the archive lacks.</param>
 /// <param name="LogStart">The LSN from which those copies have the WAL.</param>
 internal sealed record OwnArchive(bool HasNote, string? Problem, ulong At, long LagMs, ulong LogStart)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Asks for the state, and has a note stored if one is given.</summary>
+    /// <summary>Asks each group's copies for the archive's state. A note, if one is given, is stored by group 0's archive writer.</summary>
     public static async Task<OwnArchive> AskAsync(VolumeWriter writer, PeerNote? note, CancellationToken stop)
     {
         var json = ByteString.CopyFrom(note is null ? [] : JsonSerializer.SerializeToUtf8Bytes(note, PeerJson.Default.PeerNote));

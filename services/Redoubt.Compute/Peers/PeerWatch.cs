@@ -11,8 +11,9 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Peers;
 
 /// <summary>
-/// Exchanges notes with the peer cluster, and carries out an order to demote. Reading and writing are separate loops. A primary must learn
-/// of its successor while its own archive is down, and a successor must announce itself while its peer's is.
+/// Exchanges notes with the peer cluster, and carries out an order to demote. Each cluster publishes its role and progress as a note in its
+/// own archive, and reads the other's. Reading and writing are separate loops: a primary must learn of its successor while its own archive
+/// is down, and a successor must announce itself while its peer's archive is down.
 /// </summary>
 internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILogger logger)
 {
@@ -28,8 +29,15 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
     private volatile OwnArchive? _own;
     private volatile Demotion? _demotion;
     private PeerArchive? _archive;
+
+    /// <summary>The last note that was stored, and when. All times here are <see cref="Environment.TickCount64"/> values.</summary>
     private (PeerNote? Note, long At) _written;
+
+    /// <summary>The primary's current challenge (see <see cref="Demotion"/>), and when a challenge was last new.</summary>
     private (string? Text, long At) _challenge;
+
+    // The time in the followed archive's last heartbeat that this volume has reached; when to read the heartbeat next; and until when the
+    // loops use the short pause.
     private long _heartbeatTicks, _heartbeatAt, _hurriesUntil;
 
     private string Role
@@ -46,21 +54,28 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         }
     }
 
+    /// <summary>Whether the cluster has had a peer, and has not yet stored the note that says that it has left the pair.</summary>
     private bool OwesLastNote => _terms.WasPaired && _written.Note?.Role != PeerNote.Left;
 
+    /// <summary>The volume whose archive this standby follows; null on a primary.</summary>
     private string? Followed => _terms.IsStandby ? _terms.Newest!.PeerOf(options.Volume) : null;
 
-    /// <summary>The followed volume, or else the most advanced standby.</summary>
+    /// <summary>
+    /// The peer's volume and note. A standby's peer is the volume that it follows, and a primary's is the most advanced standby.
+    /// </summary>
     private KeyValuePair<string, PeerNote> Peer => _notes.Where(each => each.Key == (Followed ?? each.Key))
         .OrderBy(each => (each.Value.Term, each.Value.Role == PeerRoles.Standby, each.Value.Received)).LastOrDefault();
 
     private string? ExchangeProblem =>
         _fileProblem ?? _readProblem ?? (_own?.Problem is { } problem ? $"its own archive does not work: {problem}" : null);
 
+    /// <summary>The time up to which this standby is known to have all commits; null if it is unknown.</summary>
     private DateTimeOffset? CompleteUntil =>
         Math.Max(_heartbeatTicks, status.Follow?.CommitTicks ?? 0) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
 
-    /// <summary>Returns when the peer's archive has been read once, or does not answer. The watch goes on until it is stopped.</summary>
+    /// <summary>
+    /// Starts the watch, which runs until it is stopped. Returns when the peer's archive has been read once, or after a timeout.
+    /// </summary>
     public async Task StartAsync(CancellationToken stop)
     {
         status.Peer = Report;
@@ -79,7 +94,8 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
 
     private PeerStatus? Report()
     {
-        // The record first: a role that is newer than it corrects itself, and is never taken for that of a later term.
+        // The record and the term are read before the role. A role that is newer than the term is corrected by the next report, whereas an
+        // old role must never be reported for a later term.
         var (record, term) = (_terms.Newest, _terms.Term);
         if (!_terms.HasRead || (record is null && _terms.Settings.Url is null))
         {
@@ -125,6 +141,8 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
                     not { Role: PeerRoles.Standby } => null,
                     _ => peer.Received >= vdl ? 0 : SecondsSince(peer.CompleteUntil),
                 },
+                // The seconds of commits that would be lost with this cluster: none if its archive or its standby has all WAL, and
+                // otherwise the archive's lag plus the age of that figure.
                 AtRiskSeconds = own switch
                 {
                     _ when own?.At >= vdl || peer?.Received >= vdl => 0,
@@ -164,7 +182,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (running.Exception?.InnerException is { } error)
             {
-                // The watch must outlive it, or a primary would not hear of its successor.
+                // The loop must survive the error, or a primary would not learn of its successor.
                 logger.Unexpected(error);
             }
 
@@ -188,6 +206,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
                 (_archive, _notes) = (new PeerArchive(url, key, options.Volume), []);
             }
 
+            // While no known standby has answered the challenge, all volumes under the URL are searched.
             bool isUnanswered = _demotion?.Challenge is { } asked && _notes.Values.All(note => note.Challenge != asked);
             ApplyNotes(await _archive!.ReadAsync(Followed, isUnanswered, stop).ConfigureAwait(false));
             if (Followed is { } followed && status.Writer is { } writer && Environment.TickCount64 >= _heartbeatAt)
@@ -204,6 +223,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             _readProblem = $"its peer's archive cannot be read: {(e is OperationCanceledException ? "it does not answer" : e.Message)}";
         }
 
+        // A standby polls quickly for a while after a new challenge, because a handover is then under way.
         _terms.IsUrgent = _terms.IsStandby && Environment.TickCount64 < _challenge.At + UrgentForMs
             && (_challenge.Text is not null || _terms.Newest?.Primary == options.Volume);
         _firstRead.TrySetResult();
@@ -216,7 +236,8 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         {
             _terms.Hear(note.Record);
 
-            // No record names a new standby, whose resource may come back from Git without its status.
+            // No term record names a newly created standby, and its resource may be recreated from Git without its status. A primary's note
+            // that names this volume as its peer therefore counts as such a record.
             _terms.Hear(note.Role == PeerRoles.Primary && note.Peer == options.Volume ? new(note.Term, volume, [options.Volume]) : null);
         }
 
@@ -235,6 +256,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
             return;
         }
 
+        // A follower without any term record is the standby of the volume that it follows.
         if (_terms.Newest is null && status.Follow is not null && options.Follow is { } source)
         {
             _terms.Hear(new TermRecord(_terms.Term, source.Volume, [options.Volume]));
@@ -263,7 +285,7 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
 
     private async Task<PeerNote> NoteAsync(ulong vdl, CancellationToken stop)
     {
-        // Read the term first: this volume must never claim a term that it has only heard of.
+        // The term is read before the role, so that this volume never claims to be the primary of a term that it has only heard of.
         var (term, record) = (_terms.Term, _terms.Newest);
         string role = _terms.Settings.Url is null ? PeerNote.Left : Role;
         var note = new PeerNote(role, term, Followed ?? Peer.Key, record?.Lsn is null ? null : record);
@@ -276,7 +298,10 @@ internal sealed class PeerWatch(ComputeOptions options, AgentStatus status, ILog
         return note.Challenge is null ? note : await StandbyAnswer.AddToAsync(note, options, status, _own, stop).ConfigureAwait(false);
     }
 
-    /// <summary>Stores charge for each write, so mere progress is written less often. An unchanged note replaces a lost one.</summary>
+    /// <summary>
+    /// Whether a note must be written now. Object stores charge for each write, so a note that differs only in progress is written less
+    /// often. An unchanged note is written rarely, in case the stored one was lost.
+    /// </summary>
     private bool IsDue(PeerNote note)
     {
         if (_written.Note is not { } last)

@@ -24,10 +24,10 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
     private volatile uint _closingXid;
     private volatile int _unloggedCreated;
 
-    /// <summary>Null while the volume is empty.</summary>
+    /// <summary>The import's progress as stored in the volume; null while the volume is empty.</summary>
     public PhysicalRecord? Record { get; private set; }
 
-    /// <summary>The counters after the last record that was added; null while the volume is empty.</summary>
+    /// <summary>The control state (counters) after the last record that was added; null while the volume is empty.</summary>
     public ControlState? Control { get; private set; }
 
     /// <summary>True while the volume has part of a base backup, which only a new epoch removes.</summary>
@@ -40,8 +40,8 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
     public int UnloggedCreated => _unloggedCreated;
 
     /// <summary>
-    /// Whether the base backup must wait for storage to apply it. Storage slows a writer by distances between LSNs, and an import item
-    /// takes only one, so the whole backup could pile up in the log.
+    /// Whether the copy must wait until storage has applied more of it. Storage's own back-pressure measures distances between LSNs, but an
+    /// import item advances the LSN only by 1. Without this check the whole backup could pile up in the log.
     /// </summary>
     public bool IsAheadOfStorage =>
         Enumerable.Range(0, options.Shape.Groups).Min(group => writer.PageReadPoint(group).At) + MostUnappliedItems < writer.Vdl;
@@ -59,13 +59,13 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
         var data = await new BootstrapReader(targets, options.Shape.Groups, fetcher: null, logger).ReadAsync(cancellation);
         var control = VolumeEnd.ControlOf(data, writer.Volume);
 
-        // Before the cutover, which would close the source for a PostgreSQL that cannot start here.
+        // The architecture is checked now, before the cutover closes the source for a PostgreSQL that could not start here.
         new ArchitectureGuard(options).Check(ArchitectureRecord.Find(data.Files), logger);
         Begin(PhysicalRecord.Find(data.Files) ?? throw new InvalidOperationException("the volume has no physical import"), control);
     }
 
     /// <summary>Takes a base backup into the empty volume. Nothing is written to the local disk.</summary>
-    /// <param name="backup">Not begun.</param>
+    /// <param name="backup">The backup, which must not have been started.</param>
     /// <param name="goesOn">Receives the bytes copied and their total. Returning false abandons the copy.</param>
     public async Task CopyAsync(BaseBackup backup, string slot, Func<long, long, bool> goesOn, CancellationToken cancellation)
     {
@@ -84,7 +84,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
                 copied += pages.Length;
                 for (; !pages.IsEmpty; pages = pages[PageRedo.PageSize..], at++)
                 {
-                    // An SLRU's file is there only as long as storage has a page of it.
+                    // Pages of zeros are skipped, except in an SLRU: its file exists only as long as storage has a page of it.
                     var page = pages.Span[..PageRedo.PageSize];
                     if (file.First.IsSlru || page.ContainsAnyExcept((byte)0))
                     {
@@ -113,7 +113,7 @@ internal sealed class ImportedVolume(ComputeOptions options, VolumeWriter writer
 
     /// <summary>Adds the source's next record.</summary>
     /// <returns>False for the commit that closes the source, which is not added.</returns>
-    /// <exception cref="ImportFailedException">The volume would be wrong with it, or without it.</exception>
+    /// <exception cref="ImportFailedException">The record can be neither stored nor skipped safely.</exception>
     public bool Add(WalRecord record)
     {
         if (record.IsCommit && record.Xid != 0 && record.Xid == _closingXid)

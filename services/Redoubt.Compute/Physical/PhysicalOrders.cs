@@ -15,8 +15,9 @@ using static Redoubt.Orchestration.Imports.PhysicalImport;
 namespace Redoubt.Compute.Physical;
 
 /// <summary>
-/// Tracks the order for a physical import and reports on it, for as long as the agent runs. A <see cref="PhysicalRun"/> does the import
-/// before PostgreSQL starts. Once PostgreSQL runs, there is only a check to do, or an end to report.
+/// Tracks the order (the user's request) for a physical import and reports on it, for as long as the agent runs. A <see
+/// cref="PhysicalRun"/> does the import before PostgreSQL starts. Once PostgreSQL runs, this class only checks sources, and reports a
+/// finished import.
 /// </summary>
 internal sealed class PhysicalOrders(
     ComputeOptions options, OsAccount account, ServerStatus status, Action<ImportReport?> publish, ILogger logger)
@@ -29,6 +30,8 @@ internal sealed class PhysicalOrders(
     private readonly ScratchDatabase _scratch = new(options, account);
     private PhysicalRecord? _record;
     private ImportReport? _shown;
+
+    /// <summary>When the check at the start of the import last failed to reach the source; null if the refusal has another cause.</summary>
     private long? _loginFailedAt;
 
     /// <summary>The order as last read; null if there is none, or it is for another method.</summary>
@@ -37,9 +40,12 @@ internal sealed class PhysicalOrders(
     /// <summary>The last check of this order's id.</summary>
     public PhysicalCheck? Check { get; private set; }
 
+    /// <summary>Whether the source has passed its check for the current request.</summary>
     public bool IsChecked { get; set; }
 
-    /// <summary>Why the present request is refused.</summary>
+    /// <summary>
+    /// Why the current request is refused; null if it is not. Without a reason that was set, the order itself is validated.
+    /// </summary>
     public string? Refusal
     {
         get => field ?? Order switch
@@ -59,7 +65,10 @@ internal sealed class PhysicalOrders(
         }
     }
 
-    /// <summary>A start is tried again after a failed login: an earlier agent may have begun it, and left a slot.</summary>
+    /// <summary>
+    /// Whether the refusal stands. One from a failed login expires, so that the start is tried again: an earlier agent may have begun the
+    /// import, and left a slot on the source.
+    /// </summary>
     public bool IsRefused => Refusal is not null && !(_loginFailedAt is { } at && Stopwatch.GetElapsedTime(at) > LoginInterval);
 
     /// <summary>Why the import cannot go on.</summary>
@@ -73,10 +82,13 @@ internal sealed class PhysicalOrders(
     /// <summary>Whether the source is known to have had the import's slot.</summary>
     public bool HasBegun { get; set; }
 
-    /// <summary>Runs from when the source's writers are stopped until PostgreSQL is ready.</summary>
+    /// <summary>Measures the cutover's downtime, from when the source's writers are stopped until PostgreSQL is ready.</summary>
     public Stopwatch? Pause { get; set; }
 
-    /// <summary>Whether an opened volume needs a <see cref="PhysicalRun"/> before PostgreSQL can start on it.</summary>
+    /// <summary>
+    /// Whether an opened volume needs a <see cref="PhysicalRun"/> before PostgreSQL can start on it. An existing volume does if its import
+    /// is unfinished. A new one does for any order but a mere check or a finished cancellation.
+    /// </summary>
     public bool IsDue(OpenedVolume volume) => !volume.IsNew ? IsOwnUnfinished
         : Read() is { Goal: not ImportGoal.Check } order && !(order.Goal == ImportGoal.Cancel && IsSlotDropped);
 
@@ -93,7 +105,9 @@ internal sealed class PhysicalOrders(
         return IsOwnUnfinished;
     }
 
-    /// <summary>A run has ended, and the next bootstrap finds out whether another one is due.</summary>
+    /// <summary>
+    /// Forgets the volume's record when a run has ended. The next bootstrap reads it again to see whether another run is due.
+    /// </summary>
     public void RunEnded() => _record = null;
 
     /// <summary>Reads the order again, and forgets the answers to an earlier one.</summary>
@@ -130,7 +144,8 @@ internal sealed class PhysicalOrders(
     public PhysicalSource Source() => new(options.Import.ReadUri() ?? throw NoUri(), options.Volume);
 
     /// <summary>Checks the source, and sets <see cref="IsChecked"/> or a <see cref="Refusal"/>.</summary>
-    /// <param name="isStart">The copy comes next. If an earlier agent has begun it, obstacles only refuse the cutover.</param>
+    /// <param name="isStart">Whether the copy follows this check. If an earlier agent has begun the copy, findings do not refuse it here;
+    /// they refuse only the cutover.</param>
     public async Task CheckAsync(bool isStart, CancellationToken cancellation)
     {
         if (isStart && !HasText(options.Import.UriFile))
@@ -166,7 +181,7 @@ internal sealed class PhysicalOrders(
         static bool HasText(string? file) => file is not null && new FileInfo(file) is { Exists: true, Length: > 0 };
     }
 
-    /// <summary>The members of a report that do not depend on the phase.</summary>
+    /// <summary>Builds a report with a phase, and with the members that are the same in all phases.</summary>
     public ImportReport Report(string phase, string? message = null) => new()
     {
         Id = Order?.Id ?? "",
@@ -192,7 +207,7 @@ internal sealed class PhysicalOrders(
         Show(Order is null ? null : report);
     }
 
-    /// <summary>Shows that the import has ended, and that the volume has gone back to before that.</summary>
+    /// <summary>Reports that the import was completed, but storage has since been put back to a state before the cutover.</summary>
     public void ShowRewound()
     {
         const string Why = "storage is from before the cutover of the physical import, which does not run again; "
@@ -223,7 +238,7 @@ internal sealed class PhysicalOrders(
                 Refusal = occupied is [var one] ? $"{one.Problem} {one.Fix}" : Refusal;
             }
 
-            // The source of a cutover of release 0.3.0 stays closed, as its notice says.
+            // The source is watched only if the cutover's notice announces that. After a cutover by release 0.3.0 it simply stays closed.
             if (Order is not null && _record?.OrderId == Order.Id && _record.Warnings?.Any(ClosedSource.IsAnnouncedIn) == true)
             {
                 await watch.LookAsync(Order, cancellation);
@@ -253,11 +268,15 @@ internal sealed class PhysicalOrders(
         }
     }
 
+    /// <summary>Whether the record is of an unfinished import into this very volume, as opposed to one inherited by a copy.</summary>
     private bool IsOwnUnfinished => _record is { Stage: not Stage.Complete } && _record.Volume == options.Volume;
 
     private static CliException NoUri() => new("The source's URI is missing", "provide it.");
 
-    /// <summary>Commits an empty transaction. PITR stops at the last commit up to a time, and the source's is before the cutover.</summary>
+    /// <summary>
+    /// Commits an empty transaction, so that times after the cutover can be restored. PITR stops at the last commit up to a time, and
+    /// without this one that would be a commit of the source, before the cutover.
+    /// </summary>
     private async Task CommitNothingAsync(AgentLogin login, CancellationToken cancellation)
     {
         try
@@ -271,12 +290,17 @@ internal sealed class PhysicalOrders(
         }
     }
 
-    /// <summary>The import replaces the whole volume, so anything that a user has created would be lost.</summary>
+    /// <summary>
+    /// Returns a message if the cluster is not empty, and null if it is. The import replaces the whole volume, so anything that a user has
+    /// created would be lost.
+    /// </summary>
     private async Task<string?> OccupiedAsync(AgentLogin login, CancellationToken cancellation)
     {
         try
         {
             await using var first = await login.OpenAsync(cancellation);
+
+            // OID 4 is template0, which allows no connections.
             foreach (string database in await first.TextsAsync("SELECT datname::text FROM pg_database WHERE oid <> 4", cancellation))
             {
                 await using var session = await login.OpenInAsync(database, cancellation);
@@ -306,7 +330,7 @@ internal sealed class PhysicalOrders(
             logger.PhysicalProblem(problem);
         }
 
-        // The report on a logical import is not ours to remove.
+        // Null is published only to remove this object's own report, never that of a logical import.
         if (report is not null || _shown is not null)
         {
             publish(_shown = report);

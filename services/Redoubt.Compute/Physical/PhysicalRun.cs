@@ -17,7 +17,9 @@ namespace Redoubt.Compute.Physical;
 internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders, VolumeWriter writer, ILogger logger)
     : IPlatform<View, Step>
 {
-    /// <summary>Storage takes this much WAL in a small part of the cutover's pause.</summary>
+    /// <summary>
+    /// A lag of up to this many bytes counts as caught up, because storage takes that much in a small part of the cutover's pause.
+    /// </summary>
     private const long CaughtUpBytes = 4 << 20;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200), RetryInterval = TimeSpan.FromSeconds(2);
@@ -25,21 +27,30 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
     private static readonly TimeSpan StoragePollInterval = TimeSpan.FromMilliseconds(20);
     private readonly ImportedVolume _volume = new(options, writer);
     private Link? _link;
+
+    /// <summary>Set once the cutover has closed the source to its clients.</summary>
     private SourceClosure? _closure;
+
     private string? _orderId;
     private string[]? _warnings;
+
+    // Progress for the report: bytes of the base backup, bytes of WAL lag, and the estimated time left.
     private long? _copied, _total, _lag, _secondsLeft;
 
     private Stage Reached => _volume.Record?.Stage ?? Stage.Empty;
 
+    /// <summary>Whether the order says that the import was completed once, whatever the volume says now.</summary>
     private bool WasComplete => orders.Order?.Reached == ImportMilestone.Complete;
 
+    /// <summary>Whether the WAL is durable up to the end of the base backup.</summary>
     private bool IsConsistent => writer.Vdl >= _volume.Record?.BackupEnd;
 
     private string? FreeSpaceProblem => writer.MayGrow ? null
         : "The cluster's storage is nearly full, and the source keeps its WAL while the import waits; expand the storage, or cancel.";
 
-    /// <summary>Returns when the volume must be opened again: for PostgreSQL, or to be rid of an unfinished copy.</summary>
+    /// <summary>
+    /// Runs the import. Returns when the volume must be opened again, to start PostgreSQL or to discard an unfinished copy.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         try
@@ -92,6 +103,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
                 _ => Task.Delay(PollInterval, cancellation),
             });
         }
+        // Before the cutover, an ImportFailedException ends the import, and any other error is shown and retried.
         catch (Exception e) when (e is not FencedException && Reached < Stage.CutOver && step != Step.RecordCutover)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -130,6 +142,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         _copied = _total;
         _secondsLeft = null;
 
+        // Reports progress, and blocks while storage is full or behind. Returns false if the import was cancelled.
         bool GoesOn(long copied, long total)
         {
             copying ??= Stopwatch.StartNew();
@@ -171,6 +184,9 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         _volume.ClosingXid = _closure?.Xid ?? 0;
     }
 
+    /// <summary>
+    /// Starts streaming the source's WAL if necessary, waits one poll interval, and then confirms durable WAL and measures the lag.
+    /// </summary>
     private async Task FollowAsync(Link link, CancellationToken cancellation)
     {
         if (link.Streaming is null)
@@ -200,6 +216,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         options.Creation.Record();
         link.Stream.Confirm(durable);
         long lag = Math.Max(0, (long)(await PhysicalSource.FlushedAsync(link.Session, cancellation)).Value - (long)writer.Vdl);
+
+        // The time left is extrapolated from how fast the lag has shrunk since its first measurement.
         var (firstLag, since) = link.FirstLag ??= (lag, Stopwatch.GetTimestamp());
         _secondsLeft = lag switch
         {
@@ -211,6 +229,9 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         orders.Problem = FreeSpaceProblem;
     }
 
+    /// <summary>
+    /// Closes the source to its clients, as the first step of the cutover. If that is not possible, the request is refused.
+    /// </summary>
     private async Task CloseSourceAsync(Link link, CancellationToken cancellation)
     {
         string? request = orders.Order!.Request;
@@ -218,7 +239,8 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         SourceClosure? prepared = null;
         var closing = SourceClosure.CloseAsync(link.Source, () => orders.Pause = Stopwatch.StartNew(), PrepareAsync, cancellation);
 
-        // The commit can wait for synchronous standbys after its record is flushed.
+        // The stream may reach the closing commit before the call returns, because that commit can wait for synchronous standbys after its
+        // record is flushed.
         await Task.WhenAny(closing, link.Streaming!);
         try
         {
@@ -236,11 +258,13 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
             (orders.Refusal, orders.Pause) = ($"The source could not be closed ({e.Message.TrimEnd('.')}); cut over again.", null);
         }
 
+        // The last check before the closing transaction commits. Returns the reason for a refusal, or null to go ahead.
         async Task<string?> PrepareAsync(SourceClosure closure, Lsn flushed)
         {
             try
             {
-                // This also proves that no successor has the volume: one that comes later finds this session, and ends it.
+                // The wait also proves that no newer primary has opened the volume. One that opens it later finds this session on the
+                // source, and ends it.
                 await writer.WhenDurableAsync(flushed).WaitAsync(CatchUpTimeout, cancellation);
             }
             catch (TimeoutException)
@@ -270,7 +294,9 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         return _volume.KeepAsync(record, cancellation);
     }
 
-    /// <summary>Clients wait meanwhile, so the slot gets one short attempt.</summary>
+    /// <summary>
+    /// Drops the source's slot and records the import as complete. Clients wait meanwhile, so the drop gets one short attempt.
+    /// </summary>
     private async Task CompleteAsync(CancellationToken cancellation)
     {
         await DisconnectAsync();
@@ -299,7 +325,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         }
         catch (Exception e) when (e is CliException or FormatException && !orders.HasBegun)
         {
-            // A start that could never log in has left nothing.
+            // An import that could never log in has left no slot.
         }
 
         orders.IsSlotDropped = true;
@@ -364,6 +390,7 @@ internal sealed class PhysicalRun(ComputeOptions options, PhysicalOrders orders,
         /// <summary>Completes when the volume has all WAL before the closing commit; null before the stream has begun.</summary>
         public Task? Streaming { get; set; }
 
+        /// <summary>The first lag that was measured on this link, with its timestamp.</summary>
         public (long Bytes, long At)? FirstLag { get; set; }
     }
 }

@@ -13,7 +13,7 @@ internal static class CopyParameters
     /// <summary>Extensions whose workers connect to other servers, or run the user's jobs, by themselves.</summary>
     private static readonly string[] ActOnTheirOwn = ["citus", "pg_net", "pgactive", "pglogical", "spock", "timescaledb"];
 
-    /// <summary>With these a commit or a logical slot waits for standbys, which a branch does not inherit.</summary>
+    /// <summary>Parameters that name standbys. A commit or a logical slot would wait for those, and a branch has none.</summary>
     private static readonly string[] NameStandbys = [SynchronousStandbys.Parameter, "synchronized_standby_slots"];
 
     /// <summary>The extra parameters of a branch, or of a copy that refuses outbound connections, each with its warning.</summary>
@@ -35,7 +35,7 @@ internal static class CopyParameters
         }
     }
 
-    /// <summary>What a copy's primary sets, each with its warning; a null value sets nothing.</summary>
+    /// <summary>The parameters that a copy's primary sets, each with its warning. An entry with a null value is only a warning.</summary>
     /// <param name="holdFailure">Why the subscriptions could not be disabled; null when they were.</param>
     public static IEnumerable<(string Name, string? Value, string Warning)> Of(
         IReadOnlyDictionary<string, string> user, string? holdFailure)

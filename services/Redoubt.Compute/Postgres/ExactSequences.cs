@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
-/// Logs the exact values of the sequences that a server has advanced, after it has stopped cleanly. Storage has only what their records
-/// reserved, so another compute would skip up to 32 values.
+/// Logs the exact values of the sequences that a server has advanced, after it has stopped cleanly. A sequence's WAL record reserves up to
+/// 32 values ahead, and storage has only that, so another compute would otherwise skip those values.
 /// </summary>
 /// <remarks>
 /// The local pages stay as they are. Their LSNs are below the checkpoint that follows, so the next <c>nextval</c> writes a record.

@@ -4,7 +4,7 @@ using Redoubt.Postgres.Wire;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>Connects and reads messages for the agent's sessions that Npgsql cannot run.</summary>
+/// <summary>Connects to PostgreSQL and reads wire protocol messages, for those sessions of the agent that Npgsql cannot run.</summary>
 internal static class FrontendProtocol
 {
     private const int MaxMessageBytes = 1 << 20;
@@ -41,7 +41,7 @@ internal static class FrontendProtocol
         return ((char)header[0], body);
     }
 
-    /// <summary>The body of an ErrorResponse as Npgsql would throw it.</summary>
+    /// <summary>Converts the body of an ErrorResponse to the exception that Npgsql would throw.</summary>
     public static Npgsql.PostgresException Error(byte[] body, int position = 0)
     {
         string Field(char code) => ErrorResponse.Field(body, code) ?? "";

@@ -10,7 +10,7 @@ internal static class HugePageLimit
 {
     /// <summary>Whether <c>try</c> must become <c>off</c>, because shared memory would not fit into the limit.</summary>
     /// <param name="user">The user's parameters, names in lower case.</param>
-    /// <param name="root">Where <c>proc</c> and <c>sys</c> are.</param>
+    /// <param name="root">The folder that contains <c>proc</c> and <c>sys</c>.</param>
     public static bool Forbids(IReadOnlyDictionary<string, string> user, string root = "/")
     {
         // Any other value is the user's decision, or PostgreSQL's to refuse.

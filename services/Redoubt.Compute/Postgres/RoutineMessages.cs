@@ -19,7 +19,7 @@ internal sealed class RoutineMessages
         "shutting down", "checkpoint starting: shutdown ", "checkpoint complete: ", "database system is shut down",
     ];
 
-    /// <summary>Whether start messages are omitted. The last of them resets it.</summary>
+    /// <summary>Whether start messages are omitted. It resets itself at the "ready to accept connections" message.</summary>
     public bool OmitsStart { get; set; }
 
     public bool OmitsStop { get; set; }
@@ -33,7 +33,7 @@ internal sealed class RoutineMessages
         bool IsIn(string[] routine) => Array.Exists(routine, start => message.StartsWith(start, StringComparison.Ordinal));
     }
 
-    /// <summary>Copies a piece of standard error without the lines that are left out.</summary>
+    /// <summary>Copies a piece of PostgreSQL's standard error to a stream, without the omitted lines.</summary>
     public void Copy(ReadOnlySpan<byte> output, Stream to)
     {
         while ((OmitsStart || OmitsStop) && output.IndexOf((byte)'\n') + 1 is > 0 and var length)

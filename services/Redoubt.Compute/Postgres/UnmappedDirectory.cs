@@ -8,11 +8,11 @@ namespace Redoubt.Compute.Postgres;
 internal static class UnmappedDirectory
 {
     /// <summary>
-    /// Enters into the map what only the directory has: unlogged relations, and the exact values of sequences. All other pages become
-    /// absent, because nothing verifies them and storage has them.
+    /// Enters into the page map what only this directory has: unlogged relations, and the exact values of sequences. All other pages become
+    /// absent, because there are no checksums to verify them, and storage has them.
     /// </summary>
-    /// <param name="directory">No PostgreSQL runs in it.</param>
-    /// <param name="map">Empty, and the directory's.</param>
+    /// <param name="directory">The data directory, in which no PostgreSQL may be running.</param>
+    /// <param name="map">The directory's page map, which must be empty.</param>
     public static void Migrate(DataDirectory directory, PageMap map, ForkSizes forks)
     {
         byte[] page = new byte[PageRedo.PageSize];

@@ -16,7 +16,7 @@ internal sealed partial class WorkerErrors
     public string? Last => Stopwatch.GetElapsedTime(_lastAt) < Recent ? _last : null;
 
     /// <summary>Records one log message. Not thread-safe.</summary>
-    /// <param name="origin">Text with the process id, as the default <c>log_line_prefix</c> is.</param>
+    /// <param name="origin">Text that contains the process ID, such as the default <c>log_line_prefix</c>.</param>
     public void Note(string severity, string origin, string message)
     {
         if (severity == "ERROR")

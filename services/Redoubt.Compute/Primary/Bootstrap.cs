@@ -49,7 +49,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
         run.Stop = stop;
         run.Status.Set(ProcessStates.Recovering, "building the data directory");
 
-        // Leftover processes record their writes in shared memory, so they must be gone before it is read.
+        // Processes left over from an earlier run record their writes in shared memory, so they must be gone before it is read.
         ProcessTree.WaitUntilGone(run.IsWake ? [] : ProcessTree.BeginKillIn(_options.PgData));
         var pages = new PagePath(run, volume);
         volume.Writer.FixReadFloor();
@@ -197,7 +197,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
     /// <summary>Must run before any record is shipped, so that an abandoned start loses nothing.</summary>
     private async Task RestoreUnloggedAsync(UnloggedList? list, ControlState control, PageFetcher fetcher, CancellationToken stop)
     {
-        // A branch always begins with empty tables. A script that relies on that would otherwise leave them unmasked.
+        // A branch never inherits its parent's unlogged rows. A masking script that relies on empty tables would leave them unmasked.
         if (list is null || (list.Volume != _options.Volume && (_options.Branch is not null || _options.Inspects)))
         {
             return;
@@ -251,7 +251,7 @@ internal sealed class Bootstrap(RunContext run, RunVolume volume)
 
     private void RestoreStatistics(IEnumerable<(string Path, byte[] Contents)> statistics)
     {
-        // With its parent's counters a branch would vacuum, and so copy, tables that it has not changed.
+        // A new branch gets no statistics. With its parent's counters it would vacuum, and so copy, tables that it has not changed.
         if (_options.Branch is not null && run.Pending.Hold.IsFirstStart)
         {
             return;

@@ -17,11 +17,11 @@ internal sealed class DiscardedWal(RunContext run, PreparedServer server)
     private readonly WalKeeper _keeper = new(run, server);
     private readonly EarlierLog _stored = server.Volume.StoredLog();
 
-    /// <summary>A fetch takes several times a file's size in memory.</summary>
+    /// <summary>Allows one fetch at a time, because each takes several times a WAL file's size in memory.</summary>
     private readonly Lock _fetching = new();
     private long _pausedUntil;
 
-    /// <summary>Call it before PostgreSQL starts. The result lasts as long as the run.</summary>
+    /// <summary>Starts serving discarded WAL for the rest of the run. Call it before PostgreSQL starts.</summary>
     public static async Task StartAsync(RunContext run, PreparedServer server, CancellationToken stop)
     {
         var wal = new DiscardedWal(run, server);
@@ -38,7 +38,7 @@ internal sealed class DiscardedWal(RunContext run, PreparedServer server)
             ? _keeper.KeepBytes
             : null;
 
-    /// <returns>The durable pages of a page's file; no bytes if storage does not have that page.</returns>
+    /// <returns>The durable part of the WAL file that contains a page, and its first LSN; no bytes if storage lacks that page.</returns>
     private (Lsn From, ReadOnlyMemory<byte> Bytes) Fetch(Lsn page, CancellationToken stop)
     {
         Lsn fileStart = WalAddress.SegmentStart(page), first = WalAddress.PageStart(_start.Log.First);
@@ -53,7 +53,7 @@ internal sealed class DiscardedWal(RunContext run, PreparedServer server)
                 return (from, bytes);
             }
 
-            // Of a slot's oldest file, storage may have only the part that the slot needs.
+            // Storage may have only that part of a slot's oldest file which the slot needs, so a shorter range is tried.
             Lsn slot = _start.Pages.Cache.Log.NeededBySlots(from);
             from = WalAddress.PageStart(slot);
             if (from <= page && page < end && slot < end

@@ -29,7 +29,7 @@ internal sealed class Postmaster
 
     public AgentLogin NewLogin() => new(_run.Files, _run.Options.Port, _names);
 
-    /// <summary>Starts PostgreSQL and waits until it accepts connections; false when it ends instead.</summary>
+    /// <summary>Starts PostgreSQL and waits until it accepts connections. Returns false if it, or the commit path, ends first.</summary>
     public async Task<bool> LaunchAsync(CancellationToken stop)
     {
         var log = _run.Options.JsonLogs || _run.Options.Inspects ? _run.ServerLog : null;

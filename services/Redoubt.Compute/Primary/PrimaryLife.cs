@@ -15,13 +15,13 @@ internal sealed class PrimaryLife(RunContext run, RunVolume volume) : IAsyncDisp
 
     private ClientService? _clients;
 
-    /// <summary>After a failure, the next run reads from shared memory which cached pages it may reuse.</summary>
+    /// <summary>Set after a failure, because the next run reads from shared memory which cached pages it may reuse.</summary>
     private bool _keepsSharedMemory;
 
     /// <summary>Runs until PostgreSQL ends or <paramref name="stop"/> asks for the end.</summary>
     public async Task<LifeEnd> RunAsync(CancellationToken stop)
     {
-        // These are registered first, so that each leaves the status before it is disposed of.
+        // These are registered first, so that each object is removed from the status before it is disposed of.
         run.Teardown.Add(TeardownStep.Login, () => run.Status.Login = null);
         run.Teardown.Add(TeardownStep.Cache, () => run.Status.Cache = null);
         run.Teardown.Add(TeardownStep.LogPage, () => run.Status.LogPage = null);

@@ -49,7 +49,7 @@ internal sealed class RunContext(ComputeOptions options, OsAccount account, Agen
     /// <summary>Cancelled when the agent is asked to end, or has lost the volume.</summary>
     public CancellationToken Stop { get; set; }
 
-    /// <summary>What storage had of the directory's unlogged relations when the run began; null: nothing.</summary>
+    /// <summary>The saved state of the unlogged relations that storage had when the run began; null if it had none.</summary>
     public UnloggedList? StoredUnlogged { get; set; }
 
     public bool IsWake => Status.Sleep.Phase == SleepPhase.Waking;

@@ -24,7 +24,7 @@ internal sealed class RunVolume(RunContext run, OpenedVolume opened, IReadOnlyLi
 
     public IEnumerable<StorageProcess> Processes => segments.Select(s => s.Process).Distinct();
 
-    /// <summary>Makes the run the writer's owner.</summary>
+    /// <summary>Connects the writer's events to the run, and has the run's teardown dispose of the writer.</summary>
     public void Attach(CancellationToken stop)
     {
         run.Teardown.Add(TeardownStep.PromotedConnections, () => Promoted?.Connections?.Dispose());

@@ -18,7 +18,7 @@ internal sealed class ScriptStart(RunContext run, PreparedServer server)
             return null;
         }
 
-        // A script that crashes the server is no fault of the parameters.
+        // The parameters are marked as working now, so that a script that crashes the server is not blamed on them.
         run.Settings.Proven();
         var running = RunScriptsAsync(stop);
         if (!await server.Commits.OutlastsAsync(running).ConfigureAwait(false))
@@ -40,7 +40,7 @@ internal sealed class ScriptStart(RunContext run, PreparedServer server)
         var end = await new Shutdown(run, server, clients: null).AfterScriptsAsync().ConfigureAwait(false);
         if (end == LifeEnd.Held && error is null)
         {
-            // Only a clean stop proves that all WAL is on a quorum, whatever a script has set.
+            // Only a clean stop proves that all WAL is on a quorum, because a script may have turned off synchronous_commit.
             run.Pending.Scripts.Committed();
         }
 

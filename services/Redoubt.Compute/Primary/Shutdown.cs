@@ -75,7 +75,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
             await _workload.IdleWatch.StopAsync().ConfigureAwait(false);
         }
 
-        // The gateways' clients keep working during the checkpoint.
+        // The gateways are not told of the stop yet, so that their clients keep working during the checkpoint.
         run.Sleeper.Links.Hold();
         run.Status.Set(ProcessStates.Stopping);
         run.Logger.Stopping();
@@ -124,8 +124,8 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
     public Task AfterSingleUserAsync() => RecordCleanStopAsync(Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Held);
 
     /// <summary>
-    /// The bootstrap has outdated the saved unlogged tables. They count again if the control file still says "shut down", as when
-    /// PostgreSQL has refused its settings. No PostgreSQL may run.
+    /// Saves the unlogged tables again after a start that never became ready. The bootstrap has invalidated their saved state. They are
+    /// still intact if the control file says "shut down", as when PostgreSQL has refused its settings. No PostgreSQL may be running.
     /// </summary>
     public async Task AfterUnfinishedStartAsync()
     {
@@ -140,7 +140,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
         await KeepAsync(Stopwatch.GetTimestamp(), LifeEnd.Stopped).ConfigureAwait(false);
         if (_hasKeptStatistics && run.Status.HasUnsavedUnlogged is not null)
         {
-            // Only this directory has all rows.
+            // The unlogged tables were not saved to storage, so this directory must be kept: only it has all their rows.
             run.CleanStop.Leave(server.Start.Pages.Cache.Leave(server.Start.Log.First), server.Start.Facts, run.Files.Map);
         }
 
@@ -236,7 +236,7 @@ internal sealed class Shutdown(RunContext run, PreparedServer server, ClientServ
             Before = run.StoredUnlogged,
             DiskSize = run.Files.Budget?.Size ?? long.MaxValue,
 
-            // A promoted standby has them empty, so its clients need not wait for them.
+            // A handover skips the unlogged tables. They are empty on the promoted standby anyway, so its clients need not wait for them.
             ReasonToCut = _isHandover ? null : ReasonToCut,
         };
         using var abort = new CancellationTokenSource();

@@ -6,15 +6,15 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Primary;
 
-/// <summary>The copies' combined answer to a request to keep WAL.</summary>
+/// <summary>The storage copies' combined answer to a request to keep WAL (a hold).</summary>
 /// <param name="QuorumFrom">A write quorum of every group keeps its WAL from here on.</param>
 /// <param name="AnyFrom">At least one copy of every group keeps its WAL from here on. No copy that answered has all earlier WAL.</param>
 internal sealed record WalHold(Lsn QuorumFrom, Lsn AnyFrom, bool IsOfAll)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Asks every connected copy to keep the WAL from an LSN on. An invalid LSN releases it.</summary>
-    /// <returns>Null unless a write quorum of every group has stored that.</returns>
+    /// <summary>Asks every connected copy to keep the WAL from an LSN on. An invalid LSN releases the hold.</summary>
+    /// <returns>Null unless a write quorum of every group has stored the request.</returns>
     public static async Task<WalHold?> AskAsync(VolumeWriter writer, int writeQuorum, Lsn from, CancellationToken stop)
     {
         using var timeout = stop.WithTimeout(CallTimeout);

@@ -17,7 +17,7 @@ internal sealed class DecoderPurpose(
     private StoredSlot? _slot;
     private ShimWalServer? _wal;
 
-    /// <exception cref="GoneException">The slot has gone since the start was found.</exception>
+    /// <exception cref="GoneException">The slot was dropped or lost after the starting point was found.</exception>
     public override void Complete(BootstrapData data, DataDirectory directory, ServerFiles files)
     {
         var (start, volume, path) = (Start!, _volume!, KeptFile.PathOfSlot(slot));

@@ -23,7 +23,7 @@ internal sealed class DecoderStart(VolumeWatch volume, AgentStatus status, ILogg
     {
         var control = await StartingPoint.ControlAsync(volume, status, restart, cancellationToken).ConfigureAwait(false);
 
-        // A later shutdown checkpoint serves as well: only prepared transactions outlive it, and their files are complete.
+        // A later shutdown checkpoint is a valid start too: only prepared transactions outlive it, and their state files are complete.
         bool endedCleanly = control.LastCheckpointStart != control.LastOnlineCheckpointStart && control.LastCheckpointStart > restart;
         Lsn from = endedCleanly ? control.LastCheckpointStart : restart;
         bool asksPrimary = control.Lsn - from > Near && !volume.IsIdle;

@@ -4,7 +4,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>Serves a backend's WAL requests (pgshim's decoder.c) from storage. Requests in ascending order are fast.</summary>
-/// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>
+/// <param name="restart">The slot's restart LSN. Storage need not have earlier WAL, and no decoder reads it.</param>
 /// <param name="follow">Opens a stream of storage's durable WAL from a position on.</param>
 /// <param name="timeoutMs">How long a request waits for storage.</param>
 internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<Lsn, LogTail> follow, int timeoutMs, ILogger logger)
@@ -13,7 +13,7 @@ internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<
     private const int Most = ShimWalServer.MostAnswerBytes;
     private const int PauseMs = 100;
 
-    /// <summary>The WAL from <see cref="_start"/> on.</summary>
+    /// <summary>A buffer with <see cref="_length"/> bytes of WAL from <see cref="_start"/> on.</summary>
     private readonly byte[] _answer = new byte[Most];
     private Lsn _start;
     private int _length;
@@ -48,7 +48,7 @@ internal sealed class DecoderWalSession(ControlState control, Lsn restart, Func<
         _length = 0;
     }
 
-    /// <summary>Makes the answer begin with the page of a position, and reach beyond the position.</summary>
+    /// <summary>Makes the buffer begin with the page of a position, and extend beyond the position.</summary>
     private void Fill(Lsn at, CancellationToken stop)
     {
         Lsn page = WalAddress.PageStart(at);

@@ -54,7 +54,7 @@ internal sealed class OrderConnection(Socket socket) : IDisposable
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Either is an end.
+            // A broken connection and a cancellation both end the wait.
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class OrderConnection(Socket socket) : IDisposable
         }
         catch (IOException)
         {
-            // Nobody waits for it.
+            // The change stream has disconnected.
         }
     }
 

@@ -15,7 +15,7 @@ namespace Redoubt.Compute.Reader;
 
 /// <summary>
 /// The agent of a change stream's reader (docs/decisions/0147). It takes the stream's orders on a Unix socket, runs PostgreSQL only for
-/// them, and keeps no state. A failed order is answered and ends nothing else.
+/// them, and keeps no state. A failed order gets an error as its answer, and affects no other order.
 /// </summary>
 internal sealed class ReaderAgent(
     ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, AgentMetrics metrics, AgentStatus status,
@@ -96,7 +96,7 @@ internal sealed class ReaderAgent(
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The stream has left, or the process ends.
+            // The change stream has disconnected, or this process is stopping.
         }
         catch (Exception e)
         {

@@ -14,7 +14,7 @@ internal abstract class ReaderPurpose(string socketFolder, ServerSettings settin
     [
         ("wal_level", "logical"),
 
-        // The primary's slot keeps the catalog rows that decoding needs, and the primary keeps nothing else for a reader.
+        // The primary's slot already keeps the catalog rows that decoding needs, and the primary must keep nothing else for a reader.
         ("hot_standby_feedback", "off"),
         ("recovery_min_apply_delay", "0"),
         ("max_standby_streaming_delay", "10s"),
@@ -33,7 +33,7 @@ internal abstract class ReaderPurpose(string socketFolder, ServerSettings settin
         ("default_transaction_isolation", "read committed"),
         ("event_triggers", "off"),
 
-        // Its memory is not the primary's.
+        // The reader has less memory than the primary, whose settings it would otherwise use.
         ("shared_buffers", "32MB"),
         ("huge_pages", "off"),
         ("logical_decoding_work_mem", "64MB"),

@@ -10,7 +10,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>Runs a reader's PostgreSQL, for one order at a time.</summary>
+/// <summary>Runs a reader's PostgreSQL for one order at a time. A new order stops the server of the previous one.</summary>
 internal sealed class ReaderServer : IDisposable
 {
     /// <summary>A start can fail because the primary's parameters were raised. The next start then uses the new values.</summary>
@@ -32,7 +32,7 @@ internal sealed class ReaderServer : IDisposable
         ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, SocketFolder sockets, StreamPins pins,
         AgentMetrics metrics, AgentStatus status, ILogger logger, ILogger serverLog)
     {
-        // Nobody reaches it by TCP, and what it reads says nothing of the pages that clients use.
+        // No client reaches this server by TCP. It does not warm its cache, because its reads say nothing about the pages that clients use.
         _options = options with { ListenAddresses = "", HbaFile = null, ServerTlsDir = null, WarmsCache = false };
         (_account, _sockets, _pins, _status, _logger) = (account, sockets, pins, status, logger);
         _settings = new ServerSettings(_options, account, status, logger);
@@ -45,9 +45,9 @@ internal sealed class ReaderServer : IDisposable
     }
 
     /// <summary>Stops the running server, starts another, and returns when that one has ended.</summary>
-    /// <param name="pin">Where a snapshot is read; null: it decodes.</param>
-    /// <param name="answer">Called once, when it takes connections.</param>
-    /// <returns>Why it has ended.</returns>
+    /// <param name="pin">The LSN at which the server shows a snapshot; null for a server that decodes.</param>
+    /// <param name="answer">Called once, when the server takes connections.</param>
+    /// <returns>Why the server has ended.</returns>
     /// <exception cref="GoneException">The slot, its WAL or the pin does not exist.</exception>
     public async Task<string> RunAsync(string slot, Lsn? pin, Func<ReaderAnswer, Task> answer, CancellationToken cancellationToken)
     {
@@ -86,7 +86,7 @@ internal sealed class ReaderServer : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The next start tries again, and says why it cannot.
+            // The next start tries again, and reports the error if it fails too.
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class ReaderServer : IDisposable
 
     private async Task AnswerAsync(ReaderPurpose purpose, Func<ReaderAnswer, Task> answer, CancellationToken cancellationToken)
     {
-        // The login finds a superuser that was renamed.
+        // A trial login finds the superuser's current name, which the answer must have.
         var login = await purpose.Served.WaitAsync(cancellationToken).ConfigureAwait(false);
         await (await login.OpenAsync(cancellationToken).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         await answer(new ReaderAnswer

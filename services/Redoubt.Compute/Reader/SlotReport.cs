@@ -14,14 +14,14 @@ internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StoragePr
     private const string KeepSize = "max_slot_wal_keep_size";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="OrderFailedException">Storage cannot tell.</exception>
+    /// <exception cref="OrderFailedException">Too few copies answer in time.</exception>
     public async Task<ReaderAnswer> MakeAsync(string name, CancellationToken cancellationToken)
     {
         using var limit = cancellationToken.WithTimeout(Timeout);
         await using var volume = new VolumeWatch(options, storage);
         try
         {
-            // Never before what the decoder has, whichever copies answer first.
+            // The report is never as of an earlier LSN than the decoder has, whichever copies answer first.
             var known = new Lsn(status.Replica?.Vdl ?? 0);
             var slot = await StoredSlot.ReadAsync(volume, name, known, limit.Token).ConfigureAwait(false);
             return new ReaderAnswer

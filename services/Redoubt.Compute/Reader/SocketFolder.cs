@@ -18,13 +18,13 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
     public string OfPostgres => Path.Combine(_folder, "pg");
 
     /// <summary>Binds the socket for orders, replacing one that a killed reader has left.</summary>
-    /// <exception cref="IOException">The folder is another user's, who could put sockets there.</exception>
+    /// <exception cref="IOException">The folder belongs to another user, who could put sockets there.</exception>
     public void Listen(Socket listener)
     {
         _ = PrivateFiles.CreateFolder(options.DataDir, account);
         if (!Directory.Exists(_folder))
         {
-            // PostgreSQL's user passes through it to its own folder.
+            // PostgreSQL's user needs the execute permission to reach its own subfolder.
             Directory.CreateDirectory(_folder, PrivateFolder);
             File.SetUnixFileMode(_folder, PrivateFolder | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         }
@@ -66,7 +66,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The next start makes it anew.
+            // The next start recreates the folder.
         }
     }
 

@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Reader;
 
 /// <summary>One of the primary's replication slots, as read from storage.</summary>
-/// <param name="End">End of the durable WAL, at which it was read.</param>
-/// <param name="State">Its file; empty: there is no such slot.</param>
+/// <param name="End">The end of the durable WAL, as of which the slot was read.</param>
+/// <param name="State">The contents of the slot's state file; empty if there is no such slot.</param>
 /// <param name="LimitBytes">The most WAL that storage keeps for slots.</param>
 internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> State, long LimitBytes)
 {
@@ -21,8 +21,8 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
     public Lsn Restart => KeptFile.RestartOf(State.Span);
 
     /// <summary>
-    /// Waits until storage can tell at or after <paramref name="atLeast"/>. A slot counts as missing only at an LSN that covers all that
-    /// was acknowledged before the call.
+    /// Reads a slot as of <paramref name="atLeast"/> or later, and retries until storage can answer. A slot is reported as missing only as
+    /// of an LSN that covers all WAL acknowledged before the call, so that a slot that was just created is found.
     /// </summary>
     public static async Task<StoredSlot> ReadAsync(VolumeWatch volume, string name, Lsn atLeast, CancellationToken cancellationToken)
     {
@@ -32,7 +32,7 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
             await volume.LookAsync(cancellationToken).ConfigureAwait(false);
             if (acknowledged?.Epoch != volume.Epoch && volume.AcknowledgedAtMost is { } end)
             {
-                // A recovery may cut off what was only on its way.
+                // The bound is taken anew in each epoch, because a recovery may cut off WAL that was not yet durable.
                 acknowledged = (volume.Epoch, end);
             }
 

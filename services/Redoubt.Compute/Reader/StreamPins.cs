@@ -10,7 +10,7 @@ namespace Redoubt.Compute.Reader;
 /// <summary>Manages the pins at which change streams read their snapshots. Any one storage process acts for all copies.</summary>
 internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string volume) : IDisposable
 {
-    /// <summary>Storage gives up after 10 s.</summary>
+    /// <summary>Longer than the 10 s after which storage itself gives up.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -45,7 +45,7 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
         cancellationToken);
 
     /// <summary>The LSN of the slot's pin; null: it has none.</summary>
-    /// <exception cref="OrderFailedException">Storage cannot tell.</exception>
+    /// <exception cref="OrderFailedException">No storage process answers.</exception>
     public Task<Lsn?> FindAsync(string slot, CancellationToken cancellationToken) => AskAsync<Lsn?>(
         async (client, call) =>
         {

@@ -86,7 +86,7 @@ internal sealed class WalFingerprints(ComputeOptions options, IReadOnlyList<Stor
 
     private ReaderAnswer AnswerOf(in TailEntry entry)
     {
-        // Of a long record this is only the last part, which does not say where it began.
+        // The entry's start LSN is hashed too. For a long record the entry is only the last part, whose body does not say where it began.
         Span<byte> start = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(start, entry.Start.Value);
         string digest = Convert.ToHexStringLower(SHA256.HashData([.. start, .. entry.Body]).AsSpan(0, DigestBytes));

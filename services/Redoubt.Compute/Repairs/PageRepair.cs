@@ -38,7 +38,7 @@ internal sealed partial class PageRepair(ComputeOptions options, OsAccount accou
     public async Task SearchAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop) =>
         _found = MustSearch(data) ? await SuspectFile.FindAsync(data, fetcher, stop).ConfigureAwait(false) : [];
 
-    /// <summary>The record that must continue the WAL before PostgreSQL starts; null when there is none.</summary>
+    /// <summary>The record that marks the volume as complete, once nothing is left to repair; null if none is due.</summary>
     public MadeRecord? Advance(BootstrapData data, ControlState control) =>
         IsOpen(data) && !IsDue ? KeptFile.Here(control, Path, Contents) : null;
 
@@ -68,7 +68,7 @@ internal sealed partial class PageRepair(ComputeOptions options, OsAccount accou
     }
 
     /// <param name="index">An expression of type <c>regclass</c>.</param>
-    /// <param name="mostTableBytes">Up to this size of its table it is rebuilt.</param>
+    /// <param name="mostTableBytes">The index is rebuilt if its table has at most this size, and is otherwise marked invalid.</param>
     internal static string IndexCommand(string index, long mostTableBytes) => Invariant($"""
         DO $$BEGIN IF (SELECT pg_relation_size(indrelid) <= {mostTableBytes} FROM pg_index WHERE indexrelid = {index}) THEN
           EXECUTE 'REINDEX INDEX ' || {index};
@@ -83,7 +83,7 @@ internal sealed partial class PageRepair(ComputeOptions options, OsAccount accou
               RAISE 'database {database.Key} does not exist under this name'; END IF; END$$
             """);
 
-        // Only a prepared transaction can hold a lock here, and it never lets go.
+        // The lock timeout is short because only a prepared transaction can hold a lock here, and it would never release it.
         return string.Concat(database.Select(Command).Prepend(check).Prepend("SET lock_timeout = '100ms'").Select(Sql.Command));
     }
 

@@ -21,7 +21,7 @@ internal sealed record SuspectFile(RelFileLocator Rel, (long LastValue, long Unl
     /// <summary>Reads the first page of each relation that has one page, or that came from its database's template.</summary>
     public static async Task<IReadOnlyList<SuspectFile>> FindAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop)
     {
-        // A base backup's own pages are whole.
+        // Pages that a physical import's base backup has copied are complete. Only those changed by later WAL are suspect.
         var wholeUpTo = new Lsn(PhysicalRecord.Find(data.Files)?.BackupStart ?? 0);
         var candidates = data.Forks
             .Where(f => f is { Fork: Fork.Main, Blocks: > 0, Rel.RelNumber: >= FirstUserFile } && (f.Blocks == 1 || IsCopied(f.Rel))
@@ -58,7 +58,7 @@ internal sealed record SuspectFile(RelFileLocator Rel, (long LastValue, long Unl
 
         if (SequencePage.Is(page))
         {
-            // Only the record of a new file leaves a count: nextval and setval log 0.
+            // A stored log_cnt above 0 can only come from the record that created the file, because nextval and setval log 0.
             return SequencePage.Read(page) is { Unlogged: > 0 } values ? new SuspectFile(rel, values) : null;
         }
 

@@ -6,25 +6,32 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// Keeps one run of a replica on one history of its volume (docs/decisions/0157). A disk can be restored only between two runs of its
-/// storage process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
+/// Keeps a replica on one history of its volume, and detects that storage's disks were put back to an older state (docs/decisions/0157). A
+/// disk can be restored only between two runs of its storage process. Each new run must therefore show that it has the replica's landmarks,
+/// which are WAL entries that the replica has read, before anything is read from it. Thread-safe.
 /// </summary>
-/// <param name="copies">By group and copy.</param>
+/// <param name="copies">The segments, indexed by group and then by copy.</param>
 internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource<string> _forked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // By copy.
+    // For each copy: the run of its storage process that has passed the check, and the run that is being checked.
     private readonly ulong?[] _trusted = new ulong?[shape.Copies];
     private readonly Doubt?[] _doubts = new Doubt?[shape.Copies];
 
     private volatile Landmark? _newest;
 
-    /// <summary>The newest commit. It has a time of day; other records can be equal in two histories that did the same work.</summary>
+    /// <summary>
+    /// The newest commit, as a second landmark. It contains a timestamp, whereas other records can be equal in two histories that did the
+    /// same work.
+    /// </summary>
     private Landmark? _commit;
+
+    /// <summary>The LSN at which the replica began; <c>ulong.MaxValue</c> until <see cref="Begin"/> is called.</summary>
     private ulong _begin = ulong.MaxValue;
+
     private Task _renewing = Task.CompletedTask;
 
     /// <summary>Completes, with the reason, when the replica may show what the volume no longer has.</summary>
@@ -57,7 +64,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
 
     /// <summary>Whether a run of a storage process may be read from. A new one is checked first.</summary>
     /// <param name="run">The run that the process has just reported.</param>
-    /// <param name="isBlank">The replica knows nothing of the volume yet.</param>
+    /// <param name="isBlank">Whether the replica has read nothing yet, so that any run can be trusted.</param>
     public Task<bool> AdmitsAsync(int copy, ulong run, bool isBlank)
     {
         lock (_gate)
@@ -92,8 +99,10 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
-    /// <summary>Reads landmarks in the background where no tail brings them: at the start, and when the old ones are trimmed.</summary>
-    /// <param name="answers">The last ones of the copies that are admitted.</param>
+    /// <summary>
+    /// Reads new landmarks in the background when following the WAL brings none: at the start, and when storage has trimmed the old ones.
+    /// </summary>
+    /// <param name="answers">The latest states of the trusted copies.</param>
     public void KeepLandmarks(IEnumerable<(ILogSource Copy, SegmentState State)> answers)
     {
         var heard = answers.ToList();
@@ -101,6 +110,8 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         {
             bool isDue = Current?.Newest is not { } newest
                 || heard.Exists(h => h.Copy.Group == newest.Group && h.State.LogStart > newest.Entry.PrevEnd.Value);
+
+            // Keeps the copies that have their group's durable end, where that is newer than the current landmark.
             heard.RemoveAll(h => h.State.RecordEnd < h.State.GroupVdl || h.State.GroupVdl <= Math.Max(h.State.LogStart, _newest?.End ?? 0));
             if (isDue && heard.Count > 0 && _renewing.IsCompleted)
             {
@@ -117,6 +128,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
     private void Fork(Landmark lost) => _forked.TrySetResult(
         $"storage no longer has the WAL that this replica has read up to {lost.Entry.End}, as after its disks were put back");
 
+    /// <summary>Reads landmarks from a copy. They count only if its process has not restarted meanwhile.</summary>
     private async Task<bool> RenewAsync(ILogSource copy, SegmentState state, CancellationToken token)
     {
         var read = await Landmark.ReadAsync(copy, state.LogStart, state.GroupVdl, token).ConfigureAwait(false);
@@ -144,6 +156,10 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
+    /// <summary>
+    /// Whether a new run has the replica's history. It must have both landmarks, unless it has trimmed them. Without a landmark to compare,
+    /// another copy that has not restarted must vouch for it.
+    /// </summary>
     private async Task<bool> HasHistoryAsync(int copy, Doubt doubt, CancellationToken token)
     {
         if (doubt.Landmarks is var (newest, commit))
@@ -172,7 +188,10 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         return match;
     }
 
-    /// <summary>A copy that was rebuilt has no old WAL. While a trusted run still answers, not all disks were put back.</summary>
+    /// <summary>
+    /// Whether a trusted run still answers, which proves that not all disks were put back. This admits a copy that has no old WAL to
+    /// compare, such as a rebuilt one.
+    /// </summary>
     private async Task<bool> IsVouchedForAsync(CancellationToken token)
     {
         ulong?[] trusted;
@@ -194,7 +213,10 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         return false;
     }
 
-    /// <summary>Marks a run whose history cannot be determined. If that holds for a read quorum, the replica must restart.</summary>
+    /// <summary>
+    /// Marks a run whose history cannot be determined, and returns false. If the landmarks have changed since, the run is checked again
+    /// with the new ones instead. Once a read quorum is marked, the replica must restart.
+    /// </summary>
     private bool GiveUp(Doubt doubt)
     {
         lock (_gate)
@@ -210,7 +232,7 @@ internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, Tim
         }
     }
 
-    /// <summary>False also when a copy does not answer in time.</summary>
+    /// <summary>Runs a check with a timeout. Returns false if it fails, or if a copy does not answer in time.</summary>
     private Task<bool> TryAsync(Func<CancellationToken, Task<bool>> work) => TimedCalls.TryAsync(work, CallTimeout, time, stop);
 
     private sealed record Landmarks(Landmark Newest, Landmark? Commit);

@@ -13,7 +13,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
 
     public ulong End => Entry.End.Value;
 
-    /// <summary>Reads the last entries of a copy's WAL up to the end of one.</summary>
+    /// <summary>Reads the last entries of a copy's WAL up to <paramref name="end"/>, which must be the end of an entry.</summary>
     public static async Task<List<Landmark>> ReadAsync(ILogSource segment, ulong logStart, ulong end, CancellationToken cancellationToken)
     {
         ulong from = end - Math.Min(end, CommitWithin);
@@ -43,7 +43,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
             return state.RecordEnd < End ? LandmarkMatch.Behind : LandmarkMatch.Trimmed;
         }
 
-        // A copy sends nothing where its WAL is damaged, so only another entry in this place is evidence.
+        // A copy sends nothing where its WAL is damaged. Only a different entry in this place is therefore evidence of another history.
         bool isSame = false, isOther = false;
         await foreach (var position in segment.FetchPositionsAsync(epoch: 0, End, End, cancellationToken).ConfigureAwait(false))
         {

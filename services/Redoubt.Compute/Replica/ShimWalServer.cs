@@ -47,7 +47,7 @@ internal sealed class ShimWalServer : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException || _stop.IsCancellationRequested)
         {
-            // The backend ends, or its server does.
+            // The backend has disconnected, or this server is stopping.
         }
         catch (Exception e)
         {

@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// For each page of a replica, the end of the last record that replay has skipped. The page must not be read at an earlier LSN. pgshim
-/// writes the marks (<c>struct marks</c> in skip.h). Thread-safe.
+/// The marks of a replica's pages, in memory shared with pgshim. A page's mark is the end LSN of the last record that replay has skipped
+/// for it, and the page must not be read at an earlier LSN. pgshim writes the marks (<c>struct marks</c> in skip.h). Thread-safe.
 /// </summary>
 /// <remarks>Pages of a group share marks by a hash, so a mark always ends a record of that group, which the replay has reached.</remarks>
 internal sealed unsafe class SkipMarks : IPageMarks, IDisposable

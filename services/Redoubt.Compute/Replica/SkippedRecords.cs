@@ -52,8 +52,8 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
     }
 
     /// <summary>
-    /// Call it when PostgreSQL has stopped for a promotion. Skipped records have not updated or extended their tables' free space maps, and
-    /// replay never does so for an index. The maps therefore become absent pages for the whole relation, which come from storage.
+    /// Makes the noted relations' free space maps absent, so that their pages come from storage. Call it when PostgreSQL has stopped for a
+    /// promotion. Skipped records have not updated or extended their tables' maps, and replay never updates the map of an index.
     /// </summary>
     public void ResetFreeSpace(DataDirectory directory, PgVersion version, DeferredFiles deferred)
     {
@@ -74,7 +74,7 @@ internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool>
         }
     }
 
-    /// <summary>Forgets dropped tables each time their number has doubled.</summary>
+    /// <summary>Removes dropped relations from the set, each time that the set has about doubled.</summary>
     private void PruneNowAndThen()
     {
         if (Interlocked.Decrement(ref _untilPruning) == 0)

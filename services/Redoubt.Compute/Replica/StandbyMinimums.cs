@@ -58,7 +58,7 @@ internal sealed class StandbyMinimums(PgVersion version)
         Names.Zip(_minimums).Concat(_origins > 0 ? [(OriginsName, _origins)] : [])
             .Select(p => (p.Item1, Math.Max(p.Item2, Given(user, p.Item1, 0)).ToString(CultureInfo.InvariantCulture)));
 
-    /// <summary>Looks at a record before PostgreSQL gets it.</summary>
+    /// <summary>Checks a record before PostgreSQL replays it, and raises the minimums if it requires that.</summary>
     /// <exception cref="OutdatedReplicaException">The running PostgreSQL cannot replay it; the next one can.</exception>
     public void Admit(in WalRecord record)
     {
@@ -89,7 +89,7 @@ internal sealed class StandbyMinimums(PgVersion version)
 
         if (Names.Where((_, i) => _minimums[i] > _running[i]).ToList() is [_, ..] grown)
         {
-            // PostgreSQL would stop replaying and wait for somebody.
+            // With a value that is too low, PostgreSQL would pause the replay and wait for an administrator.
             throw new OutdatedReplicaException(
                 $"the primary's parameters were raised, and a replica's must not be lower ({string.Join(", ", grown)})");
         }

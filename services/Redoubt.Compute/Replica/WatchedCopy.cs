@@ -27,10 +27,10 @@ internal sealed class WatchedCopy(GrpcSegment segment)
 
     public bool IsHeard => Environment.TickCount64 < Volatile.Read(ref _heardUntil);
 
-    /// <summary>True while it answers, and has applied all its WAL.</summary>
+    /// <summary>Whether the copy has answered recently, and has applied all its WAL.</summary>
     public bool IsAtRest => IsHeard && State!.Applied >= State.Scl;
 
-    /// <summary>From now on, raw streams go only to the run that has answered.</summary>
+    /// <summary>Records a reply. From now on, page and log streams go only to the run of the storage process that has sent it.</summary>
     public void Heard(AttendReply reply)
     {
         segment.Run = reply.State.Run;
@@ -41,10 +41,10 @@ internal sealed class WatchedCopy(GrpcSegment segment)
 
     public void IsGone() => Volatile.Write(ref _heardUntil, 0);
 
-    /// <summary>A stream waits for this copy's WAL.</summary>
+    /// <summary>Records that a stream is waiting for this copy's WAL.</summary>
     public void NoteAwaited() => Volatile.Write(ref _awaitedUntil, Environment.TickCount64 + AwaitedLatelyMs);
 
-    /// <summary>Finds out whether a copy whose WAL is awaited still answers. Any other is not asked.</summary>
+    /// <summary>Checks whether the copy still answers, but only if a stream is waiting for its WAL.</summary>
     public async Task ProbeIfAwaitedAsync(TimeSpan timeout)
     {
         if (Environment.TickCount64 < Volatile.Read(ref _awaitedUntil)

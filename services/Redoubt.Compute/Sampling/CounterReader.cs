@@ -75,7 +75,7 @@ internal sealed class CounterReader(int postmaster)
             CpuMs = cpuMs >= _cpuMs ? cpuMs - _cpuMs : null,
         };
 
-        // With thousands of entries, pg_stat_statements costs more than all else. So it is not read while nothing runs.
+        // With thousands of entries, pg_stat_statements costs more than everything else, so it is not read while nothing runs.
         bool isIdle = !_wasActive && reading.Databases is { Commits: 0 } && clients[3] == _lastChange && _statements is not null;
         _databases = databases;
         _cpuMs = cpuMs;
@@ -92,7 +92,7 @@ internal sealed class CounterReader(int postmaster)
             return reading with { Coverage = StatementCoverage.Unknown };
         }
 
-        // An error ends the session, and must not end each next one.
+        // The retry time is set before the query and cleared after it. An error ends the session, and must not end every following one too.
         _retryStatementsAt = Environment.TickCount64 + RetryStatementsMs;
         var names = results[0].ToDictionary(r => Number(r[0]), r => Literals.Decode(r[1]!));
         var statements = await ReadStatementsAsync(session, names, stop).ConfigureAwait(false);

@@ -144,7 +144,7 @@ internal sealed class LoadSampler : IAsyncDisposable
         }
     }
 
-    /// <returns>False when that second has been sampled.</returns>
+    /// <returns>False if that second has been sampled already.</returns>
     private bool Advance(long second)
     {
         bool wentBack = second < _second - 1;
@@ -183,7 +183,7 @@ internal sealed class LoadSampler : IAsyncDisposable
             {
                 _session = await SamplingSession.OpenAsync(_files, _login, _kinds.Peek(), stop).ConfigureAwait(false);
 
-                // A login waits while its database is copied.
+                // The time is read again, because a login can wait long while its database is copied.
                 Advance(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
                 await SampleAsync(_session, stop).ConfigureAwait(false);
             }
@@ -207,7 +207,7 @@ internal sealed class LoadSampler : IAsyncDisposable
         var (rows, hasRoom, lacksQueryIds) = await session.SampleAsync(stop).ConfigureAwait(false);
         bool isActive = await _minute.AddAsync((int)(_second % 60), rows, session, stop).ConfigureAwait(false);
 
-        // That a wait has ended is news too.
+        // The first idle sample is news too, because it shows that the activity has ended.
         _hasNews |= isActive || _wasActive;
         _wasActive = isActive;
         _minute.Limits |= lacksQueryIds ? SampleLimits.NoQueryIds : SampleLimits.None;

@@ -13,7 +13,7 @@ internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string
     private const int Attempts = 40;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2), RetryPause = TimeSpan.FromSeconds(15);
 
-    /// <summary>When each copy last failed; 0: it has answered since.</summary>
+    /// <summary>When each copy last failed; 0 if it has answered since.</summary>
     private readonly long[] _failedAt = new long[processes.Count];
 
     private bool _hasWarned;
@@ -55,7 +55,7 @@ internal sealed class LoadSender(IReadOnlyList<StorageProcess> processes, string
         while (!await PutAsync(copy, request).ConfigureAwait(false) && ++attempt < Attempts);
     }
 
-    /// <returns>False when it may succeed later.</returns>
+    /// <returns>False if the call has failed and is worth retrying. A refusal counts as done.</returns>
     private async Task<bool> PutAsync(int copy, PutLoadRequest request)
     {
         try

@@ -10,7 +10,7 @@ internal static class LockChains
 
     /// <summary>Waiters that are not asked about share the answers for those with the same statement and wait.</summary>
     /// <param name="rows">The sample by PID.</param>
-    /// <param name="alike">The waiters, by what they do.</param>
+    /// <param name="alike">The waiters, grouped by statement and wait.</param>
     /// <returns>A head of 0 is a prepared transaction. A waiter that has got its lock meanwhile is left out.</returns>
     public static async Task<List<(SessionRow Waiter, int Head)>> FindAsync(
         SamplingSession session, Dictionary<int, SessionRow> rows, List<SessionRow[]> alike, CancellationToken stop)
@@ -46,7 +46,7 @@ internal static class LockChains
 
         bool Waits(int pid) => rows.GetValueOrDefault(pid)?.WaitType == "Lock";
 
-        // A deadlock has no head, so there the direct blocker counts.
+        // Follows the chain to its end. A deadlock is a cycle and has no end, so there the direct blocker is returned.
         int? HeadOf(int waiter)
         {
             int? head = next[waiter];

@@ -6,7 +6,7 @@ using Redoubt.Compute.Postgres;
 
 namespace Redoubt.Compute.Sampling;
 
-/// <summary>The sampler's connection and its SQL. pgshim leaves it out of <c>pg_stat_activity</c>.</summary>
+/// <summary>The sampler's connection and its SQL. pgshim hides this session from <c>pg_stat_activity</c>.</summary>
 /// <remarks>It is a WAL sender that streams nothing, like <see cref="KeptSession"/>, or else an ordinary session.</remarks>
 internal sealed class SamplingSession(SimpleSession connection) : IDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class SamplingSession(SimpleSession connection) : IDisposable
            AND objid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND mode IN ('ShareLock', 'AccessExclusiveLock')
         """;
 
-    /// <summary>The number of its transactions since it was opened.</summary>
+    /// <summary>The number of transactions that this session has run.</summary>
     public long Commits { get; private set; }
 
     /// <summary>Logs in; see <see cref="KeptSession.IsFailure"/>.</summary>
@@ -44,7 +44,7 @@ internal sealed class SamplingSession(SimpleSession connection) : IDisposable
         }
         catch (Npgsql.PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
-            // Finds out what the superuser and a database are called now.
+            // The superuser or the database may have been renamed. A login through AgentLogin finds their current names.
             await (await login.OpenAsync(stop).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
             session = await SimpleSession.OpenAsync(files, login, isWalSender, stop).ConfigureAwait(false);
         }
@@ -89,7 +89,7 @@ internal sealed class SamplingSession(SimpleSession connection) : IDisposable
         (await QueryAsync(Databases, stop).ConfigureAwait(false))[0]
             .ToDictionary(row => row[0]!, row => (row[1]!, uint.Parse(row[2]!, CultureInfo.InvariantCulture)));
 
-    /// <summary>Whether somebody waits for the sessions of this one's database to end.</summary>
+    /// <summary>Whether a command is waiting for all sessions in this session's database to end.</summary>
     public async Task<bool> IsInTheWayAsync(CancellationToken stop) =>
         (await QueryAsync(Wanted, stop).ConfigureAwait(false))[0].Count > 0;
 

@@ -36,12 +36,12 @@ internal sealed class SessionRow(string?[] columns)
 
     public long QueryId => Number(columns[10]);
 
-    /// <summary>Its statement began more than a second ago.</summary>
+    /// <summary>Whether the statement began more than a second ago.</summary>
     public bool IsLong => columns[11] == "t";
 
     public string Query => columns[12] ?? Encoding.Latin1.GetString(Convert.FromHexString(columns[13] ?? ""));
 
-    /// <summary>It has <c>track_activities</c> off, as all of the agent's sessions do.</summary>
+    /// <summary>Whether the session has <c>track_activities</c> off, as all of the agent's sessions do.</summary>
     public bool IsUntracked => State == "disabled";
 
     /// <summary>Whether it works for a user now. Only the agent and its machine's administrator reach the Unix socket.</summary>

@@ -3,9 +3,9 @@ using Redoubt.Load.Samples;
 namespace Redoubt.Compute.Sampling;
 
 /// <summary>A snapshot of <c>pg_stat_statements</c>.</summary>
-/// <param name="Entries">By the OIDs and the query ID, with each one's <c>stats_since</c>.</param>
+/// <param name="Entries">The entries by role, database and query ID, each with its <c>stats_since</c>.</param>
 /// <param name="Reset"><c>stats_reset</c> of <c>pg_stat_statements_info</c>, read after the entries.</param>
-/// <param name="Evictions">Its <c>dealloc</c>.</param>
+/// <param name="Evictions">The column <c>dealloc</c> of that view: how often entries were evicted.</param>
 internal sealed record StatementTotals(
     Dictionary<(long Role, long Database, long QueryId), (long Since, StatementCounts Counts)> Entries, string? Reset, long Evictions)
 {
@@ -17,7 +17,7 @@ internal sealed record StatementTotals(
             return (StatementCoverage.Unknown, []);
         }
 
-        // An entry that is gone, or has begun again, was evicted or reset by itself.
+        // Without an eviction, an entry that is gone or has a new stats_since was reset individually. Its growth is then unknown.
         bool hasEvicted = Evictions != before.Evictions;
         if (!hasEvicted && before.Entries.Any(old => Entries.GetValueOrDefault(old.Key).Since != old.Value.Since))
         {

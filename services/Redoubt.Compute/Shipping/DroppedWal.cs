@@ -7,8 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
-/// The WAL of one group that a writer no longer has in memory, as of this object's creation. A write quorum has acknowledged it, so a
-/// blocking set lacks it only if disks were put back (docs/decisions/0157).
+/// Checks that storage still has the WAL of one group that the writer has dropped from memory, as of this object's creation. A write quorum
+/// has acknowledged that WAL, so a blocking set of copies can lack it only if disks were put back to an older state (docs/decisions/0157).
 /// </summary>
 internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
 {
@@ -22,8 +22,8 @@ internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
     private IEnumerable<ISegment> Copies => writer.CopiesOf(group);
 
     /// <summary>
-    /// Lets a greeting go on only if the copy has this WAL or can get it. A copy that was told a VDL or a truncation above WAL that nobody
-    /// has would refuse every later recovery.
+    /// Lets the writer's greeting of a copy go on only if the copy has this WAL, or another copy has it to give. Otherwise the copy would
+    /// be told a VDL or a truncation above WAL that nobody has, and would refuse every later recovery.
     /// </summary>
     /// <exception cref="SegmentUnavailableException">The greeting must stop. If the WAL is lost, the writer has been notified.</exception>
     public async Task AdmitAsync(ISegment segment, SegmentState state, CancellationToken cancellationToken)

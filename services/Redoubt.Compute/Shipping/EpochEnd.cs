@@ -10,7 +10,7 @@ namespace Redoubt.Compute.Shipping;
 /// </summary>
 internal static class EpochEnd
 {
-    /// <summary>A switchover waits this long at most. It is enough if one copy of each group gets the message.</summary>
+    /// <summary>The wait is short because it delays a switchover. It is enough if one copy of each group gets the message.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -32,7 +32,7 @@ internal static class EpochEnd
             }
             catch (Exception e) when (e is RpcException or ObjectDisposedException)
             {
-                // The copy is away.
+                // The copy is unreachable.
             }
         }
     }

@@ -7,20 +7,20 @@ namespace Redoubt.Compute.Shipping;
 /// <summary>Compresses each large shipment of a group once for all copies, when it is first sent. Thread-safe.</summary>
 internal sealed class FrameCompressor(TimeProvider time)
 {
-    /// <summary>Smaller shipments may be sent together with others.</summary>
+    /// <summary>Shipments up to this size are not compressed, because they may be sent together with others.</summary>
     private const int LeastBytes = GroupLog.Together;
 
     /// <summary>After a frame that does not shrink by a fifth, this many are sent uncompressed.</summary>
     private const int SkippedAfterFailure = 15;
 
-    /// <summary>Commits wait for the compressing thread, so compression takes at most the time divided by this.</summary>
+    /// <summary>Compression takes at most one eighth of the time, because commits wait for the compressing thread.</summary>
     private const int TimeParts = 8;
 
     private readonly Lock _gate = new();
     private long _paidUntil;
     private long _nextTried;
 
-    /// <param name="shipment">The caller has a reference, which also keeps the result.</param>
+    /// <param name="shipment">The caller must hold a reference to it, which also keeps the result alive.</param>
     /// <returns>The shortest form of its message.</returns>
     public ReadOnlyMemory<byte> MessageOf(Shipment shipment)
     {

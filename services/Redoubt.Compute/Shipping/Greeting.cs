@@ -11,10 +11,10 @@ public static class Greeting
     public static readonly TimeSpan LocateEvery = TimeSpan.FromSeconds(1);
 
     /// <returns>
-    /// Its state, and the run of its process that was checked. It may obey a newer writer, have a newer configuration, or not vote: then no
-    /// stream is opened.
+    /// The copy's state, and the run of its process that was checked. The state may show that the copy obeys a newer writer, has a newer
+    /// configuration, or does not vote. The caller then opens no stream.
     /// </returns>
-    /// <exception cref="SegmentUnavailableException">It does not answer, or <see cref="DroppedWal"/> does not admit it.</exception>
+    /// <exception cref="SegmentUnavailableException">The copy does not answer, or <see cref="DroppedWal"/> does not admit it.</exception>
     internal static async Task<(SegmentState State, ulong Run)> GreetAsync(
         ISegment segment, IVolumeOwner writer, GroupLog log, CancellationToken cancellationToken)
     {
@@ -50,7 +50,7 @@ public static class Greeting
     /// Asks another copy for the address of a copy that cannot be greeted. Copies do not store addresses, so one that has restarted may
     /// learn a member's address only after the writer has greeted it.
     /// </summary>
-    /// <param name="lost">Is called at its member's address from now on, if the other copy knows that.</param>
+    /// <param name="lost">The unreachable copy. From now on it is called at the address that the other copy knows, if any.</param>
     /// <param name="other">A copy that has a log stream.</param>
     public static async Task LocateAsync(ISegment lost, ISegment other, CancellationToken cancellationToken)
     {
@@ -60,7 +60,7 @@ public static class Greeting
         }
         catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
         {
-            // It is asked again after the next greeting that fails.
+            // The lookup is repeated after the next failed greeting.
         }
     }
 }

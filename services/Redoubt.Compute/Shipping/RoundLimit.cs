@@ -7,10 +7,10 @@ namespace Redoubt.Compute.Shipping;
 /// in every copy, so several are worth it only if a round mostly waits for the network or a disk.
 /// </summary>
 /// <remarks>One caller at a time may report. The properties can be read by any thread.</remarks>
-/// <param name="setting">A fixed limit, where 1 also keeps flushes from overlapping; <see cref="Automatic"/>: by the rounds' time.</param>
+/// <param name="setting">A fixed limit, where 1 also keeps flushes from overlapping, or <see cref="Automatic"/>.</param>
 internal sealed class RoundLimit(int setting)
 {
-    /// <summary>The setting that follows the quickest recent round.</summary>
+    /// <summary>The setting that chooses the limit by the duration of the quickest recent round.</summary>
     public const int Automatic = 0;
 
     private const int WithoutOverlap = 2;
@@ -18,7 +18,7 @@ internal sealed class RoundLimit(int setting)
     /// <summary>In effect no limit: a copy that falls behind makes one write of all that has arrived.</summary>
     private const int WithOverlap = 256;
 
-    /// <summary>Rounds that are quicker are mostly CPU time.</summary>
+    /// <summary>Flushes overlap if even the quickest round takes this long. A quicker round is mostly CPU time.</summary>
     private static readonly TimeSpan WorthOverlapping = TimeSpan.FromMilliseconds(0.8);
 
     /// <summary>The quickest round counts for one or two of these. A busy machine makes most rounds slow, but seldom all.</summary>
@@ -36,10 +36,10 @@ internal sealed class RoundLimit(int setting)
         _ => setting,
     };
 
-    /// <summary>Whether a flush gives way to the next while it waits.</summary>
+    /// <summary>Whether a flush lets the next one begin while it waits for the quorum.</summary>
     public bool Overlaps => _overlaps;
 
-    /// <summary>A shipment has reached the quorum. Both times are <see cref="Stopwatch"/> timestamps.</summary>
+    /// <summary>Records that a shipment has reached the quorum. Both times are <see cref="Stopwatch"/> timestamps.</summary>
     public void Report(long framedAt, long now)
     {
         if (setting != Automatic)

@@ -14,7 +14,7 @@ internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
     private readonly HolderPace[] _paces = [.. streams.Select(_ => new HolderPace())];
     private ulong _pacedAt;
 
-    /// <summary>False while every copy should hold all pages.</summary>
+    /// <summary>Whether the pages are divided into shards. False while every copy should hold all pages.</summary>
     public bool IsDivided { get; set; }
 
     /// <summary>False if a shard has a holder that is critically low on space, and fewer than two that are not.</summary>
@@ -65,7 +65,7 @@ internal sealed class ShardHolders(IReadOnlyList<SegmentStream> streams)
 
     private IEnumerable<SegmentStream> Of(Partitions shard) => streams.Where(s => Holds(s, shard));
 
-    /// <remarks>Every pace is asked, because asking also updates it.</remarks>
+    /// <remarks>The loop does not stop at the first holder that lags, because <c>HoldsBack</c> also updates each pace.</remarks>
     private bool IsHeldBack(ulong vdl) => streams.Zip(_paces).Aggregate(false, (isHeld, s) =>
         s.Second.HoldsBack(vdl, Holds(s.First, Partitions.All) ? s.First.Applied : null, Environment.TickCount64) || isHeld);
 }

@@ -6,7 +6,10 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Compute.Sleep;
 
-/// <summary>Decides when an idle PostgreSQL goes to sleep.</summary>
+/// <summary>
+/// Decides when an idle PostgreSQL goes to sleep. It periodically asks the gateways and the server for activity. Once nothing keeps the
+/// server awake, it drains the gateways, refuses new clients and checks again. A wake request undoes that at any point.
+/// </summary>
 /// <param name="obstacle">Returns what in the agent prevents a sleep; null if nothing does.</param>
 internal sealed class IdleWatch(
     Sleeper sleeper,
@@ -25,23 +28,31 @@ internal sealed class IdleWatch(
     /// <summary>How long the backends that the gateways have closed may take to exit.</summary>
     private const int ExitTimeoutMs = 1_000;
 
-    /// <summary>This many rules, of all roles together, fit into one message of the link.</summary>
+    /// <summary>The most pg_hba rules, of all roles together, that fit into one message to a gateway.</summary>
     private const int MaxRules = 200_000;
 
     private const string ClientsOfGateway = "clients of the gateway were active recently";
     private const string BusySession = "a session of the gateway is busy, is in a transaction or cannot move";
     private const string SilentGateway = "a gateway does not answer";
     private const string Vacuuming = "tables are being vacuumed or analyzed";
+
+    /// <summary>Returns a row if more than 16 MiB of WAL were written since the last checkpoint began.</summary>
     private const string MuchToWrite = "SELECT FROM pg_control_checkpoint() WHERE pg_current_wal_lsn() - redo_lsn > 16777216";
 
-    /// <summary>The first statements after a wake have the processor to themselves.</summary>
+    /// <summary>The first check after a wake is delayed, so that the first statements have the CPU to themselves.</summary>
     private static readonly TimeSpan AfterWake = TimeSpan.FromMilliseconds(250);
 
     private readonly SleepControl _control = sleeper.Control;
     private readonly GatewayLinks _links = sleeper.Links;
     private readonly ServerActivity _activity = new(gateways.Session, files.OwnSessions);
+
+    /// <summary>Orders the refusal of clients against their readmission.</summary>
     private readonly Lock _admission = new();
+
+    /// <summary>When the server was last active, from which the idle time counts.</summary>
     private long _activeAt = Environment.TickCount64;
+
+    /// <summary>What that activity was, as a reason for the status.</summary>
     private string? _activeBy;
 
     /// <summary>Returns when PostgreSQL is to stop: the gateways are drained, clients are refused, and no session is left.</summary>
@@ -95,6 +106,7 @@ internal sealed class IdleWatch(
         }
     }
 
+    /// <summary>The time between two checks: a fifth of the idle time, within limits.</summary>
     private static long Period(long sleepAfterMs) => Math.Clamp(sleepAfterMs / 5, ShortestPauseMs, LongestPauseMs);
 
     private void NoteActivity(long agoMs, string by)
@@ -107,7 +119,7 @@ internal sealed class IdleWatch(
         }
     }
 
-    /// <returns>Null when PostgreSQL is to stop; otherwise why not, which is empty when only the idle time is not over.</returns>
+    /// <returns>Null if PostgreSQL is to stop. Otherwise the reason why not, which is empty if the idle time is merely not over.</returns>
     private async Task<string?> TryAsync(bool isRequested, long afterMs, CancellationToken cancellation)
     {
         if (await LookAsync(isRequested, afterMs, cancellation).ConfigureAwait(false) is { } reason)
@@ -136,7 +148,7 @@ internal sealed class IdleWatch(
             return $"database {UserText.Quote(database)} waits for autovacuum to prevent wraparound";
         }
 
-        // A client that comes during the stop waits for the shutdown checkpoint.
+        // A client that arrives during the stop must wait for the shutdown checkpoint. An ordinary checkpoint first keeps that one short.
         if ((await gateways.Session.QueryAsync(MuchToWrite, cancellation).ConfigureAwait(false))[0].Count > 0)
         {
             await checkpoint(cancellation).ConfigureAwait(false);
@@ -149,6 +161,7 @@ internal sealed class IdleWatch(
         return await CloseUnlessWokenAsync(cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Asks the gateways, then PostgreSQL, then the agent for a reason to stay awake. Returns null if there is none.</summary>
     private async Task<string?> LookAsync(bool isRequested, long afterMs, CancellationToken cancellation)
     {
         var answers = await _links.AskActivityAsync(cancellation).ConfigureAwait(false);
@@ -170,7 +183,7 @@ internal sealed class IdleWatch(
         string? reason = await _activity.LookAsync(known.SelectMany(a => a.Backends ?? []).ToHashSet(), cancellation).ConfigureAwait(false);
         if (_activity.HadSessions || reason is not (null or ServerActivity.Autovacuum))
         {
-            // The count of sessions includes the gateways'.
+            // PostgreSQL's count of sessions includes those of the gateways, so recent gateway activity gets the blame first.
             string direct = _activity.IsFirstLook ? "" : "a client connected recently";
             NoteActivity(0, idleMs <= 3 * Period(afterMs) ? ClientsOfGateway : direct);
         }
@@ -178,6 +191,7 @@ internal sealed class IdleWatch(
         return reason ?? obstacle() ?? (isRequested || Environment.TickCount64 - _activeAt >= afterMs ? null : _activeBy ?? "");
     }
 
+    /// <summary>Runs <see cref="CloseAsync"/>, and undoes it if it finds a reason to stay awake or a wake is requested.</summary>
     private async Task<string?> CloseUnlessWokenAsync(CancellationToken cancellation)
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -202,7 +216,8 @@ internal sealed class IdleWatch(
         {
             if (reason is not null)
             {
-                // Clients first: cancelling a statement takes a while. After the cancellation nothing refuses them again.
+                // Clients are admitted again before the wait, because cancelling a statement takes a while. The cancellation under the lock
+                // keeps CloseAsync from refusing them again.
                 lock (_admission)
                 {
                     giveUp.Cancel();
@@ -215,6 +230,7 @@ internal sealed class IdleWatch(
         }
     }
 
+    /// <summary>Drains the gateways, refuses new clients, and repeats the checks. Returns null if PostgreSQL may stop.</summary>
     private async Task<string?> CloseAsync(CancellationToken cancellation)
     {
         string? configuration = sleeper.AppliedConfiguration;
@@ -240,13 +256,13 @@ internal sealed class IdleWatch(
             return reason;
         }
 
-        // A client may have scheduled one since the last look.
+        // A client may have scheduled a job since the last check.
         if (await ScheduledJobs.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false) is { } jobs)
         {
             return jobs;
         }
 
-        // An idle backend reports its changes up to ten seconds late, or when it exits.
+        // The check for due tables is repeated, because an idle backend reports its changes up to ten seconds late, or when it exits.
         if (await sleeper.Vacuum.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false))
         {
             _control.Changed.Set();
@@ -263,7 +279,10 @@ internal sealed class IdleWatch(
         return null;
     }
 
-    /// <summary>New connections are refused, so whoever is not there now never gets a session.</summary>
+    /// <summary>
+    /// Waits briefly for the remaining sessions to end, and returns the reason if some stay. New connections are refused by now, so no
+    /// session can be added.
+    /// </summary>
     private async Task<string?> WaitUntilEmptyAsync(CancellationToken cancellation)
     {
         var nobody = new HashSet<int>();

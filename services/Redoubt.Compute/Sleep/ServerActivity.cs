@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Sleep;
 /// <summary>Finds out who uses one run of PostgreSQL, apart from the agent and the gateways.</summary>
 internal sealed class ServerActivity(KeptSession session, OwnSessions own)
 {
-    /// <summary>The reason for an autovacuum worker. It is no client, so the idle time keeps running.</summary>
+    /// <summary>The reason that is given for an autovacuum worker. It delays the sleep, but does not restart the idle time.</summary>
     public const string Autovacuum = "autovacuum is running";
 
     // Only the agent and its machine's administrator reach the socket; a client over TCP cannot pass for the agent.
@@ -31,7 +31,7 @@ internal sealed class ServerActivity(KeptSession session, OwnSessions own)
     public bool IsFirstLook { get; private set; }
 
     /// <summary>What keeps PostgreSQL awake now; null: nothing.</summary>
-    /// <param name="ofGateways">Backends that do not count.</param>
+    /// <param name="ofGateways">The PIDs of the gateways' backends, which do not count.</param>
     public async Task<string?> LookAsync(IReadOnlySet<int> ofGateways, CancellationToken cancellation)
     {
         var results = await session.QueryAsync(Query, cancellation).ConfigureAwait(false);

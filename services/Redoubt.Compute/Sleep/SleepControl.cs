@@ -9,7 +9,7 @@ public sealed class SleepControl
 {
     private const int RequestLapsesMs = 10_000;
 
-    /// <summary>A wake that takes longer is reported as a start.</summary>
+    /// <summary>A wake that takes longer than this is reported like an ordinary start.</summary>
     private static readonly TimeSpan UsualWake = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
@@ -32,7 +32,7 @@ public sealed class SleepControl
 
     internal SleepPhase Phase => _phase;
 
-    /// <summary>Set whenever there is reason to look again.</summary>
+    /// <summary>Signalled whenever the loops that watch for sleep and wake should check again.</summary>
     internal Nudge Changed { get; } = new();
 
     internal bool IsRequested => Environment.TickCount64 < Volatile.Read(ref _requestedUntil);
@@ -44,7 +44,7 @@ public sealed class SleepControl
 
     private bool IsWakingAsUsual => _phase == SleepPhase.Waking && InPhase < UsualWake;
 
-    /// <summary>Asks for sleep without the idle time. The request lapses after ten seconds.</summary>
+    /// <summary>Requests a sleep without waiting for the idle time. The request lapses after ten seconds.</summary>
     public void RequestSleep()
     {
         lock (_gate)
@@ -84,7 +84,7 @@ public sealed class SleepControl
         Changed.Set();
     }
 
-    /// <summary>Forgets a wake; true if there was one.</summary>
+    /// <summary>Resets <see cref="Woken"/> for the next wake. Returns true if a wake had been requested.</summary>
     internal bool Rearm()
     {
         lock (_gate)

@@ -30,7 +30,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     /// <summary>The start under way is a wake with all files unchanged and applied: parameters, passwords and declarations stand.</summary>
     public bool IsUnchanged { get; private set; }
 
-    /// <summary>Cache warming had nothing left to fetch when PostgreSQL stopped.</summary>
+    /// <summary>Whether cache warming had nothing left to fetch when PostgreSQL stopped.</summary>
     public bool IsWarm { get; set; }
 
     /// <summary>The load history's minute in which the database fell asleep, until the next run takes it.</summary>
@@ -67,8 +67,8 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     }
 
     /// <summary>Keeps what the gateways need during the sleep.</summary>
-    /// <param name="logins">Read when no session was left.</param>
-    /// <param name="configuration"><see cref="AppliedConfiguration"/> before they were read.</param>
+    /// <param name="logins">The roles' logins, read after the last session had ended.</param>
+    /// <param name="configuration"><see cref="AppliedConfiguration"/> as it was before the logins were read.</param>
     public void Remember(Logins logins, string? configuration)
     {
         links.KeepLogins(logins);
@@ -76,7 +76,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     }
 
     /// <summary>Sleeps until there is a reason to start PostgreSQL.</summary>
-    /// <param name="epoch">The highest that this writer has asked for.</param>
+    /// <param name="epoch">The highest epoch that this writer has asked for.</param>
     /// <param name="stop">Ends the sleep with an exception.</param>
     /// <exception cref="FencedException">Another primary has the volume.</exception>
     public async Task SleepAsync(IReadOnlyList<ISegment> segments, ulong epoch, CancellationToken stop)
@@ -128,7 +128,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
                 return;
             }
 
-            // Not at once: a client that comes right after the stop would wait for the collection.
+            // Memory is not released at once, because a client that comes right after the stop would wait for the garbage collection.
             if (Control.SleepingMs >= LookPeriod.TotalMilliseconds / 2)
             {
                 memory.Run();

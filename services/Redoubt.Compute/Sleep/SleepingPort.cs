@@ -52,7 +52,7 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
             }
             catch (SocketException)
             {
-                // As ::1 without IPv6: PostgreSQL has not listened there either.
+                // The address does not exist here, like ::1 without IPv6. PostgreSQL has not listened there either.
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed class SleepingPort(ComputeOptions options, Func<string?> gateway
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or ObjectDisposedException
             or AuthenticationException or CryptographicException or UnauthorizedAccessException)
         {
-            // No PostgreSQL client, or one that has left.
+            // The peer is not a PostgreSQL client, or has disconnected.
         }
         finally
         {

@@ -13,12 +13,12 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private bool _isInDoubt;
 
-    /// <summary>Where the first group's WAL ended when PostgreSQL stopped; 0: it is not checked.</summary>
+    /// <summary>Where group 0's WAL ended when PostgreSQL stopped. With 0, the copies' WAL is not checked.</summary>
     public ulong WalEnd { get; init; }
 
     /// <summary>
-    /// Returns, with the reason, when too few copies have answered for the length of a lease to rule out a successor, or when all of them
-    /// lack <see cref="WalEnd"/>.
+    /// Returns a reason to wake up in two cases: for the length of a lease too few copies have answered to rule out a successor, or all
+    /// copies lack the WAL up to <see cref="WalEnd"/>.
     /// </summary>
     /// <exception cref="FencedException">There is a successor.</exception>
     public async Task<string> RunAsync(CancellationToken cancellation)
@@ -50,7 +50,7 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
         return "the loss of contact with storage";
     }
 
-    /// <summary>The states of those that answer with a vote.</summary>
+    /// <summary>Returns the states of the copies that answer and have a vote.</summary>
     private async Task<List<SegmentState>> AskAsync(ISegment[] copies, CancellationToken cancellation)
     {
         using var timeout = cancellation.WithTimeout(CallTimeout);

@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Sleep;
 
 /// <summary>
-/// Does autovacuum's work before a sleep: its launcher waits up to <c>autovacuum_naptime</c> after each start, which a database that
-/// is woken briefly never reaches. Nothing changes during a sleep, so nothing falls due then.
+/// Does autovacuum's work before a sleep. Autovacuum's launcher waits up to <c>autovacuum_naptime</c> after each start, so it would never
+/// run in a database that is woken only briefly. Nothing changes during a sleep, so no work falls due then.
 /// </summary>
 /// <remarks>One instance lasts for all runs. A database is searched again, and a table processed again, only after a change.</remarks>
 internal sealed class VacuumBeforeSleep(PgVersion version, ILogger logger)
@@ -140,7 +140,7 @@ internal sealed class VacuumBeforeSleep(PgVersion version, ILogger logger)
     {
         public string Name { get; set; } = "";
 
-        /// <summary>Its counters when it was last searched.</summary>
+        /// <summary>The database's change text (see <see cref="Databases"/>) at its last search.</summary>
         public string? Searched { get; set; }
 
         public List<(string Statement, string Version)> Due { get; } = [];

@@ -18,7 +18,7 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
 
     public string PathOf(in PageKey fork, uint segment) => Path.Combine(root, NameOf(fork, segment));
 
-    /// <summary>Null if the fork has no file.</summary>
+    /// <summary>A fork's size in blocks, according to the page map; null if the fork has no file.</summary>
     public uint? BlocksOf(in PageKey fork, PageMap map)
     {
         uint? blocks = null;
@@ -36,7 +36,7 @@ internal sealed class UnloggedFiles(string root, PgVersion version)
         return blocks;
     }
 
-    /// <summary>Empty if pgshim has written none.</summary>
+    /// <summary>The contents of the generation file; empty if pgshim has written none.</summary>
     public byte[] ReadGeneration()
     {
         string path = Path.Combine(root, GenerationPath);

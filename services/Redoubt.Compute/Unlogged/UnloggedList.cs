@@ -4,8 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Unlogged;
 
 /// <summary>
-/// What a clean stop has stored of the unlogged relations. It is kept with the statistics, and so counts only while that stop's checkpoint
-/// ends the WAL.
+/// Describes the pages of unlogged relations that a clean stop has saved to storage: each fork's size, and a hash of each chunk. It is
+/// stored with the statistics, and like them is valid only while that stop's checkpoint is the WAL's last record.
 /// </summary>
 /// <param name="Volume">The volume that stopped. A branch or a restored copy has another.</param>
 /// <param name="IsComplete">Storage has every page. Otherwise the list only spares the same directory's next stop some work.</param>

@@ -17,8 +17,8 @@ internal sealed class UnloggedRestore(DataDirectory directory, UnloggedFiles fil
         .Where(fork => fork is { Fork: < Fork.Init, Blocks: > 0 } && forks.IsUnlogged(fork.Rel)).All.ToArray()
         .Select(fork => KeptPages.Truncate(control, fork.Rel, fork.Fork, 0));
 
-    /// <returns>False if storage has other pages than the list says. No file is left then.</returns>
-    /// <exception cref="IOException">They do not fit on the disk.</exception>
+    /// <returns>False if the pages in storage do not match the list's hashes. All files are then deleted again.</returns>
+    /// <exception cref="IOException">The relations do not fit on the disk.</exception>
     public async Task<bool> RunAsync(UnloggedList list, CancellationToken stop)
     {
         EnsureFreeSpace(list.Forks.Values.Sum(fork => (long)fork.Blocks) * PageRedo.PageSize);

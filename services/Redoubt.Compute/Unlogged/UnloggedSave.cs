@@ -45,7 +45,7 @@ internal sealed class UnloggedSave
     /// <summary>Bytes of pages in the records so far.</summary>
     public long Written { get; private set; }
 
-    /// <summary>Why the records have ended early although nobody asked for it; null if they have not.</summary>
+    /// <summary>Describes the damaged page that has ended the records early; null if there was none.</summary>
     public string? Damage { get; private set; }
 
     /// <summary>Each record is made when the one before has been applied. They end early once <paramref name="mustEnd"/> is true.</summary>

@@ -45,7 +45,7 @@ internal sealed class CatalogFiles
         || rel.RelNumber is < FirstUserOid and not (LargeObjects or LargeObjectIndex)
         || _named.Contains((rel.DbOid, rel.RelNumber));
 
-    /// <summary>Adds what pg_class names. Its files must have been fetched.</summary>
+    /// <summary>Adds the catalogs and sequences that pg_class names. The files of pg_class must have been fetched.</summary>
     public void ReadClasses(IEnumerable<PageFile> files)
     {
         var rows = new List<byte[]>();

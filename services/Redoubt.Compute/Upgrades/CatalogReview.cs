@@ -74,7 +74,7 @@ internal sealed class CatalogReview(ScratchFolder scratch, SharedCatalogs shared
 
     /// <summary>The findings that the user should know of.</summary>
     /// <param name="slots">The replication slots that the volume had.</param>
-    /// <param name="extensions">Those that have a newer version.</param>
+    /// <param name="extensions">The extensions that have a newer version.</param>
     public IEnumerable<UpgradeFinding> Findings(IEnumerable<string> slots, IEnumerable<string> extensions)
     {
         (string Kind, string Sentence, IEnumerable<string> Names)[] all =

@@ -27,9 +27,9 @@ internal static class ComparisonRepair
             FROM pg_policy WHERE (tableoid, oid) = (class, id)) again (statement) ON true
         """;
 
-    /// <param name="upgraded">In one database of the new version.</param>
+    /// <param name="upgraded">A connection to one database of the new version.</param>
     /// <param name="askOld">Runs a query of four columns in that database of the old version.</param>
-    /// <returns>The names of the objects that still compare otherwise.</returns>
+    /// <returns>The names of the objects that still use another operator.</returns>
     public static async Task<List<string>> RunAsync(
         NpgsqlConnection upgraded, Func<string, Task<List<string[]>>> askOld, CancellationToken cancellation)
     {
@@ -51,7 +51,7 @@ internal static class ComparisonRepair
             }
             catch (Npgsql.PostgresException e) when (!e.IsTransient)
             {
-                // The second comparison names it.
+                // The object stays as it is, and the second comparison below reports it.
             }
         }
 

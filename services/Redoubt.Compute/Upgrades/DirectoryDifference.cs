@@ -18,7 +18,7 @@ internal sealed class DirectoryDifference
     /// <summary>Forks that stay as they are in storage, and SLRUs of which only changed pages are shipped.</summary>
     private readonly HashSet<(RelFileLocator Rel, Fork Fork)> _linked = [], _patched = [];
 
-    /// <summary>Compares, and ships nothing yet.</summary>
+    /// <summary>Compares the directory with the old one. Nothing is shipped until <see cref="AddTo"/>.</summary>
     /// <exception cref="UpgradeFailedException">A new file is neither readable nor the same fork in storage.</exception>
     public DirectoryDifference(string root, PgVersion from, PgVersion to, BootstrapData data, OldDirectory old)
     {
@@ -52,7 +52,7 @@ internal sealed class DirectoryDifference
         }
     }
 
-    /// <summary>Adds everything but the counters. Blocks.</summary>
+    /// <summary>Adds all differences except the control file's counters to an import. It blocks while storage does not keep up.</summary>
     public void AddTo(Importer importer, CancellationToken cancellation)
     {
         AddSmallFiles(importer);
@@ -103,7 +103,7 @@ internal sealed class DirectoryDifference
             importer.AddFile(path, File.ReadAllBytes(Path.Combine(_root, path)));
         }
 
-        // A database has a row only for its default tablespace.
+        // Storage lists a database only under its default tablespace, which is the one whose folder has PG_VERSION.
         var databases = folders.Where(folder => files.Contains($"{folder.Value}/PG_VERSION")).Select(folder => folder.Key).ToList();
         _data.Databases.Select(row => new DatabaseId(row.SpcOid, row.Oid)).Except(databases).ToList().ForEach(importer.DropDatabase);
         databases.ForEach(importer.AddDatabase);

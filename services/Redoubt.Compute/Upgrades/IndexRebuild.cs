@@ -4,14 +4,14 @@ using Redoubt.Control.Values;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>
-/// Rebuilds the indexes that the new version would misread. Single-user mode runs no worker, admits nobody, and also enters a database
-/// that allows no connections. After a crash all of them are rebuilt again.
+/// Rebuilds the indexes that the new version would misread. It uses single-user mode, which runs no worker, admits no client, and can enter
+/// a database that allows no connections. After a crash all the indexes are rebuilt again.
 /// </summary>
 internal static class IndexRebuild
 {
-    /// <summary>No server may run.</summary>
+    /// <summary>Rebuilds the indexes, database by database. No server may be running.</summary>
     /// <param name="rebuild">The OIDs of the indexes, by database.</param>
-    /// <exception cref="UpgradeFailedException">One cannot be built, as with values that are now duplicates.</exception>
+    /// <exception cref="UpgradeFailedException">An index cannot be built, as when values have become duplicates.</exception>
     public static async Task RunAsync(
         IReadOnlyDictionary<string, uint[]> rebuild,
         SingleUser singleUser,
@@ -21,7 +21,7 @@ internal static class IndexRebuild
     {
         foreach (var (database, indexes) in rebuild)
         {
-            // By OID, because single-user mode does not convert a name to the database's encoding.
+            // Indexes are named by OID, because single-user mode does not convert a name to the database's encoding.
             var commands = indexes.Select(
                 oid => FormattableString.Invariant($"DO $$BEGIN EXECUTE 'REINDEX INDEX ' || {oid}::regclass; END$$"));
             try

@@ -28,7 +28,7 @@ internal sealed class MissingStatistics(UpgradeProgress upgrade, AgentLogin logi
                     THEN CASE relkind WHEN 'p' THEN reltuples > 0 ELSE reltuples <> 0 AND pg_relation_size(c.oid) > 10 * 8192 END END
         """;
 
-    /// <summary>The names of such tables below an OID.</summary>
+    /// <summary>Returns the names of the tables that lack statistics, among those with an OID below <paramref name="below"/>.</summary>
     public static Task<List<string>> FindAsync(NpgsqlConnection connection, uint below, CancellationToken cancellation) =>
         connection.RowsAsync(Tables, row => row.GetString(0), cancellation, below.ToString(CultureInfo.InvariantCulture));
 

@@ -11,8 +11,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Upgrades;
 
 /// <summary>
-/// A data directory of the old version on which a stock server can run pg_upgrade's queries. What they read is fetched whole. Every other
-/// file is a hole that nobody may open, so a read that was not foreseen is an error and never zeros.
+/// A data directory of the old version on which a stock server can run pg_upgrade's queries. The files that those queries read are fetched
+/// whole. Every other file is a hole: an empty placeholder with mode 000, so that an unforeseen read fails instead of returning zeros.
 /// </summary>
 internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, ControlState control)
 {
@@ -58,7 +58,7 @@ internal sealed class OldDirectory(ScratchFolder scratch, BootstrapData data, Co
             var known = rest.ToLookup(file => file.First.IsSlru || catalogs.Has(file.First.Rel));
             rest = [.. known[false]];
 
-            // A server does without free space maps, and pg_upgrade does not carry commit timestamps over.
+            // Some are deleted instead: a server runs without free space maps, and pg_upgrade does not carry commit timestamps over.
             var useless = known[true].ToLookup(file => file.First.Fork is Fork.FreeSpaceMap or Fork.SlruCommitTs);
             useless[true].ToList().ForEach(file => File.Delete(file.Path));
             Fetch(useless[false], fetcher, cancellation);

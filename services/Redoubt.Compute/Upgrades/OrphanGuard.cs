@@ -29,7 +29,7 @@ internal sealed class OrphanGuard : IAsyncDisposable
     private readonly Stream _pipe;
     private readonly CancellationTokenRegistration _cancelled;
 
-    /// <param name="scratch">Must exist already.</param>
+    /// <param name="scratch">The folder, which must exist already.</param>
     public OrphanGuard(ScratchFolder scratch, CancellationToken cancellation)
     {
         string[] arguments = ["--fork", .. scratch.Account.Prefix(), "sh", "-c", Script, "redoubt-upgrade-guard", scratch.Root];

@@ -8,7 +8,7 @@ internal sealed record PageFile(string Path, PageKey First, uint Blocks)
 {
     private static readonly Fork[] Slrus = [Fork.SlruXact, Fork.SlruMultiXactOffsets, Fork.SlruMultiXactMembers, Fork.SlruCommitTs];
 
-    /// <summary>The fork or SLRU that it is a part of.</summary>
+    /// <summary>The fork or SLRU to which the file belongs.</summary>
     public (RelFileLocator Rel, Fork Fork) Owner => (First.Rel, First.Fork);
 
     /// <summary>Lists all page files of a data directory.</summary>
@@ -44,7 +44,7 @@ internal sealed record PageFile(string Path, PageKey First, uint Blocks)
             .Where(entry => entry.Name.All(char.IsAsciiDigit)).Select(entry => uint.Parse(entry.Name, CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Reads it page by page. Each page is valid until the next.</summary>
+    /// <summary>Reads the file page by page. The buffer is reused, so each page is valid only until the next is read.</summary>
     public IEnumerable<(PageKey Key, byte[] Page)> Read()
     {
         using var file = new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);

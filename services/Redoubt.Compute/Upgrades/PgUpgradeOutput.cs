@@ -11,7 +11,7 @@ internal sealed partial class PgUpgradeOutput
 
     /// <param name="output">pg_upgrade's standard output and error.</param>
     /// <param name="root">The scratch folder, in which it has run with <c>--retain</c>.</param>
-    /// <param name="databases">Their names by OID, after which it names its logs.</param>
+    /// <param name="databases">The databases' names by OID. pg_upgrade names its logs after the OIDs.</param>
     public PgUpgradeOutput(string output, string root, IReadOnlyDictionary<uint, string> databases)
     {
         string logs = Path.Combine(root, "new", "pg_upgrade_output.d");
@@ -20,6 +20,7 @@ internal sealed partial class PgUpgradeOutput
             .Select(file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToList();
         Extensions = [.. files.SelectMany(file => ExtensionUpdate().Matches(file.Text)).Select(match => match.Groups[1].Value).Distinct()];
 
+        // When a step fails, pg_upgrade names the log to consult. The end of each such log is shown.
         string[] ends = [.. ConsultedLog().Matches(output).Select(match => match.Groups[1].Value).Distinct().Where(File.Exists)
             .Select(log => EndOf(File.ReadAllLines(log)))];
         string notable = Routine().Replace(Folders().Replace(output, ""), "").Trim();
@@ -27,7 +28,8 @@ internal sealed partial class PgUpgradeOutput
         string text = string.Join("\n\n", parts.Where(part => part.Length > 0));
         Text = text.Length == 0 ? null : Cut(text, MostBytes);
 
-        // A failed check says what is wrong in its first sentence, and names the objects in a report.
+        // The failure is one sentence. Its cause is the last error in a consulted log, or else the first sentence that pg_upgrade printed
+        // after its last step. A failed check also names a report, whose first three lines are added.
         string last = Routine().Replace(output[(LastStep().Matches(output) is [.., var step] ? step.Index + step.Length : 0)..], "");
         string? logged = ends.Select(end => LoggedError().Matches(end).LastOrDefault()?.Groups[1].Value)
             .FirstOrDefault(error => error is not null);
@@ -41,22 +43,26 @@ internal sealed partial class PgUpgradeOutput
         Failure = $"pg_upgrade has failed{place}: {Cut(cause.TrimEnd('.') + objects, LongestFailure)}.";
     }
 
-    /// <summary>At most 16 KiB; null when all was routine.</summary>
+    /// <summary>The notable output, at most 16 KiB; null if all of it was routine.</summary>
     public string? Text { get; }
 
-    /// <summary>One sentence, for a run that has failed.</summary>
+    /// <summary>The cause in one sentence. It is meaningful only if the run has failed.</summary>
     public string Failure { get; }
 
-    /// <summary>The quoted names of the extensions that its script would update.</summary>
+    /// <summary>The quoted names of the extensions that pg_upgrade's update script would update.</summary>
     public IReadOnlyList<string> Extensions { get; }
 
-    /// <summary>The last lines of a log. A long statement can follow the error, and the line before the error names its object.</summary>
+    /// <summary>
+    /// The last lines of a log. They begin no later than the line before the last error, which names its object, because a long statement
+    /// can follow the error.
+    /// </summary>
     private static string EndOf(string[] log)
     {
         int error = Array.FindLastIndex(log, LoggedError().IsMatch), last = log.Length - LogLines;
         return string.Join('\n', log.Skip(error < 0 ? last : Math.Min(error - 1, last)).Take(LogLines));
     }
 
+    /// <summary>Shortens a text to at most so many UTF-8 bytes, without leaving half a character.</summary>
     private static string Cut(string text, int bytes)
     {
         byte[] encoded = Encoding.UTF8.GetBytes(text);
@@ -75,16 +81,20 @@ internal sealed partial class PgUpgradeOutput
         RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Routine();
 
+    /// <summary>Matches the line that ends a step, whether it has succeeded or failed.</summary>
     [GeneratedRegex(@"^.*(?: ok| fatal|checks failed: ?)\n", RegexOptions.Multiline)]
     private static partial Regex LastStep();
 
-    /// <summary>The log folders, which are deleted before the user sees their paths.</summary>
+    /// <summary>
+    /// Matches the paths of the log folders. They are removed from the text, because the folders are deleted before the user sees it.
+    /// </summary>
     [GeneratedRegex(@"/[^\s""]*/pg_upgrade_output\.d/[^/\s]+/(?:log/)?")]
     private static partial Regex Folders();
 
     [GeneratedRegex("^Consult the last few lines of \"([^\"]+)\"", RegexOptions.Multiline)]
     private static partial Regex ConsultedLog();
 
+    /// <summary>Captures the message after an error label. On a line with several labels, it takes the last ERROR or FATAL.</summary>
     [GeneratedRegex(@"(?:ERROR|FATAL|error): +(?!.*(?:ERROR|FATAL): )(.+)")]
     private static partial Regex LoggedError();
 

@@ -11,7 +11,7 @@ namespace Redoubt.Compute.Upgrades;
 /// <summary>The folder in which pg_upgrade works or an import rehearses, and the programs that run in it.</summary>
 internal sealed class ScratchFolder
 {
-    /// <summary>A socket's path may have 107 bytes.</summary>
+    /// <summary>Leaves room for a socket's name, because a Unix socket's path may have only 107 bytes.</summary>
     private const int LongestPath = 80;
 
     private static readonly Dictionary<string, string> NoVariables = [];
@@ -66,7 +66,7 @@ internal sealed class ScratchFolder
         }
     }
 
-    /// <summary>Makes <see cref="New"/>, in place of an earlier one.</summary>
+    /// <summary>Runs initdb to create <see cref="New"/>, replacing an earlier one.</summary>
     public async Task InitializeAsync(string superuser, CancellationToken cancellation)
     {
         if (Directory.Exists(New))
@@ -74,7 +74,7 @@ internal sealed class ScratchFolder
             Directory.Delete(New, recursive: true);
         }
 
-        // pg_upgrade and dumps set the encoding and the locale. No volume has data checksums.
+        // The encoding and the locale do not matter, because pg_upgrade and dumps set their own. No volume has data checksums.
         string[] arguments =
         [
             "--pgdata", New, $"--username={superuser}", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync", "--no-instructions",

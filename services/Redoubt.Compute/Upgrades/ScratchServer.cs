@@ -66,7 +66,7 @@ internal sealed class ScratchServer(ScratchFolder scratch, string superuser)
         return connection;
     }
 
-    /// <returns>0 until the postmaster accepts connections.</returns>
+    /// <returns>The postmaster's process ID once it accepts connections, and 0 before.</returns>
     private int ReadyPid()
     {
         string file = Path.Combine(scratch.New, "postmaster.pid");

@@ -12,7 +12,7 @@ internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, 
 {
     private const int Connections = 50, FewestLocks = 256, FewestOrigins = 10;
 
-    /// <summary>The directory is thrown away, and a sync would open the unreadable files.</summary>
+    /// <summary>Workers are off. So is fsync, because the directory is thrown away, and a sync would open the unreadable files.</summary>
     private static readonly (string Name, string Value)[] Fixed =
     [
         ("listen_addresses", ""), ("max_worker_processes", "0"), ("max_logical_replication_workers", "0"), ("autovacuum", "off"),
@@ -21,8 +21,8 @@ internal sealed class ScratchSettings(IReadOnlyDictionary<string, string> user, 
     ];
 
     /// <summary>Writes postgresql.conf and pg_hba.conf.</summary>
-    /// <param name="isNew">Whether its control file goes to storage.</param>
-    /// <param name="origins">Replication origins that it needs room for.</param>
+    /// <param name="isNew">Whether this is the upgraded cluster, whose control file goes to storage.</param>
+    /// <param name="origins">The number of replication origins that the server needs room for.</param>
     public void Write(DataDirectory directory, PgVersion version, bool isNew, int origins)
     {
         bool is18 = version >= PgVersion.Pg18;

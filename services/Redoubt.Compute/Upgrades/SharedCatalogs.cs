@@ -51,7 +51,7 @@ internal sealed class SharedCatalogs(ScratchFolder scratch, ILookup<string, stri
     /// <summary>The bootstrap superuser's name in the scratch directories.</summary>
     public string Superuser => rows["superuser"].Single()[3];
 
-    /// <summary>The names that the user knows, by OID.</summary>
+    /// <summary>The databases' names before the adjustments, by OID.</summary>
     public IReadOnlyDictionary<uint, string> Databases { get; } = rows["database"].ToDictionary(row => Oid(row[3]), row => row[1]);
 
     public int Subscriptions => rows["subscription"].Count();
@@ -119,6 +119,6 @@ internal sealed class SharedCatalogs(ScratchFolder scratch, ILookup<string, stri
     private static string Update(uint database, string change) =>
         string.Create(CultureInfo.InvariantCulture, $"UPDATE pg_database SET {change} WHERE oid = {database}");
 
-    /// <summary>An empty line would end a command of single-user mode.</summary>
+    /// <summary>Quotes a text with its line breaks escaped, because an empty line would end a command in single-user mode.</summary>
     private static string Literal(string text) => Quote.Escaped(text).Replace("\n", @"\n", StringComparison.Ordinal);
 }

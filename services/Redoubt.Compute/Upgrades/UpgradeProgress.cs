@@ -22,7 +22,7 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
     /// <summary>Whether an opened volume needs an <see cref="UpgradeRun"/> before PostgreSQL can start on it.</summary>
     public bool IsRunDue { get; set; } = options.Upgrade is { Only: true };
 
-    /// <summary>Whether the current start must admit nobody, and finish the upgrade.</summary>
+    /// <summary>Whether the current start must admit no client, and finish the upgrade.</summary>
     public bool NeedsClosedStart => IsJob || Record?.Report.Stage == UpgradeStages.Reindexing;
 
     public bool IsJobDone => IsJob && Report.Stage == UpgradeStages.Done;
@@ -32,7 +32,7 @@ internal sealed class UpgradeProgress(ComputeOptions options, ServerStatus statu
 
     /// <summary>Reads the upgrade's state from the volume, at the beginning of a start or a run.</summary>
     /// <returns>True when the volume still has its parent's version.</returns>
-    /// <exception cref="UpgradeFailedException">This agent can neither serve nor upgrade it.</exception>
+    /// <exception cref="UpgradeFailedException">This agent can neither serve nor upgrade the volume.</exception>
     public bool FindsOldVersion(BootstrapData data)
     {
         var found = ControlState.Decode(data.Control.Span).Version;

@@ -7,7 +7,7 @@ namespace Redoubt.Compute.Warming;
 /// <remarks>
 /// pgshim reports page use in the <see cref="UsageRing"/>. The <see cref="UsageTracker"/> makes a <see cref="WorkingSet"/> of it, which the
 /// <see cref="WorkingSetStore"/> saves for the next compute's <see cref="Warmer"/>. A replica must replay every change to a page that it
-/// holds, so one that serves no reads takes none of the primary's pages and saves no list.
+/// has cached. A replica that serves no reads therefore does not fetch the primary's pages, and saves no list.
 /// </remarks>
 internal sealed class CacheWarming : IAsyncDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class CacheWarming : IAsyncDisposable
     /// <summary>Stops warming and saves the list once more, for a clean stop.</summary>
     public Task StopAsync() => _lastSave = SaveLastAsync();
 
-    /// <summary>Stops, and waits for no storage process.</summary>
+    /// <summary>Stops at once, without waiting for any storage process.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal sealed class CacheWarming : IAsyncDisposable
         _giveUp.Dispose();
         _ring.Dispose();
 
-        // A thread that waits for storage puts no page after the cache has closed, and ends by itself.
+        // The warming threads are not awaited. One that waits for storage writes no page after the cache has closed, and ends by itself.
         _ = _warming.ContinueWith(_ => _stop.Dispose(), TaskScheduler.Default);
     }
 

@@ -4,8 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>
-/// The memory in which pgshim reports the use of pages (<c>struct usage_ring</c> in usage.c). Writers never wait: entries that are not
-/// taken in time are overwritten, and the rest is a sample. One reader.
+/// A ring buffer in shared memory, in which pgshim reports the use of pages (<c>struct usage_ring</c> in usage.c). Writers never wait:
+/// entries that are not read in time are overwritten, and the rest serves as a sample. There must be only one reader.
 /// </summary>
 internal sealed unsafe class UsageRing(string path) : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed unsafe class UsageRing(string path) : IDisposable
     private ulong _next;
     private ulong _lastHead;
 
-    /// <summary>Whether so many entries are new that a few times as many could be lost.</summary>
+    /// <summary>Whether more than a 64th of the ring was written since the last drain, so that it should be drained more often.</summary>
     public bool IsFilling => Volatile.Read(ref *(ulong*)_file.Start) - _lastHead > Entries / 64;
 
     /// <summary>Passes the new entries to the tracker.</summary>

@@ -7,8 +7,8 @@ namespace Redoubt.Compute.Warming;
 
 /// <summary>Decides which pages are in use. It keeps a count for each page that estimates the cost of a miss. Not thread-safe.</summary>
 /// <remarks>
-/// Only reads by clients count, so neither loading nor prefetching puts a page into the list. Counts are halved by use and not by time, as
-/// in TinyLFU: an idle database forgets nothing. Memory is bounded, whatever the size of the database.
+/// Only reads by clients count, so neither loading nor prefetching puts a page into the list. As in TinyLFU, counts are halved after a
+/// number of reads and not after a time, so an idle database forgets nothing. Memory is bounded, whatever the size of the database.
 /// </remarks>
 internal sealed class UsageTracker
 {
@@ -90,7 +90,7 @@ internal sealed class UsageTracker
             }
             else if (Add(ref extent.Counts[page], weight) >= InUse)
             {
-                // A dump or a load scans pages that are not in use, and so displaces nothing.
+                // Only reads of pages in use count towards the next halving. A dump or a load scans other pages, and so displaces nothing.
                 _weightSinceHalving += weight;
             }
         }

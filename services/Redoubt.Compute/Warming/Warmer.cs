@@ -60,7 +60,7 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
         }
         catch (Exception e)
         {
-            // Whatever it is, it costs time and no data.
+            // Any failure of warming costs only time, never data.
             if (!stop.IsCancellationRequested)
             {
                 logger.WarmingFailed(e.Message);
@@ -129,7 +129,7 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
         return false;
     }
 
-    /// <summary>The pages of the next extents, in key order.</summary>
+    /// <summary>Fills the batch with the pages of the next extents, in key order. The batch is lukewarm if all those extents are.</summary>
     private (int Count, bool IsLukewarm) Take(PageKey[] batch)
     {
         int count = 0;

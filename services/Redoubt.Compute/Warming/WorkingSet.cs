@@ -38,7 +38,7 @@ internal sealed class WorkingSet
 
     public int Pages { get; }
 
-    /// <exception cref="InvalidDataException">It is damaged, of another format, or of another database system.</exception>
+    /// <exception cref="InvalidDataException">The list is damaged, of another format, or of another database system.</exception>
     public static WorkingSet Decode(ReadOnlySpan<byte> bytes, ulong systemIdentifier)
     {
         if (bytes.Length < sizeof(uint) || Crc32C.Compute(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]))
@@ -67,7 +67,7 @@ internal sealed class WorkingSet
         }
     }
 
-    /// <param name="systemIdentifier">PostgreSQL's, which restored copies share.</param>
+    /// <param name="systemIdentifier">PostgreSQL's system identifier, which restored copies share.</param>
     public byte[] Encode(ulong systemIdentifier)
     {
         using var bytes = new MemoryStream();
@@ -102,7 +102,7 @@ internal sealed class WorkingSet
     public bool DiffersMuchFrom(WorkingSet other) =>
         ChangedPages(other) >= Math.Clamp(Math.Max(Pages, other.Pages) / ChangeShare, SmallestChange, LargeChange);
 
-    /// <summary>Pages that only one of two lists has, or whose tiers are not neighbours.</summary>
+    /// <summary>Counts the pages that only one of two lists has, or whose tiers of heat differ by more than 1.</summary>
     public int ChangedPages(WorkingSet other)
     {
         int changed = Pages + other.Pages;

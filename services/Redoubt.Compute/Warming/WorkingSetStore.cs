@@ -6,7 +6,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Warming;
 
 /// <summary>Saves a <see cref="WorkingSet"/> to every storage process, and finds the newest one there. For one caller at a time.</summary>
-/// <param name="epoch">The primary's; 0 on a replica, which saves the list that all replicas share.</param>
+/// <param name="epoch">The primary's epoch; 0 on a replica, which saves the list that all replicas share.</param>
 internal sealed class WorkingSetStore(
     IReadOnlyList<StorageProcess> processes, string volume, ulong systemIdentifier, ulong epoch, ILogger logger)
 {
@@ -23,7 +23,7 @@ internal sealed class WorkingSetStore(
 
     private int Majority => (processes.Count / 2) + 1;
 
-    /// <summary>The newest sound list; empty when there is none. Waits until a majority of the copies has answered.</summary>
+    /// <summary>Loads the newest valid list, or an empty one if there is none. Waits until a majority of the copies has answered.</summary>
     public async Task<WorkingSet> LoadAsync(bool ofReplicas, CancellationToken cancellation)
     {
         var request = new GetWorkingSetRequest { Volume = volume, OfReplicas = ofReplicas };
@@ -67,7 +67,7 @@ internal sealed class WorkingSetStore(
         }
     }
 
-    /// <summary>Null: no answer.</summary>
+    /// <summary>Reads one process's list. Returns null if the process does not answer.</summary>
     private static async Task<StoredWorkingSet?> GetAsync(StorageProcess process, GetWorkingSetRequest request, CancellationToken stop)
     {
         try

@@ -12,7 +12,7 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
     private int _line = 1;
 
     /// <summary>Each statement, with its unquoted words outside parentheses in lower case.</summary>
-    /// <exception cref="FormatException">It is not plain SQL.</exception>
+    /// <exception cref="FormatException">The text is not plain SQL.</exception>
     public List<(ScriptStatement Statement, List<string> Words)> ReadAll()
     {
         int zero = text.IndexOf('\0', StringComparison.Ordinal);
@@ -74,7 +74,7 @@ internal sealed class ScriptLexer(string text, bool skipsCommands = false)
         return words;
     }
 
-    /// <returns>The token if it is a word.</returns>
+    /// <returns>The token in lower case if it is an unquoted word; otherwise null.</returns>
     private string? ReadToken()
     {
         int start = _at;

@@ -5,7 +5,7 @@ namespace Redoubt.Control.Branches;
 /// <summary>Parses and validates a branch's script. It runs as one transaction, so that a crash leaves all of it or nothing.</summary>
 public static partial class ScriptText
 {
-    /// <summary>Why a script is refused, beginning with <c>line N:</c>; null when it is not.</summary>
+    /// <summary>Why a script is refused, beginning with <c>line N:</c>; null when the script is accepted.</summary>
     public static string? Problem(string sql)
     {
         try
@@ -19,7 +19,7 @@ public static partial class ScriptText
         }
     }
 
-    /// <summary>The statements to run, without a BEGIN and a COMMIT around them all.</summary>
+    /// <summary>The statements to run. If the script begins with BEGIN and ends with COMMIT, those two are left out.</summary>
     /// <exception cref="FormatException">The script is refused; the message is <see cref="Problem"/>.</exception>
     public static IReadOnlyList<ScriptStatement> Parse(string sql)
     {
@@ -42,11 +42,11 @@ public static partial class ScriptText
     }
 
     /// <summary>The statements of a schema that <c>pg_dump</c> has written, without its commands for psql.</summary>
-    /// <exception cref="FormatException">It ends within a statement.</exception>
+    /// <exception cref="FormatException">The text ends inside a string, a quoted name or a comment.</exception>
     public static IEnumerable<ScriptStatement> ParseDump(string sql) =>
         new ScriptLexer(sql, skipsCommands: true).ReadAll().Select(each => each.Statement);
 
-    /// <summary>The texts of <see cref="ParseDump"/>.</summary>
+    /// <summary>The SQL text of each statement that <see cref="ParseDump"/> finds.</summary>
     public static IEnumerable<string> SplitDump(string sql) => ParseDump(sql).Select(statement => statement.Sql);
 
     // PostgreSQL refuses whatever else cannot run in a transaction block, when the script runs.

@@ -17,7 +17,7 @@ public sealed record ComputeEnvironment
     /// <summary><c>primary</c> or <c>replica</c>.</summary>
     public string? Role { get; init; }
 
-    /// <summary>File that gives the role instead and can change it.</summary>
+    /// <summary>File that holds the role, in place of <see cref="Role"/>. The role can then change while the process runs.</summary>
     public string? RoleFile { get; init; }
 
     /// <summary>LSN or time that a point-in-time replica shows.</summary>
@@ -29,16 +29,16 @@ public sealed record ComputeEnvironment
     /// <summary>URL of the archive that a standby cluster follows.</summary>
     public string? Follow { get; init; }
 
-    /// <summary>Id of the volume that writes that archive.</summary>
+    /// <summary>Id of the volume that writes the archive at <see cref="Follow"/>.</summary>
     public string? FollowVolume { get; init; }
 
-    /// <summary>File with that archive's encryption key.</summary>
+    /// <summary>File with the encryption key of the archive at <see cref="Follow"/>.</summary>
     public string? FollowKeyFile { get; init; }
 
     /// <summary>File with the <see cref="Peers.PeerSettings"/>.</summary>
     public string? PeerFile { get; init; }
 
-    /// <summary>Identifies a cluster that is a copy of another one.</summary>
+    /// <summary>UUID that marks the cluster as a restored copy of another one. Subscriptions are detached once for each id.</summary>
     public string? CopyId { get; init; }
 
     public required string DataDir { get; init; }
@@ -67,10 +67,10 @@ public sealed record ComputeEnvironment
 
     public string? AppDatabase { get; init; }
 
-    /// <summary>Owner of that database.</summary>
+    /// <summary>Role that owns <see cref="AppDatabase"/>.</summary>
     public string? AppUser { get; init; }
 
-    /// <summary>File with the owner's password.</summary>
+    /// <summary>File with the password of <see cref="AppUser"/>.</summary>
     public string? AppPasswordFile { get; init; }
 
     /// <summary>File with the declared roles, databases and extensions.</summary>
@@ -78,7 +78,7 @@ public sealed record ComputeEnvironment
 
     public string? RolePasswordsDir { get; init; }
 
-    /// <summary>How far scans are read ahead at most, in MiB.</summary>
+    /// <summary>The most memory for pages that are prefetched ahead of scans, in MiB. 0 turns prefetching off.</summary>
     public long? CacheSizeMb { get; init; }
 
     /// <summary>File with the limit of the local disk cache, in MiB.</summary>
@@ -93,7 +93,7 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Gateway.GatewaySettings"/>.</summary>
     public string? GatewayFile { get; init; }
 
-    /// <summary>Name of the branch that the volume is, and so its route at the gateways.</summary>
+    /// <summary>If the volume is a branch, the branch's name. The gateways route clients to the branch by that name.</summary>
     public string? Branch { get; init; }
 
     /// <summary>File with the <see cref="Branches.BranchScripts"/>.</summary>
@@ -105,13 +105,13 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Imports.ImportOrder"/>.</summary>
     public string? ImportFile { get; init; }
 
-    /// <summary>File with the connection string of that order.</summary>
+    /// <summary>File with the connection string of the other server of the import or export.</summary>
     public string? ImportUriFile { get; init; }
 
     /// <summary>How long the load history is kept; see <see cref="Load.LoadRetention"/>.</summary>
     public string? LoadHistory { get; init; }
 
-    /// <summary>For a branch of a newer major version than its parent.</summary>
+    /// <summary>Set for a branch that runs a newer major version of PostgreSQL than its parent.</summary>
     public UpgradeEnvironment? Upgrade { get; init; }
 
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
@@ -126,7 +126,7 @@ public sealed record ComputeEnvironment
         { Variables.InitDbProviderLocale, spec.ProviderLocale },
     };
 
-    /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>
+    /// <summary>The members as variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>
     public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
     {
         { Variables.Name, Name },

@@ -16,10 +16,10 @@ public sealed record StorageEnvironment
     /// <summary><c>host:port</c> for status and metrics.</summary>
     public required string HttpListen { get; init; }
 
-    /// <summary>URL of the archive that it writes.</summary>
+    /// <summary>URL of the archive that the process writes.</summary>
     public string? Archive { get; init; }
 
-    /// <summary>URL of an archive that is not written, and from which a lost shard is restored.</summary>
+    /// <summary>URL of an archive that the process only reads, to restore a lost shard.</summary>
     public string? RepairArchive { get; init; }
 
     public string? ArchiveKeyFile { get; init; }
@@ -27,10 +27,10 @@ public sealed record StorageEnvironment
     /// <summary>Length of the PITR window; 0 keeps everything.</summary>
     public int? ArchiveRetentionHours { get; init; }
 
-    /// <summary>Name of the cluster, for its archive.</summary>
+    /// <summary>Name of the cluster, which the archive records in its lineage.</summary>
     public string? Cluster { get; init; }
 
-    /// <summary>A <see cref="Restores.VolumeFork"/> as JSON, for its archive.</summary>
+    /// <summary>For a volume created by an in-place restore: its lineage, a <see cref="Restores.VolumeFork"/> as JSON.</summary>
     public string? Fork { get; init; }
 
     /// <summary>File with a <see cref="Restores.RestoreDocument"/>.</summary>
@@ -39,10 +39,10 @@ public sealed record StorageEnvironment
     /// <summary>Length of the history window; 0 keeps none.</summary>
     public long? HistoryWindowMs { get; init; }
 
-    /// <summary>Size limit of the history window; 0 is a quarter of the volume.</summary>
+    /// <summary>Size limit of the history window; 0 selects the default, a quarter of the volume.</summary>
     public long? HistoryMaxBytes { get; init; }
 
-    /// <summary>Upper bound of that quarter; 0 is none.</summary>
+    /// <summary>Upper bound for the default of <see cref="HistoryMaxBytes"/>; 0 means no bound.</summary>
     public long? HistoryCeilingBytes { get; init; }
 
     /// <summary>Name of the process that holds a copy.</summary>

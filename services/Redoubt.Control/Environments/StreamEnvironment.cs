@@ -7,7 +7,7 @@ public sealed record StreamEnvironment
 {
     public required StreamDefinition Definition { get; init; }
 
-    /// <summary><c>host:port</c> of the primary, the same after a failover.</summary>
+    /// <summary><c>host:port</c> of the primary. The address must stay valid after a failover.</summary>
     public required string Primary { get; init; }
 
     /// <summary><c>host:port</c> of a gateway, which wakes a sleeping cluster.</summary>
@@ -18,7 +18,7 @@ public sealed record StreamEnvironment
     /// <summary>Folder whose <c>ca.crt</c> verifies the primary.</summary>
     public string? ServerTlsDir { get; init; }
 
-    /// <summary>Where its reader takes orders.</summary>
+    /// <summary>The Unix socket on which the stream's reader, the replica that decodes WAL for it, takes orders.</summary>
     public required string ReaderSocket { get; init; }
 
     /// <summary>Folder with the files that <see cref="KafkaTarget"/> names.</summary>
@@ -27,10 +27,10 @@ public sealed record StreamEnvironment
     /// <summary><c>host:port</c> for status and metrics.</summary>
     public required string HttpListen { get; init; }
 
-    /// <summary><c>json</c> for one JSON object a line.</summary>
+    /// <summary><c>json</c> makes the process log one JSON object per line.</summary>
     public string? LogFormat { get; init; }
 
-    /// <summary>True: it drops its slot, publication and pin, and publishes nothing.</summary>
+    /// <summary>True: the process drops the stream's slot, publication and pin, and publishes nothing.</summary>
     public bool? Drop { get; init; }
 
     /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every stream.</summary>

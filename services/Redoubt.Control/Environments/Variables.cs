@@ -3,7 +3,7 @@ namespace Redoubt.Control.Environments;
 /// <summary>Names of the variables that the operator and the supervisor set; see docs/reference/configuration.md.</summary>
 public static class Variables
 {
-    // Both processes
+    // Storage and compute
     public const string Volume = "REDOUBT_VOLUME";
     public const string Copies = "REDOUBT_COPIES";
     public const string WriteQuorum = "REDOUBT_WRITE_QUORUM";
@@ -37,7 +37,7 @@ public static class Variables
     public const string Fork = "REDOUBT_FORK";
     public const string RestoreFile = "REDOUBT_RESTORE_FILE";
 
-    // Redoubt.Storage locate
+    // The command "Redoubt.Storage locate", which resolves a recovery target in an archive
     public const string RestoreVolume = "REDOUBT_RESTORE_VOLUME";
     public const string RestoreLsn = "REDOUBT_RESTORE_LSN";
     public const string RestoreTime = "REDOUBT_RESTORE_TIME";
@@ -93,7 +93,7 @@ public static class Variables
     public const string UpgradeSuperuser = "REDOUBT_UPGRADE_SUPERUSER";
     public const string UpgradeChar = "REDOUBT_UPGRADE_CHAR";
 
-    // Redoubt.Compute history
+    // The command "Redoubt.Compute history", which runs the history commands
     public const string HistoryLiveHost = "REDOUBT_HISTORY_LIVE_HOST";
     public const string HistoryLivePort = "REDOUBT_HISTORY_LIVE_PORT";
     public const string HistoryLiveUser = "REDOUBT_HISTORY_LIVE_USER";

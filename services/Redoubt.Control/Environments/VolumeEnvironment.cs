@@ -22,10 +22,10 @@ public sealed record VolumeEnvironment
     /// <summary>Folder with the process's certificate, its key and the CA.</summary>
     public string? TlsDir { get; init; }
 
-    /// <summary><c>json</c> for one JSON object a line.</summary>
+    /// <summary><c>json</c> makes the process log one JSON object per line.</summary>
     public string? LogFormat { get; init; }
 
-    /// <summary>The process accepts fault injection from callers that send this file's text.</summary>
+    /// <summary>File with a secret token. If set, the process accepts fault injection (drills) from callers that send the token.</summary>
     public string? DrillTokenFile { get; init; }
 
     /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>

@@ -36,7 +36,7 @@ public sealed partial class GatewayLink(Stream stream) : IDisposable
     }
 
     /// <summary>Receives the next message; null when the peer has closed the link. One thread at a time may call it.</summary>
-    /// <exception cref="IOException">The connection is broken, or the peer sent something else.</exception>
+    /// <exception cref="IOException">The connection is broken, or the peer sent something that is not a message.</exception>
     public async Task<LinkMessage?> ReceiveAsync(CancellationToken cancellation)
     {
         byte[] header = new byte[sizeof(int)];

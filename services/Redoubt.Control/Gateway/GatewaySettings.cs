@@ -31,7 +31,7 @@ public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, lon
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public GatewayReads Reads { get; init; }
 
-    /// <summary>What a cluster's spec asks of the gateways with these link addresses.</summary>
+    /// <summary>The settings that a cluster's spec asks for. <paramref name="gateways"/> are the gateways' link addresses.</summary>
     public static GatewaySettings Of(DatabaseClusterSpec spec, IReadOnlyList<string> gateways) =>
         new(gateways, (long?)spec.SleepDelay()?.TotalMilliseconds)
         {

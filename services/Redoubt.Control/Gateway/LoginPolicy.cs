@@ -4,8 +4,8 @@ namespace Redoubt.Control.Gateway;
 
 /// <summary>PostgreSQL's parameters about logins that a gateway must apply itself, because it ends TLS and checks passwords.</summary>
 /// <param name="AllowsTls12">Whether the minimum and the maximum protocol version admit TLS 1.2.</param>
-/// <param name="AllowsTls13">The same for TLS 1.3.</param>
-/// <param name="FailureDelayMs">The delay of <c>auth_delay</c>; 0 without it.</param>
+/// <param name="AllowsTls13">Whether the maximum protocol version admits TLS 1.3.</param>
+/// <param name="FailureDelayMs">How long the module <c>auth_delay</c> delays a failed login; 0 if it is not loaded.</param>
 /// <param name="ReportsFailures">Whether a preloaded library may count failed logins, so that PostgreSQL must see them.</param>
 public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int FailureDelayMs, bool ReportsFailures)
 {
@@ -20,7 +20,7 @@ public sealed record LoginPolicy(bool AllowsTls12, bool AllowsTls13, int Failure
     /// <summary>A parameter that a gateway cannot apply, and that makes it admit nobody; null: there is none.</summary>
     public string? Unmet { get; init; }
 
-    /// <summary>The first of these parameters that restricts ciphers or curves. A gateway's TLS library has no such settings.</summary>
+    /// <summary>The first name that restricts ciphers or curves, or null. A gateway's TLS library has no such settings.</summary>
     public static string? UnmetOf(IEnumerable<string> names) =>
         names.FirstOrDefault(name => OfCiphers.Contains(name, StringComparer.OrdinalIgnoreCase));
 

@@ -25,7 +25,7 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
             ? list
             : throw new JsonException("the document has no member \"routes\"");
 
-    /// <summary>Identifies a request's body.</summary>
+    /// <summary>The SHA-256 of a request's body, in hexadecimal.</summary>
     public static string Hash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 
     /// <param name="nonce">From the gateway's status. It changes with every list that the gateway accepts.</param>

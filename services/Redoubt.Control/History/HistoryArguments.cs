@@ -23,13 +23,13 @@ public sealed record HistoryArguments(HistoryVerb Verb)
     /// <summary>The argument of <c>undo</c>, or <c>--before</c>.</summary>
     public string? Xid { get; init; }
 
-    /// <summary>More arguments of <c>undo</c>.</summary>
+    /// <summary>The further transaction IDs that <c>undo</c> is given, besides <see cref="Xid"/>.</summary>
     public IReadOnlyList<string> Xids { get; init; } = [];
 
-    /// <summary>The word after <c>recover</c>.</summary>
+    /// <summary>The word after <c>recover</c>: whether tables, a schema or a database are recovered.</summary>
     public RecoveryScope Scope { get; init; }
 
-    /// <summary>The arguments of <c>recover</c>, in place of <see cref="Table"/>.</summary>
+    /// <summary>The names of the objects that <c>recover</c> is given, in place of <see cref="Table"/>.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
     public string? Since { get; init; }
@@ -111,7 +111,7 @@ public sealed record HistoryArguments(HistoryVerb Verb)
         _ => throw new FormatException($"{option} {UserText.Quote(text)} is not a count; write a whole number such as 100."),
     };
 
-    /// <summary>A bound of the list is a time, or a duration before now such as <c>2h</c>.</summary>
+    /// <summary>Parses the value of <c>--since</c> or <c>--until</c>: a time, or a duration before now such as <c>2h</c>.</summary>
     internal static DateTimeOffset? ReadBound(string option, string? text, DateTimeOffset now)
     {
         try

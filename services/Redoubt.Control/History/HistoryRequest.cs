@@ -8,7 +8,7 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>How the user calls the command line, such as <c>./redoubt</c>, for advice in messages.</summary>
     public string? Command { get; init; }
 
-    /// <summary>What such advice needs after the verb to mean this cluster, such as <c>--name shop</c>.</summary>
+    /// <summary>The arguments that select this cluster in a suggested command, such as <c>--name shop</c>.</summary>
     public string? ClusterArguments { get; init; }
 
     public HistoryOutput Output { get; init; }
@@ -19,19 +19,19 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>A table's name as in SQL.</summary>
     public string? Table { get; init; }
 
-    /// <summary>List: <see cref="Table"/> is any part of the tables' names, in any case.</summary>
+    /// <summary>List: <see cref="Table"/> matches every table whose name contains it, ignoring case.</summary>
     public bool MatchesPart { get; init; }
 
     /// <summary>As <c>txid_current()</c> prints it: the transaction to undo, or before which a table is recovered.</summary>
     public ulong? Xid { get; init; }
 
-    /// <summary>Undo: the transactions beside <see cref="Xid"/>.</summary>
+    /// <summary>Undo: the further transactions to undo, besides <see cref="Xid"/>.</summary>
     public IReadOnlyList<ulong>? MoreXids { get; init; }
 
     /// <summary>Recover: the kind of the objects.</summary>
     public RecoveryScope Scope { get; init; }
 
-    /// <summary>Recover: the objects, unless <see cref="Table"/> is the only one.</summary>
+    /// <summary>Recover: the names of the objects; null when <see cref="Table"/> names the only one.</summary>
     public IReadOnlyList<string>? Names { get; init; }
 
     /// <summary>Recover: the names of the tables, or of the one schema or database.</summary>
@@ -47,7 +47,7 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>List: the fewest rows that a listed transaction has changed.</summary>
     public long? MinRows { get; init; }
 
-    /// <summary>List: how many of the newest transactions. Diff as a table: how many rows of each table. 0: all.</summary>
+    /// <summary>List: how many of the newest transactions to show. Diff in table format: how many rows of each table. 0: all.</summary>
     public int? Limit { get; init; }
 
     /// <summary>Diff: the earlier state. Recover: the state of the table, unless <see cref="Xid"/> is given.</summary>
@@ -56,7 +56,7 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Diff: the later state; null: the present.</summary>
     public HistoryPoint? To { get; init; }
 
-    /// <summary>The branch that stands in for the cluster. Diff compares it with the point where it began.</summary>
+    /// <summary>The branch to work on instead of the cluster. Diff compares the branch with the point at which it was created.</summary>
     public string? Branch { get; init; }
 
     /// <summary>The superuser's password in <see cref="Branch"/>, for a command that writes there.</summary>
@@ -68,12 +68,12 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Recover: the new table's name as in SQL.</summary>
     public string? As { get; init; }
 
-    /// <summary>Recover: the present table gets the old rows.</summary>
+    /// <summary>Recover: the existing table is refilled with the old rows, and no new table is created.</summary>
     public bool Replace { get; init; }
 
     /// <summary>
-    /// Recover: the caller takes the snapshot of the present. The command asks for it with this line on standard error. The caller
-    /// answers with a line on standard input, the sentence that tells the user how to get back.
+    /// Recover: if set, the calling program takes the snapshot of the present state. The command asks for the snapshot by writing this line
+    /// to standard error. The caller answers with one line on standard input: the sentence that tells the user how to get back.
     /// </summary>
     public string? SnapshotPrompt { get; init; }
 
@@ -86,17 +86,17 @@ public sealed record HistoryRequest(HistoryVerb Verb)
     /// <summary>Undo: an updated row is found by its key, and only the columns that the update changed are set back.</summary>
     public bool ChangedColumns { get; init; }
 
-    /// <summary>Undo: a transaction's DDL stays, and its rows are undone.</summary>
+    /// <summary>Undo: only a transaction's row changes are undone, and its DDL stays.</summary>
     public bool RowsOnly { get; init; }
 
-    /// <summary>Whether it changes the live database.</summary>
+    /// <summary>Whether the command changes the live database.</summary>
     [JsonIgnore]
     public bool Writes => Verb == HistoryVerb.Recover || Apply;
 
     /// <summary>A command line for a message, such as <c>./redoubt undo 8812 --apply --name shop</c>.</summary>
     public string Advice(string arguments)
     {
-        // Without it, a branch's transaction ID would name another transaction of the cluster.
+        // Transaction IDs of a branch are its own. Without --branch, the same ID would name a different transaction of the cluster.
         bool isOnBranch = Branch is not null && arguments.Split(' ')[0] is "history" or "undo" or "recover";
         return $"{Command ?? "redoubt"} {arguments}{(isOnBranch ? $" --branch {Branch}" : "")} {ClusterArguments}".TrimEnd();
     }

@@ -7,14 +7,19 @@ using Redoubt.Wal;
 
 namespace Redoubt.Control.History;
 
-/// <summary>A cluster's history window, from the reports of its copies. A point counts when a write quorum can pin it.</summary>
-/// <param name="Status">For <c>status.history</c>.</param>
-/// <param name="IsKept">The condition <see cref="ConditionTypes.HistoryWindow"/>; null: unknown.</param>
-/// <param name="Reason">Its reason: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of <see cref="HistoryLimits"/>.</param>
+/// <summary>
+/// A cluster's history window, combined from the reports of its storage copies. A point in time is inside the window when a write quorum of
+/// copies can still pin it.
+/// </summary>
+/// <param name="Status">The value for <c>status.history</c> of the cluster's resource.</param>
+/// <param name="IsKept">The state of the condition <see cref="ConditionTypes.HistoryWindow"/>: true if no limit shortens the window, false
+/// if one does, and null if too few copies report.</param>
+/// <param name="Reason">The condition's reason: <see cref="Kept"/>, <see cref="TooFewCopies"/> or one of
+/// <see cref="HistoryLimits"/>.</param>
 /// <param name="Message">The condition's message. It has no figure that changes with each report.</param>
 public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Reason, string Message)
 {
-    /// <summary>Nothing shortens the window. A new or enlarged one is still filling.</summary>
+    /// <summary>No limit shortens the window. A new or enlarged window may still be filling up.</summary>
     public const string Kept = "Kept";
 
     /// <summary>Fewer copies than a write quorum report a window.</summary>
@@ -23,10 +28,12 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
     public static WindowSummary Of(TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies) =>
         Of(window, writeQuorum, copies, []);
 
-    /// <summary>The window of a volume with three page copies. Two holders of each shard must be able to pin a point too.</summary>
+    /// <summary>
+    /// The window of a volume with three page copies. Besides a write quorum, two holders of each shard must be able to pin a point.
+    /// </summary>
     /// <param name="window">The length that is asked for.</param>
     /// <param name="copies">What each copy reports; null for one that does not answer or keeps no window.</param>
-    /// <param name="holders">By shard, what its current holders report. A last holder counts alone.</param>
+    /// <param name="holders">For each shard, what its current holders report. If only one holder reports, that one is enough.</param>
     public static WindowSummary Of(
         TimeSpan window, int writeQuorum, IEnumerable<HistoryReport?> copies, IEnumerable<IEnumerable<HistoryReport?>> holders)
     {
@@ -49,11 +56,14 @@ public sealed record WindowSummary(HistoryStatus Status, bool? IsKept, string Re
             return new WindowSummary(status, null, TooFewCopies, status.Message);
         }
 
+        // Each set reaches back as far as its Needed-th oldest report does. The window begins at the latest of those starts.
         status.FromLsn = sets.Max(set => set.Reports.Select(r => Lsn.Parse(r.FromLsn!)).Order().ElementAt(set.Needed - 1)).ToString();
+
+        // The same holds for the time. MaxValue stands for a report without a time, so that such a report sorts last.
         var latest = sets.Max(set => set.Reports.Select(r => r.FromTime ?? DateTimeOffset.MaxValue).Order().ElementAt(set.Needed - 1));
         DateTimeOffset? from = latest == DateTimeOffset.MaxValue ? null : latest;
 
-        // Rounded up: the time that is shown can be used.
+        // The time is rounded up to a whole second, so that the time shown is inside the window.
         status.FromTime = from?.AddTicks(TimeSpan.TicksPerSecond - 1).UtcDateTime
             .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 

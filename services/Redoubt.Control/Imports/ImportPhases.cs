@@ -3,7 +3,7 @@ namespace Redoubt.Control.Imports;
 /// <summary>The values of <see cref="ImportReport.Phase"/>.</summary>
 public static class ImportPhases
 {
-    /// <summary>The check runs. Nothing has been changed.</summary>
+    /// <summary>The check for obstacles is running. Nothing has been changed.</summary>
     public const string Checking = "Checking";
 
     /// <summary>The answer to <see cref="ImportGoal.Check"/> when nothing blocks; there may be warnings.</summary>
@@ -26,7 +26,7 @@ public static class ImportPhases
     /// <summary>The target takes writes, and the old server follows it.</summary>
     public const string Reversing = "Reversing";
 
-    /// <summary>The target takes writes, and nothing is left on the source.</summary>
+    /// <summary>The target takes writes, and the import has left none of its own objects on the source.</summary>
     public const string Complete = "Complete";
 
     /// <summary>After <see cref="ImportGoal.Rollback"/>: the old server takes writes again.</summary>
@@ -37,6 +37,6 @@ public static class ImportPhases
 
     public const string Cancelling = "Cancelling";
 
-    /// <summary>Nothing is left on the source.</summary>
+    /// <summary>The import is cancelled, and has left none of its own objects on the source.</summary>
     public const string Cancelled = "Cancelled";
 }

@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.Imports;
 
 /// <summary>
-/// The agent's answer to an <see cref="ImportOrder"/>, in the primary's <c>/status</c>. It is null without an order, and briefly after
-/// a start or failover. It answers the present order only when <see cref="Id"/> and <see cref="Request"/> are that order's. No member holds
-/// a password.
+/// The agent's answer to an <see cref="ImportOrder"/>, in the primary's <c>/status</c>. There is no report without an order, nor briefly
+/// after a start or failover. A report answers the current order only if its <see cref="Id"/> and <see cref="Request"/> equal the order's.
+/// No member holds a password.
 /// </summary>
 public sealed record ImportReport
 {
@@ -18,19 +18,19 @@ public sealed record ImportReport
     /// <summary>One of <see cref="ImportPhases"/>.</summary>
     public required string Phase { get; init; }
 
-    /// <summary>The last durable <see cref="ImportMilestone"/>; null: the phase implies it.</summary>
+    /// <summary>The last <see cref="ImportMilestone"/> that is durably recorded; null: derive it from <see cref="Phase"/>.</summary>
     public string? Reached { get; init; }
 
     /// <summary>The other server, as <c>Conninfo.ToString</c> shows it.</summary>
     public string? Server { get; init; }
 
-    /// <summary>What it does or waits for, as a sentence.</summary>
+    /// <summary>What the import is doing or waiting for, as a sentence.</summary>
     public string? Message { get; init; }
 
     /// <summary>Why the start, cutover or rollback of this <see cref="Request"/> is refused. The source takes writes as before.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>The error that it keeps retrying, or that has failed it; null when there is none.</summary>
+    /// <summary>The error after which the agent keeps retrying, or that has made the import fail; null when there is none.</summary>
     public string? Problem { get; init; }
 
     public IReadOnlyList<ImportFinding>? Findings { get; init; }
@@ -55,7 +55,7 @@ public sealed record ImportReport
     /// <summary>How long neither server took writes at the cutover, in milliseconds.</summary>
     public long? PauseMs { get; init; }
 
-    /// <summary>The last verification that has ended; null while one runs.</summary>
+    /// <summary>The result of the last finished verification; null while a verification runs.</summary>
     public ImportVerification? Verification { get; init; }
 
     /// <summary>Statements that remove by hand what the import has on the other server, for when it cannot be reached.</summary>

@@ -20,7 +20,7 @@ public sealed record ImportStatus
     /// <inheritdoc cref="ImportReport.Phase"/>
     [JsonPropertyName("phase")] public string? Phase { get; init; }
 
-    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: the phase implies it.</summary>
+    /// <summary>The furthest <see cref="ImportMilestone"/> that was reported; null: derive it from <see cref="Phase"/>.</summary>
     [JsonPropertyName("reached")] public string? Reached { get; init; }
 
     /// <inheritdoc cref="ImportReport.Server"/>
@@ -68,13 +68,13 @@ public sealed record ImportStatus
     /// <summary>The <see cref="ImportOrder.Request"/> of the present order.</summary>
     [JsonPropertyName("request")] public string? Request { get; init; }
 
-    /// <summary>The request that the other members answer.</summary>
+    /// <summary>The request that the agent's last report echoed. The phase and the other reported members refer to that request.</summary>
     [JsonPropertyName("answeredRequest")] public string? AnsweredRequest { get; init; }
 
-    /// <summary>Kubernetes only: the Secret with the URI, which a cancel needs when the spec names it no more.</summary>
+    /// <summary>Kubernetes only: the Secret with the other server's URI. A cancel needs it after the spec has ceased to name it.</summary>
     [JsonPropertyName("secretName")] public string? SecretName { get; init; }
 
-    /// <summary>Kubernetes only: the volume that it belongs to.</summary>
+    /// <summary>Kubernetes only: the volume that the import belongs to.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; init; }
 
     /// <summary>Kubernetes only: when <see cref="Request"/> was made, UTC.</summary>
@@ -107,7 +107,7 @@ public sealed record ImportStatus
     public string? RefusedRequest =>
         IsPhysical && IsAnswered && Refusal is not null && Phase is ImportPhases.Following or ImportPhases.Copying ? Request : null;
 
-    /// <summary>For <see cref="ImportOrder.Reached"/>; null: it has not begun.</summary>
+    /// <summary>The furthest milestone, for <see cref="ImportOrder.Reached"/>; null if the import has not begun.</summary>
     [JsonIgnore]
     public ImportMilestone? Milestone => MilestoneOf(Reached, Phase) switch { ImportMilestone.None => null, var reached => reached };
 
@@ -121,7 +121,7 @@ public sealed record ImportStatus
         Request = order.Request,
     };
 
-    /// <summary>This status after a report. One that is missing or about another import changes nothing.</summary>
+    /// <summary>This status, updated with a report. A missing report, or one about another import, changes nothing.</summary>
     public ImportStatus With(ImportReport? report) => report is null || report.Id != Id ? this : this with
     {
         AnsweredRequest = report.Request,
@@ -143,7 +143,7 @@ public sealed record ImportStatus
         Leftovers = report.IsSettled ? null : report.Leftovers ?? Leftovers,
     };
 
-    /// <summary>Whether the present request has reached its goal, or never will; null while that is open.</summary>
+    /// <summary>True if the current request has reached its goal, false if it never will, and null while the outcome is open.</summary>
     public bool? HasReached(ImportGoal goal) => !IsAnswered ? null : (goal, Phase) switch
     {
         (ImportGoal.Cancel, _) => IsSettled ? true : null,

@@ -12,7 +12,7 @@ public static class ImportText
     public static string Title(this ImportStatus status) =>
         status.Server is null ? status.Noun() : $"{status.Noun()} {(status.IsExport ? "to" : "from")} {status.Server}";
 
-    /// <summary>One line with the phase, the progress, the lag, the time left and the error that is retried.</summary>
+    /// <summary>One line with the phase, the progress, the lag, the time left and the current error.</summary>
     public static string Progress(this ImportStatus status)
     {
         string?[] parts =
@@ -86,7 +86,7 @@ public static class ImportText
         };
     }
 
-    /// <summary>What an import that is given up has on the other server, and how to remove that.</summary>
+    /// <summary>A warning for an abandoned import: what it may have left on the other server, and how to remove that.</summary>
     public static string LeftBehind(this ImportStatus status) =>
         $"{status.Server ?? "The other server"} may still have objects of the {status.Noun()}, and a replication slot fills its disk. "
         + (status.Leftovers is [_, ..] statements ? $"Run this there:\n{string.Join('\n', statements)}"

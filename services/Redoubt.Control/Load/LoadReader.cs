@@ -9,14 +9,14 @@ namespace Redoubt.Control.Load;
 /// </summary>
 public static class LoadReader
 {
-    /// <summary>At most one copy in each zone is tried. An error on all of them is not a copy's fault.</summary>
+    /// <summary>How many copies are tried at most: as many as there are zones. If all fail, no single copy is at fault.</summary>
     private const int MostCopies = 3;
 
-    /// <summary>When the next copy is asked too, because a copy on a lost node neither answers nor fails.</summary>
+    /// <summary>How long to wait before the next copy is asked as well. A copy on a lost node neither answers nor fails.</summary>
     private static readonly TimeSpan AskNextAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>Runs the storage program with the environment of a copy. It must end the program when it is cancelled.</summary>
-    /// <param name="cancellation">Another copy has answered, or the caller has given up.</param>
+    /// <summary>Runs the storage program with the environment of a copy, and must end the program on cancellation.</summary>
+    /// <param name="cancellation">Cancelled when another copy has answered, or when the caller has given up.</param>
     public delegate Task<(int ExitCode, string Output, string Errors)> Runner<in TCopy>(
         TCopy copy, string[] arguments, CancellationToken cancellation);
 
@@ -71,7 +71,7 @@ public static class LoadReader
     {
         if (result.ExitCode != 0)
         {
-            // kubectl exec adds a line of its own.
+            // The cause is the last line of standard error, apart from the line that kubectl exec appends.
             string error = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .LastOrDefault(line => !line.StartsWith("command terminated with exit code", StringComparison.Ordinal))
                 ?? $"the storage program has ended with status {result.ExitCode}";

@@ -20,13 +20,13 @@ public sealed record LoadReport
     /// <summary>The sum of the series at each point; null where nothing was sampled.</summary>
     public required IReadOnlyList<double?> Total { get; init; }
 
-    /// <summary>The largest first, and a last one for all others.</summary>
+    /// <summary>The parts of the load, the largest first. A last series sums up all parts that are not listed.</summary>
     public required IReadOnlyList<LoadSeries> Series { get; init; }
 
     /// <summary>The statements with the most load, the largest first.</summary>
     public required IReadOnlyList<QueryLoad> Queries { get; init; }
 
-    /// <summary>Who kept whom waiting for a lock, the longest first.</summary>
+    /// <summary>The sessions that kept others waiting for a lock, ordered by the time waited, the longest first.</summary>
     public required IReadOnlyList<LockBlocker> Blockers { get; init; }
 
     /// <summary>The times without samples of a primary, the oldest first.</summary>
@@ -40,6 +40,6 @@ public sealed record LoadReport
 
     public LoadMetrics? Metrics { get; init; }
 
-    /// <summary>What the computes do now; null when the range has an end.</summary>
+    /// <summary>What the computes are doing now; null when the query has given the range an end.</summary>
     public IReadOnlyList<LatestSample>? Latest { get; init; }
 }

@@ -55,7 +55,7 @@ public abstract record VolumeOrigin
     /// <param name="IsInPlace">The snapshot is of an earlier volume of the same cluster.</param>
     public sealed record Snapshot(string Name, string? Holder, bool IsInPlace = false) : VolumeOrigin
     {
-        /// <summary><see cref="Name"/> is that of a DatabaseBranch, and the snapshot is its last state.</summary>
+        /// <summary>If true, <see cref="Name"/> names a DatabaseBranch, and the snapshot is that branch's last state.</summary>
         public bool IsOfBranch { get; init; }
     }
 

@@ -10,13 +10,13 @@ public sealed record PeerStatus(
     [property: JsonPropertyName("role")] string Role,
     [property: JsonPropertyName("term")] long Term)
 {
-    /// <summary>The newest record that names the cluster's volume.</summary>
+    /// <summary>The newest term record that names the cluster's volume.</summary>
     [JsonPropertyName("record")] public TermRecord? Record { get; init; }
 
     /// <summary>The role that the peer has last written to its archive.</summary>
     [JsonPropertyName("peerRole")] public string? PeerRole { get; init; }
 
-    /// <summary>How far the standby is behind.</summary>
+    /// <summary>How far the standby cluster is behind the primary cluster.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; init; }
 
     /// <summary>The loss of the primary's region would lose at most the commits of this many seconds, if its archive survives.</summary>
@@ -25,13 +25,13 @@ public sealed record PeerStatus(
     /// <summary>Whether the cluster's own archive has <see cref="Record"/>.</summary>
     [JsonPropertyName("recordArchived")] public bool? RecordArchived { get; init; }
 
-    /// <summary>The commits of a diverged cluster that its peer lacks; null: they cannot be counted.</summary>
+    /// <summary>For a diverged cluster, how many of its commits its promoted peer lacks; null: they cannot be counted.</summary>
     [JsonPropertyName("unarrivedCommits")] public long? UnarrivedCommits { get; init; }
 
-    /// <summary>Why the pair does not work.</summary>
+    /// <summary>Why the pair does not work; null if it does.</summary>
     [JsonPropertyName("problem")] public string? Problem { get; init; }
 
-    /// <summary>Why the demotion was refused.</summary>
+    /// <summary>Why the request to demote this cluster was refused.</summary>
     [JsonPropertyName("refusal")] public string? Refusal { get; init; }
 
     /// <summary>The request that <see cref="Refusal"/> answers.</summary>
@@ -44,7 +44,7 @@ public sealed record PeerStatus(
     /// <summary>Whether the handover that ends a term is in the archive.</summary>
     internal bool HasHandedOver(long term) => Term > term && (RecordArchived == true || Term > term + 1);
 
-    /// <summary>Whether an order to demote has its answer.</summary>
+    /// <summary>Whether a request to demote is decided: the cluster has handed over, has refused the request, or has diverged.</summary>
     internal bool Answers(long term, string request) => HasHandedOver(term) || RefusedRequest == request || Role == PeerRoles.Diverged;
 
     internal string DescribeDemotion(string name, long term) => HasHandedOver(term)

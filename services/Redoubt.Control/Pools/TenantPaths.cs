@@ -4,21 +4,21 @@ using Redoubt.Control.Restores;
 namespace Redoubt.Control.Pools;
 
 /// <summary>
-/// Visits every path and every object store that a tenant's settings name. The sender of an order collects the files with it, and the
-/// node confines the tenant to them.
+/// Maps every path and every object store URL in the settings of a storage pool's tenant through two functions. The sender of an order uses
+/// it to collect the files that the tenant needs. The pool's node uses it to confine the tenant to those files.
 /// </summary>
 /// <param name="mapPath">Gets a file or a folder.</param>
 /// <param name="mapStore">Gets a store's URL, before the paths in it are mapped.</param>
 internal sealed class TenantPaths(Func<string, string> mapPath, Func<string, string> mapStore)
 {
-    /// <summary>Whether the URL of a store has a parameter.</summary>
+    /// <summary>Whether the URL of a store has the given query parameter.</summary>
     public static bool Has(string url, string parameter) => url.Split('?', 2) is [_, var query]
         && query.Split('&').Any(part => part.StartsWith(parameter + "=", StringComparison.Ordinal));
 
     public static bool IsFolder(string url) =>
         !url.StartsWith("s3:", StringComparison.OrdinalIgnoreCase) && !url.StartsWith("azure:", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Empty values are left out.</summary>
+    /// <summary>Maps the environment variables that hold paths or URLs. Variables with empty values are left out.</summary>
     public Dictionary<string, string> Map(IEnumerable<KeyValuePair<string, string>> variables) =>
         variables.Where(each => each.Value.Length > 0).ToDictionary(each => each.Key, each => each.Key switch
         {

@@ -20,7 +20,7 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
         return roles.Count == 0 && databases.Count == 0 ? null : new DeclaredObjects(roles, databases);
     }
 
-    /// <summary>The sentence for a compute's <c>changedBySql</c>.</summary>
+    /// <summary>The message about declared objects that SQL has changed since, which a compute reports as <c>changedBySql</c>.</summary>
     public static string DescribeChanges(IEnumerable<string> changes) =>
         $"SQL has changed what the manifest or a Secret sets, and that stays until they change: {string.Join("; ", changes)}";
 
@@ -36,14 +36,14 @@ public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles,
         return names.Contains(null) ? throw new JsonException("A name is missing.") : declared;
     }
 
-    /// <summary>The document. Its bytes are part of the hash of the operator's ConfigMap.</summary>
+    /// <summary>The JSON document. Its bytes are part of the hash of the operator's ConfigMap.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, DeclaredJson.Default.DeclaredObjects);
 
-    /// <param name="Login">Whether it may log in.</param>
-    /// <param name="MemberOf">Roles whose rights it has.</param>
+    /// <param name="Login">Whether the role may log in.</param>
+    /// <param name="MemberOf">The roles that this role is a member of.</param>
     public sealed record Role(string Name, bool Login, IReadOnlyList<string>? MemberOf);
 
-    /// <param name="Owner">Role that owns it; null: whoever does.</param>
+    /// <param name="Owner">The role that owns the database; null: the owner is not declared.</param>
     public sealed record Database(string Name, string? Owner, IReadOnlyList<string>? Extensions);
 }
 

@@ -73,9 +73,9 @@ public static class FixedParameters
         new("dynamic_shared_memory_type", "System V segments would outlive a crash", Allowed: ["posix", "mmap"]),
     ];
 
-    /// <summary>Why the parameter may not be set so, as a sentence without its full stop; null when it may.</summary>
-    /// <param name="name">In any case.</param>
-    /// <param name="value">Without quotes.</param>
+    /// <summary>Why the parameter may not be set to this value, as a sentence without its full stop; null if it may.</summary>
+    /// <param name="name">The parameter's name, in upper or lower case.</param>
+    /// <param name="value">The value, without quotes.</param>
     public static string? ReasonAgainst(string name, string value) =>
         All.FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) switch
         {

@@ -10,7 +10,7 @@ namespace Redoubt.Control.Postgres;
 /// </summary>
 public static partial class ParameterText
 {
-    /// <summary>The parameters in the order of their names, and apart from them those that can never be set, with the reason.</summary>
+    /// <summary>Splits a spec's parameters into the acceptable ones, sorted by name, and the rejected ones, each with its reason.</summary>
     public static (IReadOnlyDictionary<string, string> Good, IReadOnlyList<RejectedParameter> Rejected) Of(PostgresSpec spec)
     {
         var good = new SortedDictionary<string, string>(StringComparer.Ordinal);

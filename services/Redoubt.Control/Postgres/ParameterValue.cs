@@ -6,13 +6,13 @@ namespace Redoubt.Control.Postgres;
 /// <summary>Parses parameter values as PostgreSQL does (<c>parse_bool</c>, <c>parse_int</c>). Validation is left to PostgreSQL.</summary>
 public static partial class ParameterValue
 {
-    /// <summary>Whether it is one of the spellings of true.</summary>
+    /// <summary>Whether the value is one of PostgreSQL's spellings of true: 1, on, or a prefix of true or yes.</summary>
     public static bool IsOn(string? value) =>
         value is { Length: > 0 }
         && (value == "1" || value.Equals("on", StringComparison.OrdinalIgnoreCase)
             || "true".StartsWith(value, StringComparison.OrdinalIgnoreCase) || "yes".StartsWith(value, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The number without its unit; null when the value is none.</summary>
+    /// <summary>The number without its unit; null if the value is not a number.</summary>
     public static double? Number(string? value) => Quantity().Match(value ?? "") switch
     {
         { Success: false } => null,
@@ -21,9 +21,9 @@ public static partial class ParameterValue
         var match => double.Parse(match.Groups["decimal"].Value, CultureInfo.InvariantCulture),
     };
 
-    /// <summary>A size in MiB; null when the value is none.</summary>
+    /// <summary>A size in MiB; null if the value is not a size.</summary>
     /// <param name="value">Such as <c>2 GB</c>.</param>
-    /// <param name="unitKib">The parameter's own unit, which a bare number has, in KiB.</param>
+    /// <param name="unitKib">The unit of a number that is written without one, in KiB: 8 for <c>shared_buffers</c>.</param>
     public static double? Mib(string? value, int unitKib = 1024) => Number(value) * Unit(value) switch
     {
         "" => unitKib / 1024.0,
@@ -35,7 +35,7 @@ public static partial class ParameterValue
         _ => (double?)null,
     };
 
-    /// <summary>A time in milliseconds, which a bare number is too; null when the value is none.</summary>
+    /// <summary>A duration in milliseconds; null if the value is not a duration. A number without a unit counts as milliseconds.</summary>
     public static double? Ms(string? value) => Number(value) * Unit(value) switch
     {
         "us" => 0.001,

@@ -60,8 +60,8 @@ public static class ParameterWarnings
 
     public static IEnumerable<string> Names => Rules.Select(r => r.Name);
 
-    /// <summary>A <see cref="Sentence"/> for each parameter that deserves one.</summary>
-    /// <param name="parameters">Names in lower case.</param>
+    /// <summary>A <see cref="Sentence"/> for each of the given parameters whose value deserves a warning.</summary>
+    /// <param name="parameters">The parameters, with names in lower case.</param>
     public static IEnumerable<string> Of(IReadOnlyDictionary<string, string> parameters) =>
         from rule in Rules
         let value = parameters.GetValueOrDefault(rule.Name)

@@ -28,7 +28,7 @@ public static partial class ParametersFile
     }
 
     /// <summary>The inverse of <see cref="Write"/>, for files written by hand too. Names are put in lower case; later lines win.</summary>
-    /// <returns>The parameters in the order of their names, and the lines that are none.</returns>
+    /// <returns>The parameters in the order of their names, and an entry for each line that has a syntax error.</returns>
     public static (IReadOnlyDictionary<string, string> Parameters, IReadOnlyList<RejectedParameter> Malformed) Read(string text)
     {
         var parameters = new SortedDictionary<string, string>(StringComparer.Ordinal);

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Postgres;
 
 /// <summary>
 /// The rule for <c>synchronous_standby_names</c> (docs/decisions/0163). Redoubt's replicas never confirm a commit, so a new value may name
-/// only standbys of the user's own, whose names say so. A cluster keeps the value that it has.
+/// only standbys that the user runs, and their names must begin with <c>external</c>. A cluster that already has another value keeps it.
 /// </summary>
 public static partial class SynchronousStandbys
 {
@@ -19,10 +19,10 @@ public static partial class SynchronousStandbys
     public const string Refusal = $"{Parameter} would make every commit hang, because Redoubt's replicas never confirm one; "
         + "remove it, since commits are on a storage quorum anyway, or name only standbys of your own as external_NAME";
 
-    /// <summary>Whether a name, in any case, is this parameter's.</summary>
+    /// <summary>Whether a name is <see cref="Parameter"/>, ignoring case.</summary>
     public static bool Is(string name) => name.Equals(Parameter, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether a parameter is this one, with a value that may not be set.</summary>
+    /// <summary>Whether the name is <see cref="Parameter"/> and the value is not <see cref="Allowed"/>.</summary>
     public static bool IsRefused(string name, string value) => Is(name) && !AllowedValue().IsMatch(value);
 
     /// <summary>The spellings that the API server does not recognize, with a value that it would have refused.</summary>

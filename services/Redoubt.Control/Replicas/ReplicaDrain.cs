@@ -4,8 +4,8 @@ namespace Redoubt.Control.Replicas;
 public static class ReplicaDrain
 {
     /// <summary>
-    /// Counts the sessions that a stop would interrupt. One that was busy within the last second is between two statements, and one
-    /// without a state is logging in.
+    /// SQL that counts the client sessions that a stop would interrupt, apart from the agent's. An idle session counts if it was busy
+    /// within the last second, because it is then between two statements. A session without a state counts, because it is logging in.
     /// </summary>
     public const string BusySessions = """
         SELECT count(*) FROM pg_catalog.pg_stat_activity
@@ -13,7 +13,7 @@ public static class ReplicaDrain
            AND (state IS DISTINCT FROM 'idle' OR state_change > pg_catalog.clock_timestamp() - interval '1 s')
         """;
 
-    /// <summary>Half of a pod's grace period.</summary>
+    /// <summary>The longest wait, which is half of a pod's termination grace period.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);

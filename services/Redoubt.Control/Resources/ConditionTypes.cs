@@ -9,37 +9,37 @@ public static class ConditionTypes
     /// <summary>Every segment of every group is complete.</summary>
     public const string StorageHealthy = "StorageHealthy";
 
-    /// <summary>Every group has at least a write quorum of segments that take log.</summary>
+    /// <summary>Every group has at least a write quorum of segments that accept WAL.</summary>
     public const string WriteQuorum = "WriteQuorum";
 
     /// <summary>The operator is bringing the cluster to what its spec asks for.</summary>
     public const string Progressing = "Progressing";
 
-    /// <summary>Something is wrong that needs a look, or that heals but weakens the cluster meanwhile.</summary>
+    /// <summary>Something needs attention, or is healing by itself but weakens the cluster meanwhile.</summary>
     public const string Degraded = "Degraded";
 
-    /// <summary>Every parameter of the spec is one that PostgreSQL takes.</summary>
+    /// <summary>PostgreSQL accepts every parameter of the spec.</summary>
     public const string ParametersValid = "ParametersValid";
 
     /// <summary>Commits reach the object store. Present only on a cluster that has one.</summary>
     public const string Archiving = "Archiving";
 
-    /// <summary>The cluster is a copy and holds back subscriptions. It is there only while it does.</summary>
+    /// <summary>Present only while the cluster, as a restored copy, holds back its logical replication subscriptions.</summary>
     public const string SubscriptionsHeld = "SubscriptionsHeld";
 
-    /// <summary>A collation's version has changed, and indexes need a rebuild. It is there only while they do.</summary>
+    /// <summary>Present only while indexes need a rebuild because a collation's version has changed.</summary>
     public const string CollationMismatch = "CollationMismatch";
 
-    /// <summary>pgshim has turned a feature off in the image's build of PostgreSQL. It is there only while that is so.</summary>
+    /// <summary>Present only while pgshim has turned a feature off in the image's build of PostgreSQL.</summary>
     public const string FeaturesDisabled = "FeaturesDisabled";
 
-    /// <summary>SQL has changed a password or a declared object. It is there only while they differ from the spec or the Secrets.</summary>
+    /// <summary>Present only while a password or a declared object, changed by SQL, differs from the spec or the Secrets.</summary>
     public const string ChangedBySql = "ChangedBySql";
 
-    /// <summary>A storage disk was rolled back to an older state. Present for a day, or until the disk counts again.</summary>
+    /// <summary>A storage disk was rolled back to an older state. Present for a day, or until the disk counts in quorums again.</summary>
     public const string StorageRolledBack = "StorageRolledBack";
 
-    /// <summary>Only while it is true: the cluster keeps a branch, a snapshot, a volume or a slot that no object stands for.</summary>
+    /// <summary>Present only while the cluster keeps a branch, a snapshot, a volume or a slot that has no Kubernetes object.</summary>
     public const string Orphans = "Orphans";
 
     /// <summary>The volumes would grow if they ran short of space. Present only with <c>spec.storage.autoGrow</c>.</summary>
@@ -66,7 +66,7 @@ public static class ConditionTypes
     /// <summary>On every kind of resource, and only while true: the object does not match its spec, and somebody has to act.</summary>
     public const string Stalled = "Stalled";
 
-    /// <summary>Those that every cluster has.</summary>
+    /// <summary>The conditions that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
 
     /// <summary>Present while the operator retries a search in an archive that has failed.</summary>

@@ -18,7 +18,7 @@ public sealed class DatabaseClusterSpec
     /// <summary>Replicas that each stay at a past state. They do not count in <see cref="Replicas"/>.</summary>
     [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaSpec>? PointInTimeReplicas { get; set; }
 
-    /// <summary>Tuning variables of the processes; see <see cref="Environments.TuningVariables"/>.</summary>
+    /// <summary>Environment variables that tune the processes; see <see cref="Environments.TuningVariables"/>.</summary>
     [JsonPropertyName("settings")] public IDictionary<string, int>? Settings { get; set; }
 
     /// <summary>The gateways as they are written; <see cref="GatewayInForce"/> also knows what <see cref="SleepAfter"/> implies.</summary>
@@ -30,12 +30,12 @@ public sealed class DatabaseClusterSpec
     [JsonPropertyName("bootstrap")] public BootstrapSpec Bootstrap { get; set; } = new();
 
     /// <summary>
-    /// Promotes a standby cluster for good: <c>Complete</c> with all archived WAL, <c>Now</c> with the WAL that has arrived. Null: it keeps
-    /// following. <c>Complete</c> also cuts an import over.
+    /// Promotes a standby cluster permanently. <c>Complete</c> applies all archived WAL first, and <c>Now</c> only the WAL that has
+    /// arrived. Null: the cluster keeps following. <c>Complete</c> also cuts an import over.
     /// </summary>
     [JsonPropertyName("promote")] public string? Promote { get; set; }
 
-    /// <summary>With a peer, the term that <see cref="Promote"/> ends; null: the first.</summary>
+    /// <summary>For a cluster with a peer: the number of the term that <see cref="Promote"/> ends; null: the first term.</summary>
     [JsonPropertyName("promoteTerm")] public long? PromoteTerm { get; set; }
 
     [JsonPropertyName("peer")] public PeerSpec? Peer { get; set; }
@@ -58,15 +58,15 @@ public sealed class DatabaseClusterSpec
     /// <summary>Where the cluster is archived continuously; null: nowhere.</summary>
     [JsonPropertyName("objectStore")] public ArchiveSpec? ObjectStore { get; set; }
 
-    /// <summary>Length of the PITR window, for example <c>35d</c>; null: since the archive began.</summary>
+    /// <summary>Length of the PITR window, for example <c>35d</c>; null: everything since the archive began is kept.</summary>
     [JsonPropertyName("retention")] public string? Retention { get; set; }
     [JsonPropertyName("tls")] public TlsSpec Tls { get; set; } = new();
     [JsonPropertyName("scheduling")] public SchedulingSpec? Scheduling { get; set; }
 
-    /// <summary>Labels and annotations of all pods beside Redoubt's own.</summary>
+    /// <summary>Labels and annotations that all pods get in addition to Redoubt's own.</summary>
     [JsonPropertyName("podMetadata")] public PodMetadataSpec? PodMetadata { get; set; }
 
-    /// <summary>Annotations of the pods' ServiceAccount, by which a cloud gives them a role.</summary>
+    /// <summary>Annotations of the pods' ServiceAccount, with which a cloud provider gives the pods an IAM role.</summary>
     [JsonPropertyName("serviceAccountAnnotations")] public IDictionary<string, string>? ServiceAccountAnnotations { get; set; }
     [JsonPropertyName("images")] public ImagesSpec Images { get; set; } = new();
     [JsonPropertyName("monitoring")] public MonitoringSpec Monitoring { get; set; } = new();
@@ -77,7 +77,7 @@ public sealed class DatabaseClusterSpec
     /// <summary><c>Retain</c> or <c>Delete</c>: what happens to volumes and passwords when the cluster is deleted.</summary>
     [JsonPropertyName("deletionPolicy")] public string DeletionPolicy { get; set; } = "Retain";
 
-    /// <summary>Null: storage keeps about a minute.</summary>
+    /// <summary>The history window; null: storage keeps past states for about a minute.</summary>
     [JsonPropertyName("history")] public HistorySpec? History { get; set; }
 
     /// <summary><see cref="Retention"/> in hours; null without one.</summary>
@@ -86,10 +86,10 @@ public sealed class DatabaseClusterSpec
     /// <summary>The gateways that the cluster has; null: none.</summary>
     public GatewaySpec? GatewayInForce() => Gateway ?? (SleepAfter is null ? null : new GatewaySpec());
 
-    /// <summary><see cref="SleepAfter"/> as a time; null without one.</summary>
+    /// <summary>The parsed <see cref="SleepAfter"/>; null if that is not set.</summary>
     public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
 
-    /// <summary>For the spec of a copy, which has neither its source's peer nor its terms.</summary>
+    /// <summary>Clears the members about a peer. A copy of a cluster inherits neither its source's peer nor its terms.</summary>
     internal void RemovePeer()
     {
         Peer = null;

@@ -9,14 +9,14 @@ public sealed class DatabaseClusterStatus
     /// <summary>The state of the cluster in one or two words, for example <c>Ready</c> or <c>Degraded: parameters</c>.</summary>
     [JsonPropertyName("phase")] public string? Phase { get; set; }
 
-    /// <summary>The same as a sentence, which says what to do where something is wrong.</summary>
+    /// <summary>The phase, explained in a sentence that says what to do if something is wrong.</summary>
     [JsonPropertyName("message")] public string? Message { get; set; }
     [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; set; }
 
     /// <summary>See <see cref="ConditionTypes"/>.</summary>
     [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; set; }
 
-    /// <summary>Id of the volume, a UUID; never changes, also when retained volumes are taken up by a new cluster object.</summary>
+    /// <summary>Id of the volume, a UUID. It stays the same when a new cluster object adopts retained storage volumes.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
     [JsonPropertyName("epoch")] public long? Epoch { get; set; }
 
@@ -26,7 +26,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>Name of the compute pod.</summary>
     [JsonPropertyName("primary")] public string? Primary { get; set; }
 
-    /// <summary>Number of the newest compute pod.</summary>
+    /// <summary>The sequence number of the newest compute pod.</summary>
     [JsonPropertyName("computeGeneration")] public long? ComputeGeneration { get; set; }
 
     /// <summary>Image of the newest compute pod; a replacement during an image upgrade keeps it until storage is through.</summary>
@@ -39,10 +39,10 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("lastGoodComputeImage")] public string? LastGoodComputeImage { get; set; }
     [JsonPropertyName("lastGoodAgentImage")] public string? LastGoodAgentImage { get; set; }
 
-    /// <summary>Image that the spec names and that could not be pulled or is unusable; it is not tried again.</summary>
+    /// <summary>An image of the spec that could not be pulled or is unusable. The operator does not try it again.</summary>
     [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
 
-    /// <summary>The reported cause of PostgreSQL's last exit that did not end its pod.</summary>
+    /// <summary>Why PostgreSQL last exited and was restarted inside its pod, as the agent reported it.</summary>
     [JsonPropertyName("lastRestart")] public string? LastRestart { get; set; }
 
     /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
@@ -51,7 +51,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>Namespace and name of a StoragePool that has copies of the cluster.</summary>
     [JsonPropertyName("storagePool")] public string? StoragePool { get; set; }
 
-    /// <summary>With <c>spec.storage.autoGrow</c>: since when the resize of a volume is unfinished; null: none is.</summary>
+    /// <summary>With <c>spec.storage.autoGrow</c>: when the unfinished resize of a storage volume began; null if there is none.</summary>
     [JsonPropertyName("storageResizingSince")] public DateTime? StorageResizingSince { get; set; }
 
     /// <summary>The archive's restorable range and lag; null without an archive.</summary>
@@ -60,44 +60,44 @@ public sealed class DatabaseClusterStatus
     /// <summary>The test restores of the archive; null without <c>spec.objectStore.verify</c>.</summary>
     [JsonPropertyName("verify")] public VerifyStatus? Verify { get; set; }
 
-    /// <summary>What the cluster was made from; null: it began empty.</summary>
+    /// <summary>The source that the cluster was restored from; null: the cluster began empty.</summary>
     [JsonPropertyName("restore")] public RestoreStatus? Restore { get; set; }
 
-    /// <summary>How far the cluster is behind the archive that it follows; null: it has a primary.</summary>
+    /// <summary>For a standby cluster: how far it is behind the archive that it follows. Null: the cluster has a primary.</summary>
     [JsonPropertyName("follow")] public FollowStatus? Follow { get; set; }
 
-    /// <summary>Null while the cluster has never had a peer.</summary>
+    /// <summary>The cluster's state in a pair of peers; null if it has never had a peer.</summary>
     [JsonPropertyName("peer")] public Peers.PeerStatus? Peer { get; set; }
 
-    /// <summary>Null while the spec has no import or export, and none is being cancelled.</summary>
+    /// <summary>The state of the import or export; null while the spec has none and none is being cancelled.</summary>
     [JsonPropertyName("import")] public Imports.ImportStatus? Import { get; set; }
 
-    /// <summary>The target of an in-place restore that is decided and not done yet.</summary>
+    /// <summary>The target of an in-place restore that has been resolved but not carried out yet.</summary>
     [JsonPropertyName("restoring")] public RestoreStatus? Restoring { get; set; }
 
     /// <summary>The last <c>spec.restoreTo.id</c> that was handled, so that no request runs twice.</summary>
     [JsonPropertyName("restoredTo")] public string? RestoredTo { get; set; }
 
-    /// <summary>Major version of the volume, which differs from the spec's until an upgrade has switched.</summary>
+    /// <summary>Major version of PostgreSQL of the volume. It differs from the spec's until a major upgrade has switched volumes.</summary>
     [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; set; }
 
     /// <inheritdoc cref="Status.ComputeReport.Architecture"/>
     [JsonPropertyName("architecture")] public string? Architecture { get; set; }
 
-    /// <summary>Null: there is no major upgrade, and none to roll back.</summary>
+    /// <summary>The last major upgrade; null if none is under way and none can be rolled back.</summary>
     [JsonPropertyName("upgrade")] public UpgradeStatus? Upgrade { get; set; }
 
-    /// <summary>Null: it is the current volume.</summary>
+    /// <summary>The volume whose identity the gateways have kept since before the first major upgrade; null: the current volume.</summary>
     [JsonPropertyName("gatewayVolume")] public GatewayVolumeStatus? GatewayVolume { get; set; }
 
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     [JsonPropertyName("copyId")] public string? CopyId { get; set; }
 
-    /// <summary>How many volumes the cluster has had, with this one; null: one.</summary>
+    /// <summary>How many volumes the cluster has had, including the current one; null means 1.</summary>
     [JsonPropertyName("storageGeneration")] public int? StorageGeneration { get; set; }
     [JsonPropertyName("service")] public string? Service { get; set; }
 
-    /// <summary>Null: the cluster has no gateway.</summary>
+    /// <summary>Null if the cluster has no gateway.</summary>
     [JsonPropertyName("gateway")] public GatewayStatus? Gateway { get; set; }
 
     /// <inheritdoc cref="Gateway"/>
@@ -115,7 +115,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>One of <see cref="Status.Losses"/>; null until the volume has been opened.</summary>
     [JsonPropertyName("survives")] public string? Survives { get; set; }
 
-    /// <summary>Null while every copy holds every page, and shall.</summary>
+    /// <summary>Which copies hold which pages; null while every copy holds every page and the spec asks for nothing else.</summary>
     [JsonPropertyName("pageLayout")] public PageLayoutStatus? PageLayout { get; set; }
 
     /// <summary>The branches, snapshots and unarchived WAL that are lost, or that a running copy lacks; null: none.</summary>

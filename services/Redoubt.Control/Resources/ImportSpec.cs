@@ -4,10 +4,10 @@ using Redoubt.Control.Imports;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary><c>spec.bootstrap.import</c> and <c>spec.export</c>: the other server, and how far the move shall go.</summary>
+/// <summary><c>spec.bootstrap.import</c> and <c>spec.export</c>: the other server, and the goal of the import or export.</summary>
 public sealed partial record ImportSpec
 {
-    /// <summary>The key of <see cref="SecretName"/> with the URI.</summary>
+    /// <summary>The key under which the Secret <see cref="SecretName"/> has the other server's URI.</summary>
     public const string UriKey = "uri";
 
     /// <summary>Where a compute pod has the entries of <see cref="SecretName"/> as files.</summary>
@@ -18,7 +18,7 @@ public sealed partial record ImportSpec
     /// <summary>An <see cref="ImportMethod"/>; null: logical.</summary>
     [JsonPropertyName("method")] public string? Method { get; init; }
 
-    /// <summary>Null: all.</summary>
+    /// <summary>The databases to copy; null: all.</summary>
     [JsonPropertyName("databases")] public IList<string>? Databases { get; init; }
 
     /// <inheritdoc cref="ImportOrder.Skip"/>
@@ -30,16 +30,16 @@ public sealed partial record ImportSpec
     /// <summary>Whether the old server follows the new one after the cutover.</summary>
     [JsonPropertyName("reverse")] public bool? Reverse { get; init; }
 
-    /// <summary><c>host:port</c> at which the other server reaches the primary; null: its Service.</summary>
+    /// <summary><c>host:port</c> at which the other server reaches the primary; null: the address of the cluster's Service.</summary>
     [JsonPropertyName("address")] public string? Address { get; init; }
 
-    /// <summary>Another one cancels what is unfinished, and begins anew.</summary>
+    /// <summary>Any text. Changing it cancels an unfinished import or export, and begins a new one.</summary>
     [JsonPropertyName("id")] public string? Id { get; init; }
 
-    /// <summary>Another one repeats a check or a refused cutover, and resumes what has failed.</summary>
+    /// <summary>Any text. Changing it repeats a check or a refused cutover, and resumes an import or export that has failed.</summary>
     [JsonPropertyName("request")] public string? Request { get; init; }
 
-    /// <summary>Each new one asks for a verification.</summary>
+    /// <summary>Any text. Changing it asks for a verification.</summary>
     [JsonPropertyName("verifyRequest")] public string? VerifyRequest { get; init; }
 
     /// <summary>Whether a status is about this <see cref="Id"/>.</summary>
@@ -48,7 +48,7 @@ public sealed partial record ImportSpec
     /// <summary>The volume's id makes it differ from that of any other cluster on the same server.</summary>
     public string OrderId(bool isExport, string volume) => $"{(isExport ? "export" : "import")}/{Id}/{volume}";
 
-    /// <summary>Whether a text is a value for <see cref="Address"/>.</summary>
+    /// <summary>Whether a text is a valid value for <see cref="Address"/>.</summary>
     public static bool IsAddress(string text) =>
         AddressPattern().Match(text) is { Success: true } match && ushort.TryParse(match.Groups[2].ValueSpan, out _);
 

@@ -2,32 +2,32 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>A bucket of anything that speaks S3, a container of Azure Blob Storage, or a part of one, and how it is reached.</summary>
+/// <summary>An S3-compatible bucket or an Azure Blob Storage container, optionally with a prefix, and how to access it.</summary>
 public class ObjectStoreSpec
 {
     /// <summary><c>s3://bucket/prefix</c> or <c>azure://account/container/prefix</c>.</summary>
     [JsonPropertyName("url")] public string Url { get; set; } = "";
 
-    /// <summary>URL of the server; null: Amazon's, or the account's in Azure's public cloud.</summary>
+    /// <summary>URL of the server; null: Amazon S3, or the account's endpoint in Azure's public cloud.</summary>
     [JsonPropertyName("endpoint")] public string? Endpoint { get; set; }
     [JsonPropertyName("region")] public string? Region { get; set; }
 
     /// <summary>
     /// Secret with <c>AWS_ACCESS_KEY_ID</c>, <c>AWS_SECRET_ACCESS_KEY</c> and perhaps <c>AWS_SESSION_TOKEN</c>, or with
-    /// <c>AZURE_STORAGE_KEY</c>; null: what the pods are given otherwise, such as the node's role.
+    /// <c>AZURE_STORAGE_KEY</c>. Null: the pods use credentials from their surroundings, such as the node's IAM role.
     /// </summary>
     [JsonPropertyName("secretName")] public string? SecretName { get; set; }
 
-    /// <summary>Secret whose <c>key</c> encrypts everything before it leaves; null: nothing is encrypted.</summary>
+    /// <summary>Secret whose entry <c>key</c> encrypts every object before it is uploaded; null: nothing is encrypted.</summary>
     [JsonPropertyName("encryptionSecretName")] public string? EncryptionSecretName { get; set; }
 
-    /// <summary>Secret whose <c>ca.crt</c> has the CA of the server's certificate; null: a public one.</summary>
+    /// <summary>Secret whose entry <c>ca.crt</c> is the CA of the server's certificate; null: a public CA has signed it.</summary>
     [JsonPropertyName("caSecretName")] public string? CaSecretName { get; set; }
 
     public bool IsAzure() => Url.StartsWith("azure://", StringComparison.Ordinal);
 
-    /// <summary>The URL that storage opens, with endpoint and region behind a <c>?</c>.</summary>
-    /// <param name="credentials">Folder with the files of the Secrets; null: the environment has keys and CA.</param>
+    /// <summary>The URL that storage opens: <see cref="Url"/> with the endpoint, region, credentials and CA as query parameters.</summary>
+    /// <param name="credentials">Folder in which the Secrets are mounted; null: the keys and the CA come from the environment.</param>
     public string Locator(string? credentials)
     {
         string?[] access =

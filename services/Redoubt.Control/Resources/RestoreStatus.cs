@@ -10,31 +10,31 @@ public sealed class RestoreStatus
 
     [JsonPropertyName("lsn")] public string Lsn { get; set; } = "";
 
-    /// <summary>When the newest transaction in it ended.</summary>
+    /// <summary>When the newest restored transaction ended.</summary>
     [JsonPropertyName("time")] public string? Time { get; set; }
 
-    /// <summary>LSN of the base in the archive that it begins with.</summary>
+    /// <summary>LSN of the archive's base backup from which the restore begins.</summary>
     [JsonPropertyName("base")] public string? Base { get; set; }
 
-    /// <summary>The cluster whose snapshot it begins with; null: it is an archive.</summary>
+    /// <summary>The cluster whose snapshot is the source; null: the source is an archive.</summary>
     [JsonPropertyName("cluster")] public string? Cluster { get; set; }
 
-    /// <summary>Id of that snapshot in storage, which keeps it as long as it is needed here.</summary>
+    /// <summary>Id of that snapshot's pin. Storage keeps the snapshot as long as this restore needs it.</summary>
     [JsonPropertyName("pin")] public string? Pin { get; set; }
 
-    /// <summary>Whether the cluster follows the archive that it was made from; false: it did. Null: it never has.</summary>
+    /// <summary>True: the cluster follows the archive that it was restored from. False: it did so earlier. Null: it never has.</summary>
     [JsonPropertyName("follows")] public bool? Follows { get; set; }
 
-    /// <summary>During a promotion: the LSN up to which WAL must have arrived first.</summary>
+    /// <summary>During a promotion: the LSN up to which WAL must arrive before the cluster is promoted.</summary>
     [JsonPropertyName("until")] public string? Until { get; set; }
 
     /// <summary>After an in-place restore: the <c>id</c> in <c>spec.restoreTo</c>; null: the cluster was created by the restore.</summary>
     [JsonPropertyName("id")] public string? Id { get; set; }
 
-    /// <summary>After an in-place restore: the DatabaseSnapshot with the state before it.</summary>
+    /// <summary>After an in-place restore: the DatabaseSnapshot that holds the state from before the restore.</summary>
     [JsonPropertyName("before")] public string? Before { get; set; }
 
-    /// <summary>Which of the volumes of <see cref="Cluster"/> the snapshot is of; null: the first.</summary>
+    /// <summary>Which volume of <see cref="Cluster"/> the snapshot belongs to, counted from 1; null: the first.</summary>
     [JsonPropertyName("storageGeneration")] public int? StorageGeneration { get; set; }
 
     /// <summary>Archive used by the last in-place restore; null: it used a snapshot.</summary>
@@ -45,14 +45,14 @@ public sealed class RestoreStatus
     /// </summary>
     [JsonPropertyName("groups")] public int? Groups { get; set; }
 
-    /// <summary>The new major version, if this volume changes it.</summary>
+    /// <summary>The major version of PostgreSQL, if this volume has another one than the volume before it.</summary>
     [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; set; }
 
     /// <summary>For a major upgrade, whose source is a branch: the volume that holds the branch, and where the branch left it.</summary>
     [JsonPropertyName("rootVolumeId")] public string? RootVolumeId { get; set; }
     [JsonPropertyName("rootLsn")] public string? RootLsn { get; set; }
 
-    /// <summary>Whether all pages are copied, so that the source is needed no more.</summary>
+    /// <summary>Whether all pages are copied, so that the source is no longer needed.</summary>
     [JsonPropertyName("copied")] public bool Copied { get; set; }
 
     /// <summary>A modified shallow copy.</summary>

@@ -3,10 +3,10 @@ using k8s.Models;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The storage segments.</summary>
+/// <summary>The storage of a cluster: how many copies there are, how large they are, and where they run.</summary>
 public sealed class StorageSpec
 {
-    /// <summary>6 (writes need 4, reads 3), 3 (2 and 2) or 1.</summary>
+    /// <summary>The number of copies: 6 (write quorum 4, read quorum 3), 3 (both quorums 2) or 1.</summary>
     [JsonPropertyName("copies")] public int Copies { get; set; } = 6;
 
     /// <summary>Protection groups over which pages are striped; every storage pod holds one segment of each.</summary>
@@ -21,10 +21,10 @@ public sealed class StorageSpec
     /// <summary>Size of the volume of each copy, a Kubernetes quantity of bytes; may grow.</summary>
     [JsonPropertyName("size")] public string Size { get; set; } = "10Gi";
 
-    /// <summary>The StoragePool that holds the copies, as <c>NAME</c> or <c>NAMESPACE/NAME</c>; null: they have pods.</summary>
+    /// <summary>The StoragePool that holds the copies, as <c>NAME</c> or <c>NAMESPACE/NAME</c>; null: each copy has its own pod.</summary>
     [JsonPropertyName("pool")] public string? Pool { get; set; }
 
-    /// <summary>Null: the volumes grow only with <see cref="Size"/>.</summary>
+    /// <summary>Automatic growth of the storage volumes; null: they grow only when <see cref="Size"/> is raised.</summary>
     [JsonPropertyName("autoGrow")] public AutoGrowSpec? AutoGrow { get; set; }
 
     [JsonPropertyName("storageClassName")] public string? StorageClassName { get; set; }
@@ -32,10 +32,10 @@ public sealed class StorageSpec
     /// <summary>Node label that names the zone of a node.</summary>
     [JsonPropertyName("topologyKey")] public string TopologyKey { get; set; } = "topology.kubernetes.io/zone";
 
-    /// <summary>Zones to spread over; those found on the nodes when absent.</summary>
+    /// <summary>The zones to spread the copies over; null: the zones that the nodes have.</summary>
     [JsonPropertyName("zones")] public IList<string>? Zones { get; set; }
 
-    /// <summary><c>Preferred</c> or <c>Required</c>: whether two copies may share a node.</summary>
+    /// <summary><c>Required</c>: no two copies share a node. <c>Preferred</c>: they may if they must.</summary>
     [JsonPropertyName("antiAffinity")] public string AntiAffinity { get; set; } = "Preferred";
 
     [JsonPropertyName("resources")] public ContainerResources? Resources { get; set; }

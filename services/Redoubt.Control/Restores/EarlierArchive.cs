@@ -10,14 +10,14 @@ internal sealed record EarlierArchive(IReadOnlyList<EarlierVolume>? Volumes = nu
     /// <summary>With the value <c>yes</c>, this annotation lets a new cluster start without the data of its name.</summary>
     public const string StartOver = "redoubt.dev/start-over";
 
-    /// <summary>Limited because a termination message has 4,096 bytes.</summary>
+    /// <summary>The most entries of <see cref="Volumes"/>. The record must fit into a pod's termination message of 4,096 bytes.</summary>
     public const int MostVolumes = 8;
 
     /// <summary>
     /// Whether a source can be carried out without a look at the cluster's own archive. A standby writes nothing. A restore from that
     /// very archive refuses to choose among the volumes of several clusters.
     /// </summary>
-    /// <param name="own">Where it archives to; null: an option names that.</param>
+    /// <param name="own">The object store that the new cluster archives to; null if a command-line option names it instead.</param>
     public static bool IsIrrelevantTo(DatabaseClusterSpec spec, ObjectStoreSpec? own) => spec.Bootstrap.Restore is { } source
         && ((source.Follow == true && spec.Promote is null) || (source.VolumeId is null && PlaceOf(source.ObjectStore) == PlaceOf(own)));
 
@@ -38,10 +38,10 @@ internal sealed record EarlierArchive(IReadOnlyList<EarlierVolume>? Volumes = nu
     public (string Words, string Volume, bool IsChoice) Advice() =>
         Volumes is [var only] ? ("To restore it", only.Id, false) : ("To restore one, with its id for VOLUME", "VOLUME", true);
 
-    /// <summary>Reads a termination message; null when it is something else.</summary>
+    /// <summary>Parses a pod's termination message; null if the message is not this record's JSON.</summary>
     public static EarlierArchive? TryParse(string? message) => RestoreJson.TryParse(message ?? "", RestoreJson.Default.EarlierArchive);
 
-    /// <summary>The termination message.</summary>
+    /// <summary>This record as a pod's termination message.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.EarlierArchive);
 
     private static (string? Url, string? Endpoint) PlaceOf(ObjectStoreSpec? store) =>

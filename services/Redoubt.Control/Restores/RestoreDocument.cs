@@ -18,7 +18,7 @@ public sealed record RestoreDocument
     /// <summary>Name of the snapshot, for messages.</summary>
     public string? Snapshot { get; init; }
 
-    /// <summary>Endpoints of the source's storage processes. Storage reads them again when none answers.</summary>
+    /// <summary>Endpoints of the source's storage processes. When none answers, storage reads this file again for new ones.</summary>
     public IReadOnlyList<Uri>? Segments { get; init; }
 
     /// <summary>Folder with a client certificate for the source volume; null without TLS.</summary>
@@ -27,11 +27,11 @@ public sealed record RestoreDocument
     /// <summary>The recovery target; null when the source is a snapshot.</summary>
     public ArchivePoint? Archive { get; init; }
 
-    /// <summary>All copies have all pages, so the source may be gone.</summary>
+    /// <summary>True once all copies have all pages, so that the source is no longer needed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Done { get; init; }
 
-    /// <summary>Protection groups of the snapshot's volume; 0: as many as the new volume has.</summary>
+    /// <summary>The number of protection groups of the snapshot's volume; 0: as many as the new volume has.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Groups { get; init; }
 
@@ -39,8 +39,8 @@ public sealed record RestoreDocument
     public VolumeFork? Fork { get; init; }
 
     /// <summary>
-    /// The source is the branch of a major upgrade, and clients wait for the volume. Storage may start before the file has a
-    /// <see cref="Pin"/>, and leaves the CPU to the first primary before it copies pages.
+    /// True if the source is the branch of a major upgrade, so that clients are waiting for the new volume. Storage may then start before
+    /// the file has a <see cref="Pin"/>. It also puts off copying pages, to leave the CPU to the first primary.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Upgrade { get; init; }

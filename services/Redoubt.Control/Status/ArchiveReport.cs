@@ -35,7 +35,7 @@ public sealed record ArchiveReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMismatch { get; init; }
 
-    /// <summary>What can be restored; null unless this copy is the writer and has audited the archive.</summary>
+    /// <summary>The range that can be restored; null unless this copy is the writer and has audited the archive.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WindowReport? Window { get; init; }
 }

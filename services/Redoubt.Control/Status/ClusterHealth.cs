@@ -1,15 +1,15 @@
 namespace Redoubt.Control.Status;
 
 /// <summary>
-/// The facts that decide a cluster's phase. The operator, a local supervisor and the console each gather them from what they can see, and
-/// <see cref="Judge"/> is the only code that weighs them.
+/// The facts that decide a cluster's phase. The operator, a local supervisor and the console each gather them from what they can see. Only
+/// <see cref="Judge"/> turns them into a phase, so all three use the same rules.
 /// </summary>
 public sealed record ClusterHealth
 {
     /// <summary>The primary accepts connections, or a connection would wake it.</summary>
     public bool Serves { get; init; }
 
-    /// <summary>The cluster has never served, so an obstacle is no outage yet.</summary>
+    /// <summary>The cluster has never served clients, so an <see cref="Outage"/> makes it Waiting and not Unavailable.</summary>
     public bool IsNew { get; init; }
 
     /// <summary>Why a process that the cluster needs will not start again.</summary>

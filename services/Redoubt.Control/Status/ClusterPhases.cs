@@ -12,10 +12,10 @@ public static class ClusterPhases
     /// <summary>The idle primary is stopped; a client of the gateway wakes it.</summary>
     public const string Sleeping = "Sleeping";
 
-    /// <summary>The cluster serves, but a copy or a replica is missing or behind.</summary>
+    /// <summary>The cluster serves clients, but a storage copy or a replica is missing or behind.</summary>
     public const string Degraded = "Degraded";
 
-    /// <summary>The cluster has served before and does not now.</summary>
+    /// <summary>The cluster has served clients before, but cannot now.</summary>
     public const string Unavailable = "Unavailable";
 
     /// <summary>Kubernetes only: something keeps a new cluster from starting.</summary>
@@ -27,13 +27,13 @@ public static class ClusterPhases
     /// <summary>Kubernetes only: storage pods are being created.</summary>
     public const string Creating = "Creating";
 
-    /// <summary>Kubernetes only: a pod is started for a sleeping primary, and the gateways hold its clients.</summary>
+    /// <summary>Kubernetes only: a pod is starting for a sleeping primary, and the gateways keep its clients waiting.</summary>
     public const string Waking = "Waking";
 
     /// <summary>Kubernetes only: a new primary takes over.</summary>
     public const string Recovering = "Recovering";
 
-    /// <summary>Kubernetes only: storage is upgraded while the cluster serves, or a major upgrade pauses it.</summary>
+    /// <summary>Kubernetes only: storage is being upgraded while the cluster serves, or a major upgrade has paused the cluster.</summary>
     public const string Upgrading = "Upgrading";
 
     /// <summary>Kubernetes only: a standby cluster serves reads.</summary>

@@ -5,7 +5,7 @@ namespace Redoubt.Control.Status;
 /// <summary>A database in which a collation's version has changed, so that indexes may no longer be in the collation's order.</summary>
 /// <param name="Collations">The collations that have changed.</param>
 /// <param name="IndexCount">How many indexes depend on them.</param>
-/// <param name="Indexes">The first <see cref="MostIndexes"/> of those, as SQL names with their schema.</param>
+/// <param name="Indexes">The first <see cref="MostIndexes"/> of those indexes, as SQL names with their schema.</param>
 /// <param name="Commands">The statements to run in the database, in this order: REINDEX, then ALTER … REFRESH … VERSION.</param>
 public sealed record CollationMismatch(
     string Database,
@@ -18,7 +18,7 @@ public sealed record CollationMismatch(
 
     public const string Warning = "Collation versions have changed, so indexes may return wrong results until they are rebuilt";
 
-    /// <summary>Stands for the single statements where they are too many to list.</summary>
+    /// <summary>Replaces the REINDEX statements of single indexes when there are too many to list.</summary>
     public const string ReindexAll = "REINDEX DATABASE;";
 
     private const int IndexesInSummary = 10;

@@ -4,7 +4,7 @@ using Redoubt.Control.Postgres;
 
 namespace Redoubt.Control.Status;
 
-/// <summary>The <c>/status</c> document of a compute. A member that its release does not have is null or 0.</summary>
+/// <summary>The <c>/status</c> document of a compute. A member that the compute's release does not know yet is null or 0.</summary>
 public sealed record ComputeReport
 {
     public string? Name { get; init; }
@@ -15,10 +15,10 @@ public sealed record ComputeReport
     /// <summary>One of <see cref="ProcessStates"/>.</summary>
     public string? State { get; init; }
 
-    /// <summary>What it waits for or what is wrong; empty when all is well.</summary>
+    /// <summary>What the compute waits for, or what is wrong; empty when all is well.</summary>
     public string? Message { get; init; }
 
-    /// <summary>True while its start or its commits wait for a quorum of copies; otherwise null.</summary>
+    /// <summary>True while the compute's start or its commits wait for a quorum of storage copies; otherwise null.</summary>
     public bool? AwaitsQuorum { get; init; }
 
     /// <summary>For a point-in-time replica whose point is too old: the earliest LSN that it could show.</summary>
@@ -27,7 +27,7 @@ public sealed record ComputeReport
     /// <summary>The writer's epoch.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>Volume durable LSN, as last known; null while none is.</summary>
+    /// <summary>Volume durable LSN, as last known; null while it is unknown.</summary>
     public string? Vdl { get; init; }
 
     /// <summary>Replica only: the LSN up to which it has replayed WAL.</summary>
@@ -57,7 +57,7 @@ public sealed record ComputeReport
     /// <summary>Primary only: the major upgrade that its volume is going through, or went through last; null without one.</summary>
     public Upgrades.UpgradeReport? Upgrade { get; init; }
 
-    /// <summary>Primary only: whether <c>char</c> is signed on its processor, which a major upgrade must record.</summary>
+    /// <summary>Primary only: whether C's <c>char</c> is signed on the compute's CPU. A major upgrade must record that.</summary>
     public bool? CharIsSigned { get; init; }
 
     /// <summary>The CPU architecture that its volume needs, <c>amd64</c> or <c>arm64</c>; null: any, or not known.</summary>
@@ -81,7 +81,7 @@ public sealed record ComputeReport
     /// <summary>Process id of the postmaster; 0 while there is none.</summary>
     public int PostgresPid { get; init; }
 
-    /// <summary>Milliseconds of each stage of the last start.</summary>
+    /// <summary>How long each stage of the last start took, in milliseconds, by the stage's name.</summary>
     public IReadOnlyDictionary<string, long>? StartedMs { get; init; }
 
     /// <summary>Parameters whose new value needs a restart of PostgreSQL.</summary>
@@ -90,13 +90,13 @@ public sealed record ComputeReport
     /// <summary>Parameters that are not in force.</summary>
     public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
 
-    /// <summary>A sentence for each parameter that is taken and does not have its usual effect.</summary>
+    /// <summary>A sentence for each parameter that is accepted but does not have its usual effect.</summary>
     public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
     /// <summary>A sentence for each feature that is off because pgshim does not find what it needs in this build of PostgreSQL.</summary>
     public IReadOnlyList<string>? DisabledFeatures { get; init; }
 
-    /// <summary>Primary only: the subscriptions that a copy holds back; null until it has looked.</summary>
+    /// <summary>Primary only: the subscriptions that a restored copy holds back; null until the agent has checked.</summary>
     public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
 
     /// <summary>Primary only: the databases in which a collation's version has changed; null until it has checked.</summary>
@@ -105,25 +105,25 @@ public sealed record ComputeReport
     /// <summary>SHA-256 of the parameters file that was checked last, in hexadecimal digits.</summary>
     public string? ParametersHash { get; init; }
 
-    /// <summary>Why passwords could not be set or the configuration not be reloaded; empty otherwise.</summary>
+    /// <summary>Why passwords could not be set, or the configuration could not be reloaded; empty otherwise.</summary>
     public string? AdministrationProblem { get; init; }
 
     /// <summary>Which declared roles, databases and extensions are not as declared, and why; empty otherwise.</summary>
     public string? DeclarationProblem { get; init; }
 
-    /// <summary>Primary only: when it read the declarations that it has applied last. Left out before that.</summary>
+    /// <summary>Primary only: when the agent read the declarations that it last applied. It is omitted before the first time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? DeclarationsReadAt { get; init; }
 
-    /// <summary>Primary only: each declaration that has failed, or whose object SQL has dropped. Left out without one.</summary>
+    /// <summary>Primary only: each declaration that has failed, or whose object SQL has dropped. It is omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? DeclarationsMissing { get; init; }
 
-    /// <summary>Primary only: a clause for each password or declared object that SQL has changed. Left out without one.</summary>
+    /// <summary>Primary only: a clause for each password or declared object that SQL has changed. It is omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? ChangedBySql { get; init; }
 
-    /// <summary>Why a branch stays closed: the error of its script, with the line. Otherwise null, and left out.</summary>
+    /// <summary>Why a branch admits no clients: the error of its script, with the line number. It is omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ScriptError { get; init; }
 

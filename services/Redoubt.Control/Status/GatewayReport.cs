@@ -16,7 +16,7 @@ public sealed record GatewayReport
     /// <summary>What is wrong; empty when all is well.</summary>
     public string? Message { get; init; }
 
-    /// <summary>Clients that have logged in.</summary>
+    /// <summary>The number of clients that have logged in.</summary>
     public int Sessions { get; init; }
 
     /// <summary>Name of the cluster's primary; null while no agent is linked.</summary>
@@ -25,22 +25,22 @@ public sealed record GatewayReport
     /// <summary>The routes for which a client waits and no agent is linked; the cluster itself is the empty name.</summary>
     public IReadOnlyList<string>? Wanted { get; init; }
 
-    /// <summary><see cref="Gateway.RouteList.Hash"/> of the list in force; null before the first.</summary>
+    /// <summary><see cref="Gateway.RouteList.Hash"/> of the route list in force; null until the gateway has received one.</summary>
     public string? RoutesHash { get; init; }
 
-    /// <summary>What the signature of the next <see cref="Gateway.RouteList"/> must cover.</summary>
+    /// <summary>The nonce that the signature of the next <see cref="Gateway.RouteList"/> must cover.</summary>
     public string? RoutesNonce { get; init; }
 
     /// <summary>For <c>/status?wait=S&amp;seen=VERSION</c>. It changes with <see cref="Wanted"/>, each list, and a restart.</summary>
     public string? Version { get; init; }
 
-    /// <summary>The pools with the most waiting sessions first, then the largest; null without pooling.</summary>
+    /// <summary>The connection pools, ordered by waiting sessions and then by sessions, the most first; null without pooling.</summary>
     public IReadOnlyList<PoolReport>? Pools { get; init; }
 
     /// <summary>The sessions that have been pinned the longest; null without pooling. <see cref="PoolReport.Pinned"/> counts all.</summary>
     public IReadOnlyList<PinnedSession>? Pinned { get; init; }
 
-    /// <summary>Null while all reads go to the primary by choice.</summary>
+    /// <summary>Where reads have gone; null if the gateway is configured to send all reads to the primary.</summary>
     public ReadsReport? Reads { get; init; }
 
     /// <summary>The sums of the pools that do not fit into <see cref="Pools"/>, without names; null when all do.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Control.Status;
 
-/// <summary>Makes a cluster's status of pooling and of reads from its gateways' reports.</summary>
+/// <summary>Combines the reports of a cluster's gateways into the cluster's status of pooling and of reads.</summary>
 public static class GatewayTotals
 {
     /// <param name="size">The size that is asked for.</param>
@@ -24,9 +24,9 @@ public static class GatewayTotals
         };
     }
 
-    /// <summary>Sums the reads; null for <see cref="GatewayReads.Primary"/>.</summary>
-    /// <param name="gateways">The reports of those that answer.</param>
-    /// <param name="remedy">How to add a replica; null: the cluster has one.</param>
+    /// <summary>Sums the reads of all gateways; null if the mode is <see cref="GatewayReads.Primary"/>.</summary>
+    /// <param name="gateways">The reports of the gateways that answer.</param>
+    /// <param name="remedy">For a cluster without a replica, the advice on how to add one; null if the cluster has a replica.</param>
     public static ReadsStatus? Reads(GatewayReads mode, IReadOnlyList<GatewayReport> gateways, string? remedy)
     {
         var reports = gateways.Select(gateway => gateway.Reads).OfType<ReadsReport>().ToList();

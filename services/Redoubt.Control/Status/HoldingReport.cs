@@ -5,18 +5,18 @@ namespace Redoubt.Control.Status;
 /// <summary>What one storage process has of a snapshot or a branch, over all its protection groups.</summary>
 /// <param name="Kind"><see cref="HoldingKinds.Snapshot"/> or <see cref="HoldingKinds.Branch"/>.</param>
 /// <param name="Id">The snapshot's id, or the branch's volume id.</param>
-/// <param name="Lsn">The LSN of the cluster's volume that it reads.</param>
+/// <param name="Lsn">The LSN at which the snapshot or branch reads the cluster's volume.</param>
 public sealed record HoldingReport(string Kind, string Id, string Name, string Lsn)
 {
-    /// <summary>The volume that it reads lacks page versions at its pin here.</summary>
+    /// <summary>On this copy, the volume that the snapshot or branch reads lacks some page versions at the pin.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LacksPin { get; init; }
 
-    /// <summary>The volume id of the branch that it reads; null: it reads the cluster's volume.</summary>
+    /// <summary>The volume id of the branch that this snapshot or branch reads; null: it reads the cluster's volume.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Parent { get; init; }
 
-    /// <summary>The branch is deleted or reset, and matters only to its children.</summary>
+    /// <summary>The branch has been deleted or reset, and is kept only for the branches that were made from it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHidden { get; init; }
 
@@ -24,7 +24,7 @@ public sealed record HoldingReport(string Kind, string Id, string Name, string L
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsBackedUp { get; init; }
 
-    /// <summary>This copy has not seen yet that the branch's archive has all its WAL.</summary>
+    /// <summary>This copy has not yet confirmed that the branch's archive has all of the branch's WAL.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AwaitsBackup { get; init; }
 
@@ -36,7 +36,7 @@ public sealed record HoldingReport(string Kind, string Id, string Name, string L
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Stall { get; init; }
 
-    /// <summary>Null: this copy has never opened the branch, or not since a crash.</summary>
+    /// <summary>The branch's store on this copy; null if the copy has never opened the branch, or not since a crash.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public BranchStoreReport? Store { get; init; }
 }

@@ -1,12 +1,12 @@
 namespace Redoubt.Control.Status;
 
 /// <summary>
-/// States of a process. They are strings, not an enum: a reader passes on a state of another release that it does not know.
-/// A storage process reports <see cref="Ready"/>, or the state of a segment that is not complete (<see cref="SegmentStates"/>).
+/// States of a process. They are strings and not an enum, so that a program can pass on an unknown state from another release. A storage
+/// process reports <see cref="Ready"/>, or the state of a segment that is not complete (<see cref="SegmentStates"/>).
 /// </summary>
 public static class ProcessStates
 {
-    /// <summary>The process does not answer yet, or has just begun to.</summary>
+    /// <summary>The process does not answer yet, or has only just begun to answer.</summary>
     public const string Starting = "starting";
 
     /// <summary>The compute opens the volume or starts PostgreSQL.</summary>
@@ -26,13 +26,13 @@ public static class ProcessStates
     /// <summary>The primary's agent has stopped an idle PostgreSQL, and starts it when a client needs it.</summary>
     public const string Sleeping = "sleeping";
 
-    /// <summary>The primary has lost its lease, or cannot open its volume again: too few copies answer.</summary>
+    /// <summary>Too few storage copies answer, so the primary has lost its lease or cannot open its volume again.</summary>
     public const string Isolated = "isolated";
 
-    /// <summary>A process that PostgreSQL needs to serve is stopped or hangs. The agent continues it, or restarts PostgreSQL.</summary>
+    /// <summary>One of the processes that PostgreSQL needs is suspended or hangs. The agent resumes it, or restarts PostgreSQL.</summary>
     public const string Unresponsive = "unresponsive";
 
-    /// <summary>A newer primary has the volume.</summary>
+    /// <summary>A newer primary has opened the volume, so this one may no longer write.</summary>
     public const string Fenced = "fenced";
 
     /// <summary>The compute shuts PostgreSQL down.</summary>

@@ -20,24 +20,24 @@ public sealed record SegmentReport
     /// <summary>Volume durable LSN, as far as the segment knows it.</summary>
     public string? Vdl { get; init; }
 
-    /// <summary>Where the WAL that it keeps begins.</summary>
+    /// <summary>The LSN at which the segment's retained WAL begins.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LogStart { get; init; }
 
-    /// <summary>Below this LSN it has only the page versions of pins.</summary>
+    /// <summary>Below this LSN the segment keeps only the page versions that pins need.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Horizon { get; init; }
 
     /// <summary>One of <see cref="SegmentStates"/>.</summary>
     public string? State { get; init; }
 
-    /// <summary>Why it is not complete; empty when it is.</summary>
+    /// <summary>Why the segment is not complete; empty when it is.</summary>
     public string? Message { get; init; }
 
     /// <summary>The segment has taken itself out of service because its disk corrupts data.</summary>
     public bool Quarantined { get; init; }
 
-    /// <summary>The scrub has read everything since the process's start; null when it is off.</summary>
+    /// <summary>Whether the scrub has read all stored data once since the process started; null when scrubbing is off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsScrubbed { get; init; }
 
@@ -56,15 +56,15 @@ public sealed record SegmentReport
     /// <summary>One of <see cref="MembershipStates"/>.</summary>
     public string? Membership { get; init; }
 
-    /// <summary>Id of the process's start on this disk; null until it is stored.</summary>
+    /// <summary>Identifies this run of the process on this disk; null until the disk has recorded it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Run { get; init; }
 
-    /// <summary>Grows while the disk is written, and decreases only if the disk is rolled back.</summary>
+    /// <summary>A counter that grows while the disk is written. It decreases only if the disk is rolled back to an older state.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DiskVersion { get; init; }
 
-    /// <summary>The end of <see cref="Rollback"/> for a disk that is no member any more.</summary>
+    /// <summary>The last part of the <see cref="Rollback"/> message for a disk that is no longer a member.</summary>
     internal const string FormerMember = "this disk was put back or replaced, and does not vote; the operator or the supervisor makes it "
         + "a member again when the other copies answer: start them, or give a lost one an empty disk";
 
@@ -72,11 +72,11 @@ public sealed record SegmentReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rollback { get; init; }
 
-    /// <summary>Which pages it holds; null in a volume that cannot be divided.</summary>
+    /// <summary>Which shards of the pages the segment holds; null in a volume that cannot be divided into shards.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ShardsReport? Shards { get; init; }
 
-    /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>).</summary>
+    /// <summary>The writer to which the segment granted its last epoch (<see cref="Protocol.WriterId"/>).</summary>
     public string? Writer { get; init; }
 
     /// <summary>Milliseconds for which the segment has heard nothing from any writer.</summary>

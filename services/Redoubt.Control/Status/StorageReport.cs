@@ -2,17 +2,17 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Status;
 
-/// <summary>The <c>/status</c> document of a storage process. A member that its release does not have is null or 0.</summary>
+/// <summary>The <c>/status</c> document of a storage process. A member that the process's release does not know yet is null or 0.</summary>
 public sealed record StorageReport
 {
-    /// <summary>The file in the data directory that holds <see cref="Successor"/>. Its name ends with its format.</summary>
+    /// <summary>The file in the data directory that holds <see cref="Successor"/>. Its name ends with the number of its format.</summary>
     public const string SuccessorFile = Processes.SuccessorFile.Name;
 
     public string? Name { get; init; }
 
     public string? Zone { get; init; }
 
-    /// <summary>Which copy it holds, from 0.</summary>
+    /// <summary>Which storage copy the process holds, from 0.</summary>
     public int Index { get; init; }
 
     /// <summary>See <see cref="ProcessStates"/>.</summary>
@@ -27,11 +27,11 @@ public sealed record StorageReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SeedingReport? Seeding { get; init; }
 
-    /// <summary>Its branches; null, and left out, while it has none.</summary>
+    /// <summary>The branches that the process holds; null, and omitted from the JSON, while it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BranchesReport? Branches { get; init; }
 
-    /// <summary>What it has of each snapshot and branch that it knows; null while it has no segments.</summary>
+    /// <summary>What the process holds of each snapshot and branch that it knows; null while it has no segments.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<HoldingReport>? Holdings { get; init; }
 
@@ -39,7 +39,7 @@ public sealed record StorageReport
     [JsonIgnore]
     public bool IsTooOld => Segments.Count > 0 && Holdings is null;
 
-    /// <summary>Its history window; null, and left out, while it keeps none.</summary>
+    /// <summary>The history window on this copy; null, and omitted from the JSON, while the copy keeps none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? History { get; init; }
 
@@ -47,7 +47,7 @@ public sealed record StorageReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HistoryReport? Reach { get; init; }
 
-    /// <summary>The later volume that its cluster has switched to; null, and left out, if it knows none.</summary>
+    /// <summary>The volume that has replaced this one in its cluster; null, and omitted from the JSON, if the process knows none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Successor { get; init; }
 }

@@ -18,7 +18,7 @@ public sealed record WindowReport
     /// <summary>Time of the newest commit that can be restored; null when it is not known.</summary>
     public DateTimeOffset? ToTime { get; init; }
 
-    /// <summary>Whether the window grows with the WAL; false when a gap follows it.</summary>
+    /// <summary>Whether the window still grows with new WAL; false when the archive has a gap after it.</summary>
     public bool IsOpen { get; init; }
 
     /// <summary>What limits or endangers a restore; null when nothing does, or the first base backup is being written.</summary>
@@ -28,8 +28,8 @@ public sealed record WindowReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? BaseConfirmed { get; init; }
 
-    /// <summary>The volume's window: what the windows of all groups have in common.</summary>
-    /// <param name="groups">What the copies report, for each group in order.</param>
+    /// <summary>The volume's window, which is the intersection of the windows of all protection groups.</summary>
+    /// <param name="groups">For each group in order, the windows that the copies report.</param>
     /// <returns>Null while a group has no writer that has audited the archive.</returns>
     public static WindowReport? Common(IEnumerable<IEnumerable<WindowReport?>> groups)
     {
@@ -48,7 +48,7 @@ public sealed record WindowReport
             return new WindowReport { Problem = problem };
         }
 
-        // Only group 0 has commit times, and they say nothing about a gap in another group.
+        // Only group 0 has commit times. Its time is valid for the volume only if no other group's window ends at a gap.
         var toTime = known.Skip(1).All(w => w.IsOpen) ? known[0].ToTime : null;
         first = first with { BaseConfirmed = known.Exists(w => w.BaseConfirmed is null) ? null : known.Min(w => w.BaseConfirmed) };
         return first with { To = last.To, ToTime = toTime, IsOpen = known.TrueForAll(w => w.IsOpen), Problem = problem };

@@ -8,16 +8,16 @@ public sealed record ChangeStreamReport
     /// <summary>One of <see cref="StreamStates"/>.</summary>
     public string? State { get; init; }
 
-    /// <summary>One of <see cref="StreamReasons"/> while it waits or is stopped.</summary>
+    /// <summary>One of <see cref="StreamReasons"/> while the stream waits or is stopped.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>One sentence: what it does, or what is wrong and what to do.</summary>
+    /// <summary>One sentence: what the stream is doing, or what is wrong and what to do.</summary>
     public string? Message { get; init; }
 
-    /// <summary>With <see cref="StreamReasons.Superseded"/>, the generation of the pod that has opened the destination.</summary>
+    /// <summary>With <see cref="StreamReasons.Superseded"/>: the generation of the later pod that has opened the destination.</summary>
     public long? SupersededBy { get; init; }
 
-    /// <summary>The id of the other stream whose position the destination holds; null: it holds no other's.</summary>
+    /// <summary>If the destination holds the position of another stream, that stream's id; otherwise null.</summary>
     public Guid? DestinationOwner { get; init; }
 
     /// <summary>The LSN before which every commit is in the destination.</summary>
@@ -32,10 +32,10 @@ public sealed record ChangeStreamReport
     /// <summary>Events that this process has committed.</summary>
     public long Events { get; init; }
 
-    /// <summary>The WAL that the slot holds, as a share of what it may hold before it is lost.</summary>
+    /// <summary>The WAL that the slot retains, as a fraction of the most that it may retain. Beyond that limit the slot is lost.</summary>
     public double? SlotUsed { get; init; }
 
-    /// <summary>One sentence while the slot is at risk, from half of what it may hold.</summary>
+    /// <summary>A warning of one sentence once <see cref="SlotUsed"/> has reached one half.</summary>
     public string? SlotWarning { get; init; }
 
     public IReadOnlyList<StreamTableReport>? Tables { get; init; }

@@ -3,7 +3,7 @@ namespace Redoubt.Control.Streams;
 /// <summary>How a change stream reaches Kafka. Credentials are files in <c>REDOUBT_KAFKA_SECRETS_DIR</c>.</summary>
 public sealed record KafkaTarget
 {
-    /// <summary>PEM certificates of the CAs that sign the brokers'; without the file, the system's are trusted.</summary>
+    /// <summary>PEM certificates of the CAs that sign the brokers' certificates. Without this file, the system's CAs are trusted.</summary>
     public const string AuthoritiesFile = "ca.crt";
 
     /// <summary>The client's PEM certificate, for mutual TLS.</summary>
@@ -29,15 +29,15 @@ public sealed record KafkaTarget
     /// <summary>One of <see cref="SaslMechanisms"/>; null: no SASL.</summary>
     public string? SaslMechanism { get; init; }
 
-    /// <summary>The SASL user; null: it is in <see cref="UserFile"/>.</summary>
+    /// <summary>The SASL user name; null: the name is in <see cref="UserFile"/>.</summary>
     public string? SaslUser { get; init; }
 
     /// <summary>Partitions of a topic that the stream creates; null: the broker's default.</summary>
     public int? Partitions { get; init; }
 
-    /// <summary>Replicas of a topic that the stream creates; null: three, or as many as there are brokers.</summary>
+    /// <summary>Replicas of a topic that the stream creates; null: three, or the number of brokers if that is lower.</summary>
     public int? ReplicationFactor { get; init; }
 
-    /// <summary>The most bytes of an event's key and value together; null: 1 MiB.</summary>
+    /// <summary>The maximum size of an event's key and value together, in bytes; null: 1 MiB.</summary>
     public int? MaxEventBytes { get; init; }
 }

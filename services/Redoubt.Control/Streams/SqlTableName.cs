@@ -5,9 +5,9 @@ using Redoubt.Postgres;
 
 namespace Redoubt.Control.Streams;
 
-/// <summary>A table's schema and name as the catalogs have them, read from and written as SQL.</summary>
-/// <param name="Schema">Without quotes.</param>
-/// <param name="Name">Without quotes.</param>
+/// <summary>A table's schema and name as they are stored in the catalogs. The type parses and prints them in SQL's syntax.</summary>
+/// <param name="Schema">The schema's name, without quotes.</param>
+/// <param name="Name">The table's name, without quotes.</param>
 public sealed record SqlTableName(string Schema, string Name)
 {
     /// <summary>The schema of a name that gives none. A <c>search_path</c> could change, and with it the table that is published.</summary>
@@ -20,7 +20,7 @@ public sealed record SqlTableName(string Schema, string Name)
     public string Quoted => $"{Quote.Name(Schema)}.{Quote.Name(Name)}";
 
     /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case.</summary>
-    /// <exception cref="FormatException">It is no such name; the message is one sentence without a final period.</exception>
+    /// <exception cref="FormatException">The text is no table name. The message is one sentence without a final period.</exception>
     public static SqlTableName Parse(string text)
     {
         int at = 0;
@@ -33,7 +33,7 @@ public sealed record SqlTableName(string Schema, string Name)
         return table;
     }
 
-    /// <summary>As <see cref="Parse"/>; false for what is no name.</summary>
+    /// <summary>Like <see cref="Parse"/>, but returns false if the text is not a table name.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out SqlTableName? table)
     {
         try
@@ -49,7 +49,7 @@ public sealed record SqlTableName(string Schema, string Name)
     }
 
     /// <summary>Reads one or more names with commas between them. A comma inside double quotes is part of a name.</summary>
-    /// <exception cref="FormatException">One is no name.</exception>
+    /// <exception cref="FormatException">An entry of the list is not a table name.</exception>
     public static IReadOnlyList<SqlTableName> ParseList(string text)
     {
         var tables = new List<SqlTableName>();
@@ -69,7 +69,7 @@ public sealed record SqlTableName(string Schema, string Name)
         }
     }
 
-    /// <summary>With its schema, and in double quotes only where <see cref="Parse"/> needs them.</summary>
+    /// <summary>The name with its schema. A part is in double quotes only if <see cref="Parse"/> needs them.</summary>
     public override string ToString() => $"{SqlIdentifier.QuoteIfNeeded(Schema)}.{SqlIdentifier.QuoteIfNeeded(Name)}";
 
     private static SqlTableName Read(string text, ref int at)

@@ -12,7 +12,7 @@ public sealed record StreamDefinition
 
     public required string Database { get; init; }
 
-    /// <summary>Names as in SQL, with or without a schema. Empty: all tables, also those created later.</summary>
+    /// <summary>The tables to publish, named as in SQL, with or without a schema. Empty: all tables, also those created later.</summary>
     public IReadOnlyList<string> Tables { get; init => field = value ?? []; } = [];
 
     /// <summary>Whether the partitions of a partitioned table share its topic, instead of having one each.</summary>
@@ -30,20 +30,20 @@ public sealed record StreamDefinition
     /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
     public bool IncludeSchema { get; init; }
 
-    /// <summary>One of <see cref="DecimalHandlings"/>; null: precise.</summary>
+    /// <summary>How decimal values are written, one of <see cref="DecimalHandlings"/>; null: precise.</summary>
     public string? DecimalHandling { get; init; }
 
-    /// <summary>No truncate event is published, so consumers keep the rows that one would remove.</summary>
+    /// <summary>If true, no truncate events are published, so consumers keep the rows that a TRUNCATE has removed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SkipTruncates { get; init; }
 
-    /// <summary>The folder that gets the events; null with <see cref="Kafka"/>.</summary>
+    /// <summary>The folder that gets the events. A stream has either this or <see cref="Kafka"/>.</summary>
     public string? Folder { get; init; }
 
-    /// <summary>The brokers that get the events; null with <see cref="Folder"/>.</summary>
+    /// <summary>The brokers that get the events. A stream has either this or <see cref="Folder"/>.</summary>
     public KafkaTarget? Kafka { get; init; }
 
-    /// <summary>The name of its replication slot, its publication and its pin.</summary>
+    /// <summary>The name that the stream's replication slot, publication and pin all have.</summary>
     [JsonIgnore]
     public string Slot => $"{SlotPrefix}{Id:N}";
 

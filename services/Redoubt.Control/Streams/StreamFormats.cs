@@ -11,7 +11,7 @@ public static class StreamFormats
     /// <summary>The format of release 0.2.0.</summary>
     public const int First = 1;
 
-    /// <summary>The highest that this release reads.</summary>
+    /// <summary>The highest format that this release reads.</summary>
     public const int Current = 2;
 
     public static int Of(StreamDefinition stream) => stream switch
@@ -30,7 +30,7 @@ public static class StreamFormats
     }
 
     /// <summary>The inverse of <see cref="Write"/>.</summary>
-    /// <exception cref="JsonException">It is no definition, or one of a later release.</exception>
+    /// <exception cref="JsonException">The text is not a definition, or has the format of a later release.</exception>
     public static StreamDefinition? Read(string json)
     {
         var root = JsonElement.Parse(json);

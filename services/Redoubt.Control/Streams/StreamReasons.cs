@@ -6,7 +6,7 @@ public static class StreamReasons
     /// <summary>Waiting: no broker answers, or the folder cannot be written.</summary>
     public const string DestinationUnavailable = "DestinationUnavailable";
 
-    /// <summary>Waiting: the primary or the reader does not answer, or <c>wal_level</c> is not <c>logical</c> yet.</summary>
+    /// <summary>Waiting: the primary or the stream's reader does not answer, or <c>wal_level</c> is not <c>logical</c> yet.</summary>
     public const string DatabaseUnavailable = "DatabaseUnavailable";
 
     /// <summary>Stopped: Kafka refuses the credentials, the certificate or an operation, or the destination is another stream's.</summary>
@@ -24,7 +24,7 @@ public static class StreamReasons
     /// <summary>Stopped: a table has no primary key and no other replica identity.</summary>
     public const string NoReplicaIdentity = "NoReplicaIdentity";
 
-    /// <summary>Stopped: an event is larger than the destination takes.</summary>
+    /// <summary>Stopped: an event is larger than the destination accepts.</summary>
     public const string EventTooLarge = "EventTooLarge";
 
     /// <summary>Stopped: the primary has no replication slot left for a new stream.</summary>

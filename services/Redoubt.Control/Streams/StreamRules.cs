@@ -7,12 +7,12 @@ using Redoubt.Control.Values;
 namespace Redoubt.Control.Streams;
 
 /// <summary>
-/// Validates a <see cref="StreamDefinition"/>, as far as that is possible without its database and its destination. Each method returns
-/// null, or one sentence without a final period.
+/// Validates a <see cref="StreamDefinition"/>, as far as that is possible without its database and its destination. Each public method
+/// returns null for valid input, and otherwise the problem as one sentence without a final period.
 /// </summary>
 public static class StreamRules
 {
-    /// <summary>The most characters of a stream's name: a DNS label's.</summary>
+    /// <summary>The maximum length of a stream's name, which is that of a DNS label.</summary>
     public const int LongestName = 63;
 
     /// <summary>The most characters of a prefix. With a schema and a table it stays within the 249 of a Kafka topic.</summary>
@@ -30,7 +30,7 @@ public static class StreamRules
     /// <summary>The highest <see cref="KafkaTarget.MaxEventBytes"/>.</summary>
     public const int HighestEventLimit = 512 << 20;
 
-    /// <summary>The first thing that is wrong with a definition.</summary>
+    /// <summary>The first problem of a definition. The checks run in order, and each <c>??</c> goes on when a check has passed.</summary>
     public static string? ProblemOf(StreamDefinition stream) =>
         NameProblem(stream.Name) ?? DatabaseProblem(stream.Database) ?? PrefixProblem(stream.TopicPrefix) ?? TablesProblem(stream.Tables)
         ?? (stream.DecimalHandling is { } handling && !DecimalHandlings.All.Contains(handling)
@@ -55,7 +55,7 @@ public static class StreamRules
         && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-') ? null
         : $"{UserText.Quote(name ?? "")} is not a valid stream name; use at most {LongestName} lower-case letters, digits and inner '-'";
 
-    /// <summary>Checks a database name, which is taken literally.</summary>
+    /// <summary>Checks a database name. The name is taken literally, without SQL's quoting rules.</summary>
     public static string? DatabaseProblem(string database) =>
         database is { Length: > 0 } && !database.Contains('\0', StringComparison.Ordinal)
         && Encoding.UTF8.GetByteCount(database) <= SqlTableName.LongestIdentifierBytes ? null
@@ -77,7 +77,7 @@ public static class StreamRules
             return null;
         }
 
-        // An address with an '@' may have a password before it, so it is not quoted.
+        // An address with an '@' may have a password before it, so the message does not repeat the address.
         return broker?.Contains('@', StringComparison.Ordinal) == true
             ? "A broker's address takes no user or password; write HOST:PORT"
             : $"{UserText.Quote(broker ?? "")} is not a broker's address; write HOST:PORT, such as kafka:9092";

@@ -5,7 +5,7 @@ namespace Redoubt.Control.Upgrades;
 /// <summary>What the rollback of a major upgrade loses: the commits of the new version.</summary>
 public static class RollbackCost
 {
-    /// <summary>Transaction IDs that are looked up. Later ones count as commits.</summary>
+    /// <summary>How many transaction IDs are looked up at most. Any later ones are assumed to be commits.</summary>
     private const long MostLookedUp = 2_000_000;
 
     /// <summary>
@@ -15,7 +15,7 @@ public static class RollbackCost
     private const string OwnRow = "pg_catalog.pg_shseclabel WHERE objoid = 1 AND classoid = 0 AND provider = 'redoubt upgrade'";
     private const string OwnIds = $"coalesce((SELECT label FROM {OwnRow}), '{{}}')::pg_catalog.int8multirange";
 
-    /// <summary>SQL by which a superuser's current transaction is left out of the count.</summary>
+    /// <summary>SQL that adds the current transaction's ID to the agent's list, so that it is not counted. It needs a superuser.</summary>
     public const string Exemption = $"""
         WITH earlier AS (DELETE FROM {OwnRow} RETURNING label)
         INSERT INTO pg_catalog.pg_shseclabel
@@ -43,10 +43,10 @@ public static class RollbackCost
                       WHERE NOT id <@ (SELECT {OwnIds})) seen
         """);
 
-    /// <summary>The sentences for that row.</summary>
-    /// <param name="commits">Null: the new version does not answer.</param>
-    /// <param name="isExact">False: there may be fewer.</param>
-    /// <param name="subscriptions">Null: there is none.</param>
+    /// <summary>The message for the user about the row that <see cref="Query"/> has returned.</summary>
+    /// <param name="commits">The count; null if the new version does not answer.</param>
+    /// <param name="isExact">False if the count is only an upper bound.</param>
+    /// <param name="subscriptions">The names of the subscriptions; null if there is none.</param>
     public static string Describe(long? commits, bool isExact, string? subscriptions)
     {
         const string Resend = "Publishers will not resend what";

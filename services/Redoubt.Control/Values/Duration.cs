@@ -7,7 +7,7 @@ namespace Redoubt.Control.Values;
 /// The units are those of PostgreSQL's intervals, without months and years, which have no fixed length.
 /// </summary>
 /// <param name="Length">Never negative; whole microseconds.</param>
-/// <param name="Warning">A sentence that the caller must show: the text had no unit. Null otherwise.</param>
+/// <param name="Warning">If the text had no unit, a sentence that the caller must show to the user. Otherwise null.</param>
 public readonly record struct Duration(TimeSpan Length, string? Warning = null)
 {
     private static readonly (long Ticks, string Name)[] Units =

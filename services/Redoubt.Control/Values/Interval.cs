@@ -5,7 +5,7 @@ namespace Redoubt.Control.Values;
 
 /// <summary>A non-negative interval in PostgreSQL's syntax (<c>DecodeInterval</c> in datetime.c) or in that of ISO 8601.</summary>
 /// <param name="Months">Calendar months; a year is twelve.</param>
-/// <param name="Time">The rest; a day is 24 hours.</param>
+/// <param name="Time">The part that is not months; a day is 24 hours.</param>
 internal readonly partial record struct Interval(int Months, TimeSpan Time)
 {
     public static readonly TimeSpan Longest = TimeSpan.FromDays(365_000);
@@ -14,7 +14,7 @@ internal readonly partial record struct Interval(int Months, TimeSpan Time)
     private const int LongestText = 200;
     private const string Number = "([0-9]{1,15}(?:\\.[0-9]{1,9})?|\\.[0-9]{1,9})";
 
-    /// <returns>Null when the text is no interval, or is longer than a thousand years.</returns>
+    /// <returns>Null when the text is not an interval, has a fraction of a month, or means more than a thousand years.</returns>
     public static Interval? Read(string text)
     {
         if (text.Length > LongestText || Terms().Match(WithUnits(text.Trim())) is not { Success: true } match)
@@ -57,7 +57,7 @@ internal readonly partial record struct Interval(int Months, TimeSpan Time)
         "ms" or "msec" or "msecs" or "millisecond" or "milliseconds" => (0, TimeSpan.MicrosecondsPerMillisecond),
         "s" or "sec" or "secs" or "second" or "seconds" => (0, TimeSpan.MicrosecondsPerSecond),
 
-        // PostgreSQL reads minutes, systemd months.
+        // A capital M is refused as ambiguous: PostgreSQL reads it as minutes, and systemd as months.
         "m" when unit == "M" => null,
         "m" or "min" or "mins" or "minute" or "minutes" => (0, TimeSpan.MicrosecondsPerMinute),
         "h" or "hr" or "hrs" or "hour" or "hours" => (0, TimeSpan.MicrosecondsPerHour),

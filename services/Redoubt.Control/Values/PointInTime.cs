@@ -4,18 +4,18 @@ using System.Text.RegularExpressions;
 namespace Redoubt.Control.Values;
 
 /// <summary>
-/// A point in time as a user writes it: what PostgreSQL takes for a <c>timestamptz</c> without doubt, or <c>10 minutes ago</c>.
-/// Without a zone it is UTC, whatever the machine's zone is. What has two readings is refused, because a restore to the wrong
-/// one succeeds.
+/// Parses a point in time as a user writes it: an unambiguous <c>timestamptz</c> in PostgreSQL's syntax, a relative time such as <c>10
+/// minutes ago</c>, or a Unix time such as <c>@1772364600</c>. A time without a zone is UTC, whatever the machine's zone is. An ambiguous
+/// text is refused, because a restore to the wrong time would succeed without any error.
 /// </summary>
 public static partial class PointInTime
 {
     private const int LongestText = 200;
 
-    /// <summary>Reads one. Whether it lies in the past is for the caller to check.</summary>
+    /// <summary>Parses a point in time. The caller must check whether it lies in the past.</summary>
     /// <param name="now">What <c>now</c>, <c>ago</c>, <c>yesterday</c> and a time without a date refer to.</param>
     /// <returns>In UTC, in whole microseconds.</returns>
-    /// <exception cref="FormatException">It is no time or is ambiguous; the message quotes the text and says what to write.</exception>
+    /// <exception cref="FormatException">The text is no time or is ambiguous; the message quotes it and says what to write.</exception>
     public static DateTimeOffset Parse(string text, DateTimeOffset now)
     {
         now = new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMicrosecond), TimeSpan.Zero);

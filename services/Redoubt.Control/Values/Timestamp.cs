@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Redoubt.Control.Values;
 
 /// <summary>
-/// Reads one absolute time. The time of day, the zone and the weekday are taken out of the text wherever they stand;
-/// what remains must be a date.
+/// Parses one absolute time. The zone, the time of day and the weekday are recognized wherever they stand, and are removed from the text
+/// one by one; each <c>Take</c> method does one such step. What remains must be a date.
 /// </summary>
 internal sealed partial class Timestamp(string text, DateTimeOffset now)
 {
@@ -14,9 +14,10 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
 
     private static readonly DateTimeFormatInfo English = DateTimeFormatInfo.InvariantInfo;
 
+    /// <summary>The part of the text that no step has taken yet.</summary>
     private string _rest = Compact().Replace(text.Trim(), Extended);
 
-    /// <exception cref="FormatException">It is no time, or is ambiguous.</exception>
+    /// <exception cref="FormatException">The text is not a time, or is ambiguous.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The calendar has no such day.</exception>
     public DateTimeOffset Read()
     {
@@ -35,6 +36,8 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         }
 
         var weekday = Take(Weekday());
+
+        // "Today" is the current date in the zone that the text names. A time of day without a date falls on that day.
         var today = zone is null ? (now + (offset ?? TimeSpan.Zero)).Date : TimeZoneInfo.ConvertTime(now, zone).Date;
         string[] fields = _rest.Split([' ', '\t', ',', '-', '/', '.'], StringSplitOptions.RemoveEmptyEntries);
         var date = fields.Length == 0 && time is not null && weekday is null ? today : DateOf(fields, today);
@@ -47,6 +50,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         return new DateTimeOffset(local, TimeSpan.Zero) - (zone is null ? offset ?? TimeSpan.Zero : OffsetIn(zone, local));
     }
 
+    /// <summary>Rewrites a match of ISO 8601's basic format with separators: <c>20260301T1230</c> gives <c>2026-03-01 12:30</c>.</summary>
     private static string Extended(Match compact)
     {
         var g = compact.Groups;
@@ -66,6 +70,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         : 1 + Array.FindIndex(English.MonthNames[..12], name => name.Equals(word, StringComparison.OrdinalIgnoreCase)
             || name[..3].Equals(word, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>Removes the first match of the pattern from the remaining text, and returns it; null if there is none.</summary>
     private Match? Take(Regex pattern)
     {
         var match = pattern.Match(_rest);
@@ -89,6 +94,8 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         }
 
         int hour = Number(g["h"]), minute = Number(g["m"]), second = Number(g["s"]);
+
+        // On the 12-hour clock, 12 am is hour 0 and 12 pm is hour 12. "13 pm" is accepted, and "13 am" is not.
         if (g["half"].Success)
         {
             bool afternoon = g["half"].Value is "p" or "P";
@@ -100,12 +107,15 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
             };
         }
 
-        // As in PostgreSQL: rounded to microseconds, and both a leap second and 24:00:00 are the start of what follows.
+        // As in PostgreSQL, the time is rounded to microseconds, second 60 starts the next minute, and 24:00:00 starts the next day.
         decimal fraction = decimal.Parse($"0.{g["fraction"]}0", CultureInfo.InvariantCulture);
         var time = new TimeSpan(hour, minute, second) + TimeSpan.FromMicroseconds((long)decimal.Round(fraction * 1_000_000));
         return minute < 60 && second <= 60 && time <= TimeSpan.FromDays(1) ? time : throw PointInTime.NoTime(text);
     }
 
+    /// <summary>
+    /// Takes a numeric offset such as <c>+01</c> and zone abbreviations such as <c>CET</c>. If there are several, they must agree.
+    /// </summary>
     private TimeSpan? TakeOffset()
     {
         TimeSpan? offset = null;
@@ -117,6 +127,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
                 : throw PointInTime.NoTime(text);
         }
 
+        // The words are visited from the last to the first, so that removing one does not move those that are still to come.
         foreach (var word in Word().Matches(_rest).Reverse())
         {
             if (Zones.MeaningsOf(word.Value) is { } meanings)
@@ -134,6 +145,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         return offset;
     }
 
+    /// <summary>The zone's UTC offset at a local time. A time that a change of the clocks has skipped or repeated is refused.</summary>
     private TimeSpan OffsetIn(TimeZoneInfo zone, DateTime local)
     {
         var (near, valid) = Zones.OffsetsAt(zone, local);
@@ -147,10 +159,13 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         };
     }
 
+    /// <summary>The date that the remaining words and numbers mean.</summary>
     private DateTime DateOf(string[] fields, DateTime today)
     {
         int month = fields.Select(MonthOf).FirstOrDefault(number => number > 0);
         string[] numbers = [.. fields.Where(field => field.Length <= 4 && field.All(char.IsAsciiDigit))];
+
+        // Some field is neither a number nor the month's name, so the text must be a word such as "yesterday".
         if (fields.Length != numbers.Length + (month > 0 ? 1 : 0))
         {
             return string.Join(' ', fields).ToLowerInvariant() switch
@@ -164,6 +179,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
             };
         }
 
+        // month is 0 if no month is named. The number of digits tells the year (four) from the day and the month (one or two).
         return (month, numbers) switch
         {
             (0, [{ Length: 4 } y, { Length: <= 2 } m, { Length: <= 2 } d]) => new DateTime(Number(y), Number(m), Number(d)),
@@ -181,7 +197,10 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
         };
     }
 
-    /// <summary>Month first, as PostgreSQL's default <c>DateStyle</c> has it, and only where day first cannot mean another day.</summary>
+    /// <summary>
+    /// A date such as <c>03/25/2026</c>. It is read month first, as with PostgreSQL's default <c>DateStyle</c>, and is accepted only if
+    /// reading it day first cannot give another day.
+    /// </summary>
     private DateTime YearLast(int first, int second, int year) => first switch
     {
         _ when first == second || second > 12 => new DateTime(year, first, second),
@@ -192,23 +211,29 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
 
     private FormatException Refuse(string why) => new($"{UserText.Quote(text)} {why}.");
 
+    // Matches a start in ISO 8601's basic format: 20260301, 20260301T1230, 20260301T123000 or 2026-03-01T1230.
     [GeneratedRegex(
         @"^(?:(?<y>[0-9]{4})(?<mo>[0-9]{2})(?<d>[0-9]{2})(?:[T ](?<h>[0-9]{2})(?<m>[0-9]{2})(?<s>[0-9]{2})?)?"
         + @"|(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<h>[0-9]{2})(?<m>[0-9]{2})(?<s>[0-9]{2})?)(?![0-9])", AnyCase)]
     private static partial Regex Compact();
 
+    // Matches a POSIX-style zone such as UTC+1 or GMT-03:30.
     [GeneratedRegex(@"(?<![a-z/])(?:UTC?|GMT)[+-][0-9][0-9:]*", AnyCase)]
     private static partial Regex PosixZone();
 
+    // Matches a name of the tz database, such as Europe/Berlin.
     [GeneratedRegex(@"(?<=\s)[a-z]{2,}(?:/[a-z][a-z0-9_+-]*)+(?=\s|\z)", AnyCase)]
     private static partial Regex ZoneName();
 
+    // Matches 12:30, 12:30:45.25, 12:30 pm or 3pm. It stands at the start, after a space, a comma or "at", or after a date and a T or an
+    // underscore. The group "half" is the a or p of am and pm.
     [GeneratedRegex(
         @"(?:^|(?<=[\s,])(?:at\s+)?|(?<=[0-9])[T_])(?<h>[0-9]{1,2})"
         + @"(?::(?<m>[0-9]{1,2})(?::(?<s>[0-9]{1,2})(?:[.,](?<fraction>[0-9]{1,20}))?)?(?:\s*(?<half>[ap])m\b)?|\s*(?<half>[ap])m\b)"
         + @"(?![0-9:.])", AnyCase)]
     private static partial Regex TimeOfDay();
 
+    // Matches +01, +0130 or -03:30. A minus must follow a space, so that the hyphens of a date do not match.
     [GeneratedRegex(@"(?:(?<=\s)(?<sign>-)|(?<sign>\+))(?<h>[0-9]{1,2})(?::?(?<m>[0-9]{2})(?::(?<s>[0-9]{2}))?)?(?=\s|\z)")]
     private static partial Regex Offset();
 

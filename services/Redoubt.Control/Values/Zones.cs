@@ -3,7 +3,7 @@ using System.Security;
 
 namespace Redoubt.Control.Values;
 
-/// <summary>Time zones by abbreviation and by their name in the system's tz database.</summary>
+/// <summary>Looks up time zones by their abbreviation, or by their name in the system's tz database.</summary>
 internal static class Zones
 {
     /// <summary>The offset of an abbreviation that means the same in the tz database and in PostgreSQL's default set.</summary>
@@ -19,7 +19,7 @@ internal static class Zones
         _ => null,
     };
 
-    /// <summary>The zone with a name such as <c>Europe/Berlin</c>, in any case; null when there is none.</summary>
+    /// <summary>The zone with a name such as <c>Europe/Berlin</c>, ignoring case; null when there is none.</summary>
     public static TimeZoneInfo? Find(string name)
     {
         try
@@ -43,7 +43,7 @@ internal static class Zones
         return (near, [.. near.Where(offset => zone.GetUtcOffset(asUtc - offset) == offset)]);
     }
 
-    /// <summary>Such as <c>+01</c> or <c>-03:30</c>.</summary>
+    /// <summary>Formats an offset as <c>+01</c> or <c>-03:30</c>.</summary>
     public static string Format(TimeSpan offset) =>
         (offset < TimeSpan.Zero ? "-" : "+") + offset.ToString(offset.Minutes == 0 ? "hh" : @"hh\:mm", CultureInfo.InvariantCulture);
 

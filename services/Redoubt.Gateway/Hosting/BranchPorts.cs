@@ -6,13 +6,13 @@ using Redoubt.Gateway.Wire;
 namespace Redoubt.Gateway.Hosting;
 
 /// <summary>Listens on the ports that serve one branch each. Thread-safe.</summary>
-/// <param name="serve">Gets a client, and the branch of its port.</param>
+/// <param name="serve">Is called with each client's socket and the name of the branch that the port serves.</param>
 internal sealed class BranchPorts(IPAddress address, Func<Socket, string, Task> serve, ILogger logger) : IDisposable
 {
     private readonly Dictionary<(int Port, string Branch), Listener> _listeners = [];
 
     /// <summary>Opens the ports of these routes, and closes all others.</summary>
-    /// <returns>Why a port could not be opened; null: all are open.</returns>
+    /// <returns>The error of the first port that could not be opened; null if all are open.</returns>
     public string? Open(IEnumerable<BranchRoute> routes)
     {
         var wanted = routes.Where(route => route.Port is not null).Select(route => (Port: route.Port!.Value, route.Name)).ToHashSet();

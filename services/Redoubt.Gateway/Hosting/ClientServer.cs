@@ -11,8 +11,8 @@ namespace Redoubt.Gateway.Hosting;
 
 /// <summary>Accepts a client: negotiates TLS, reads the startup packet, and hands the client to its cluster.</summary>
 /// <remarks>
-/// Anybody can open connections, so those without a startup packet and those that are not authenticated have a limit each, at which the
-/// oldest is closed. Silent sockets thus displace only each other.
+/// Anybody can open connections. So the connections without a startup packet have a limit here, and those that are authenticating have
+/// another in <see cref="LoginServer"/>. At a limit the oldest connection is closed, so silent sockets displace only each other.
 /// </remarks>
 internal sealed class ClientServer(GatewayOptions options, IClusters clusters, GatewayMetrics metrics, ILogger logger)
 {
@@ -22,7 +22,7 @@ internal sealed class ClientServer(GatewayOptions options, IClusters clusters, G
     private readonly PlaintextRetries _retries = new(options.Peers);
 
     /// <param name="isForBranch">Whether the client's port serves only branches.</param>
-    /// <param name="branch">The only branch that the port serves; null: the client selects one.</param>
+    /// <param name="branch">The only branch that the port serves; null if the client selects one.</param>
     public async Task ServeAsync(Socket socket, bool isForBranch, string? branch = null)
     {
         var address = Listener.AddressOf(socket.RemoteEndPoint);

@@ -117,7 +117,7 @@ internal sealed class ClusterGateway : IAsyncDisposable
     private string[] ServingReplicas() =>
         [.. Routes.Cluster.Replicas.All.Where(r => r.Serves(Routes.Cluster.Primary)).Select(r => r.Name).Order(StringComparer.Ordinal)];
 
-    // Status and metrics must answer also when the relay does not.
+    // Returns null if the sessions' thread does not answer in time, so that status and metrics work even when that thread is stuck.
     private async Task<PoolStatus?> GetPoolsAsync(CancellationToken cancellation)
     {
         Task<PoolStatus> pools = Sessions.GetPoolsAsync();

@@ -5,7 +5,7 @@ using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>A running gateway: the ports for clients and agents, which lead to its clusters.</summary>
+/// <summary>A running gateway. It listens on the ports for clients and agents, and hands each connection to its cluster.</summary>
 internal sealed class GatewayServer : IAsyncDisposable
 {
     private readonly GatewayOptions _options;

@@ -23,7 +23,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     /// <summary>Whether an agent of the cluster itself has ever linked.</summary>
     public bool HasLinked { get; private set; }
 
-    /// <summary>Ends all links, later ones too.</summary>
+    /// <summary>Ends all links, including those that arrive later.</summary>
     public Task EndAsync() => _closing.CancelAsync();
 
     public async Task ServeAsync(Socket socket, Stream stream, GatewayLink link, AgentLink agent, LinkMessage? greeting)

@@ -26,7 +26,7 @@ internal sealed class LoginServer(GatewayOptions options, RouteTable routes, ISe
     private int _admitted;
     private int _logins;
 
-    /// <summary>Clients between their startup packet and their session or their refusal.</summary>
+    /// <summary>The number of clients that have sent a startup packet, and have neither a session nor a refusal yet.</summary>
     public int Count => Volatile.Read(ref _logins);
 
     /// <returns>Whether the sessions own the connection now.</returns>

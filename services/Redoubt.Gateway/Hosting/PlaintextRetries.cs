@@ -20,7 +20,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
 
     private readonly List<(byte[] Notice, long At, RefusedException Refusal)> _refusals = [];
 
-    /// <summary>Announces a login that would lead elsewhere without its server name. Call it before the refusal is sent.</summary>
+    /// <summary>Makes all gateways refuse the retry of this login. Call it before the client gets the refusal.</summary>
     public async Task ExpectAsync(IPAddress address, ReadOnlyMemory<byte> startup, RefusedException refusal)
     {
         byte[] notice = [.. RandomNumberGenerator.GetBytes(IdBytes), .. DigestOf(address, startup.Span)];
@@ -40,7 +40,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
         }
     }
 
-    /// <summary>Removes and returns the refusal of the login that this one repeats; null: it repeats none.</summary>
+    /// <summary>Removes and returns the stored refusal for this address and startup packet; null if this login is no retry.</summary>
     public RefusedException? Take(IPAddress address, ReadOnlySpan<byte> startup)
     {
         lock (_refusals)
@@ -78,7 +78,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            // Gateways that start or have died are listed too.
+            // The peers' addresses include gateways that are starting or have died.
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class PlaintextRetries(IReadOnlyList<DnsEndPoint> peers)
     {
         lock (_refusals)
         {
-            // A gateway is among its own peers.
+            // A gateway is among its own peers, so it also receives the notices that it has already stored.
             if (!_refusals.Exists(refused => refused.Notice.SequenceEqual(notice)))
             {
                 _refusals.RemoveRange(0, _refusals.Count < Capacity ? 0 : 1);

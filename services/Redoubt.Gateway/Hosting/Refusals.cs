@@ -40,7 +40,7 @@ internal sealed class Refusals(GatewayMetrics metrics, ILogger logger)
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
         {
-            // The client has not waited for it.
+            // The client has left, or does not read.
         }
     }
 }

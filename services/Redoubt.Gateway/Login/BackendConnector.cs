@@ -40,8 +40,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     /// <exception cref="RefusedException">The session gets no backend; this is the only failure besides cancellation.</exception>
     public Task<Backend> OpenAsync(CancellationToken cancellation) => OpenAsync(prompt: null, known: null, cancellation);
 
-    /// <summary>Tries once to open a pooled session's backend on a replica. The primary's rules and verifier judge it.</summary>
-    /// <remarks>It may run beside another call: after the login, nothing here changes.</remarks>
+    /// <summary>Tries once to open a pooled session's backend on a replica. The primary's pg_hba.conf and verifier apply.</summary>
+    /// <remarks>It may run concurrently with another call, because this object does not change after the client's login.</remarks>
     public async Task<Backend> OpenOnReplicaAsync(Primary replica, CancellationToken cancellation)
     {
         var login = (route.Primary is { } primary ? await primary.Link.AskAsync(startup.User, cancellation) : null)
@@ -237,7 +237,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
         try
         {
-            // Again, because a wake may have brought other parameters.
+            // The TLS version is checked again, because the database may have woken with other parameters.
             prompt?.RequireTlsVersion(route.Policy);
             if (prompt is not null)
             {

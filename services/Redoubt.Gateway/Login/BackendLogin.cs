@@ -99,7 +99,7 @@ internal sealed class BackendLogin(Route route, Credentials credentials, RoleLog
 
         if (prompt is { SaslFinal: [] })
         {
-            // The client will be asked, and a slow one must not hold up the others.
+            // The client has not done SCRAM with the gateway, so it will be asked now. A slow client must not hold up other logins.
             ReleaseSlot();
         }
 

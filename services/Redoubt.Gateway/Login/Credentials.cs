@@ -9,7 +9,7 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Login;
 
 /// <summary>A client's proof of identity. It is checked against the current rules and verifier at the login and at each move.</summary>
-/// <param name="mockSeed">See <see cref="ScramVerifier.Mock"/>.</param>
+/// <param name="mockSeed">Seeds the mock verifier for a role without a valid password; see <see cref="ScramVerifier.Mock"/>.</param>
 internal sealed class Credentials(Route route, HbaRequest request, string mockSeed)
 {
     private ScramKeys? _keys;
@@ -21,7 +21,7 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
     /// </summary>
     public bool WasRelayed { get; private set; }
 
-    /// <summary>The role, if the client has completed a SCRAM exchange with the gateway and failed it.</summary>
+    /// <summary>The role's login data if the client's SCRAM exchange ended with a wrong password; otherwise null.</summary>
     public RoleLogin? FailedScram { get; private set; }
 
     public static RefusedException WrongPassword(string role) =>

@@ -46,7 +46,7 @@ internal sealed class FailedLogin(Route route, StartupPacket startup, RoleLogin 
             ? message.Body[sizeof(int)..].ToArray()
             : null;
 
-    /// <summary>Fails a SCRAM exchange with a random key.</summary>
+    /// <summary>Makes PostgreSQL see a failed login of the role, by running a SCRAM exchange with a random key.</summary>
     private async Task ReportAsync(Primary primary, CancellationToken cancellation)
     {
         await route.FailureReports.WaitAsync(cancellation);

@@ -12,7 +12,7 @@ internal sealed class ByteQueue
 
     public bool IsEmpty => Length == 0;
 
-    /// <summary>Valid until the next change.</summary>
+    /// <summary>The queued bytes. The span is valid until the queue changes.</summary>
     public ReadOnlySpan<byte> Span => _buffer.AsSpan(_start, Length);
 
     public void Append(ReadOnlySpan<byte> bytes)

@@ -32,7 +32,7 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
 
     public byte[] Decrypted { get; } = new byte[BufferBytes];
 
-    /// <summary>Holds the records of <see cref="BufferBytes"/> of plaintext.</summary>
+    /// <summary>Large enough for the TLS records that <see cref="BufferBytes"/> of plaintext become.</summary>
     public byte[] Encrypted { get; } = new byte[BufferBytes / TlsRecords.MaxPlaintext * TlsRecords.MaxEncrypted];
 
     public override void Post(SendOrPostCallback d, object? state)

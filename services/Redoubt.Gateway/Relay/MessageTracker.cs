@@ -45,7 +45,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
     /// <summary>Whether the client's next byte begins a message.</summary>
     public bool IsClientBetweenMessages => _client.IsBetweenMessages;
 
-    /// <summary>Whether the server will answer what it has got without a further byte from the client.</summary>
+    /// <summary>Whether the server has a complete request, which it will answer without a further byte from the client.</summary>
     public bool HasWholeRequest => _client.IsBetweenMessages && Ledger.CanHold && !Ledger.IsIdle;
 
     public bool HasTerminated { get; private set; }
@@ -61,7 +61,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
         _ => throw new ProtocolViolationException(string.Create(CultureInfo.InvariantCulture, $"invalid frontend message type {type}")),
     };
 
-    /// <summary>Checks the type and the length of a client's next message, without following it.</summary>
+    /// <summary>Checks the type and the length of a client's next message, without tracking it.</summary>
     public void Check(ReadOnlySpan<byte> header) =>
         CheckLength(BinaryPrimitives.ReadInt32BigEndian(header[1..]), Math.Min(LimitOf(header[0]), maxMessageBytes));
 
@@ -82,9 +82,9 @@ internal sealed class MessageTracker(int maxMessageBytes)
         HasTerminated = false;
     }
 
-    /// <summary>Follows bytes from the client.</summary>
+    /// <summary>Tracks bytes from the client.</summary>
     /// <param name="holding">Whether to stop before a message that can be held back (<see cref="RequestLedger.CanHold"/>).</param>
-    /// <returns>How many bytes it has followed; those must be sent to the server.</returns>
+    /// <returns>How many bytes were tracked. The caller must send exactly those to the server.</returns>
     /// <exception cref="ProtocolViolationException">A type or a length is invalid.</exception>
     public int FromClient(ReadOnlySpan<byte> data, bool holding = false)
     {
@@ -116,7 +116,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
             int length = _client.Length;
             CheckLength(length, limit);
 
-            // The first bytes of Parse and Close tell whether they name a statement.
+            // Parse begins with the statement's name, and Close with 'S' and the name. A zero byte there means the unnamed statement.
             char type = _client.Type;
             int named = Math.Min(length - sizeof(int), type switch { 'P' => 1, 'C' => 2, _ => 0 });
             if (!_client.Fill(ref rest, HeaderBytes + named))
@@ -143,7 +143,7 @@ internal sealed class MessageTracker(int maxMessageBytes)
         return data.Length - rest.Length;
     }
 
-    /// <summary>Follows bytes on their way to the client.</summary>
+    /// <summary>Tracks bytes on their way to the client.</summary>
     /// <exception cref="ProtocolViolationException">A length is invalid.</exception>
     public void FromServer(ReadOnlySpan<byte> data)
     {

@@ -22,7 +22,7 @@ internal static unsafe partial class Native
     private const int NonBlocking = 0x800;
     private const int Add = 1, Delete = 2, Modify = 3; // EPOLL_CTL_*
 
-    // struct epoll_event is packed on x86-64 only.
+    // The offset of the caller's token (epoll_data) in struct epoll_event, which is packed on x86-64 only.
     private static readonly int TokenAt = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
 
     public static int EventLength => TokenAt + sizeof(long);

@@ -29,7 +29,7 @@ internal static class Readiness
 
     public static void Forget(long token) => Waiters.TryRemove(token, out _);
 
-    /// <summary>Removes a socket from both epoll sets, so that its packets cost nothing here.</summary>
+    /// <summary>Removes a socket from both epoll sets when the relay takes it over, so that its packets cost nothing here.</summary>
     public static void Release(int socket)
     {
         Native.Unwatch(ForReading, socket);

@@ -38,7 +38,7 @@ internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
     /// <summary>Whether bytes wait for the socket. Their source should pause until <see cref="ISocketOwner.OnFlushed"/>.</summary>
     public bool IsCongested => !_unsent.IsEmpty;
 
-    /// <summary>Whether a write has failed. What the peer sent before is still delivered.</summary>
+    /// <summary>Whether nothing more can be sent, because a write has failed or sending was ended. Input is still delivered.</summary>
     public bool IsBroken { get; private set; }
 
     /// <summary>Whether the input has ended.</summary>
@@ -50,7 +50,7 @@ internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
     /// <summary>Whether received bytes wait in the socket.</summary>
     public bool HasInput => !_closed && Native.Receive(_descriptor, stackalloc byte[1], peek: true) > 0;
 
-    /// <summary>Begins to read, first what the TLS stream has read ahead.</summary>
+    /// <summary>Begins to read. What the TLS stream has already read ahead is delivered first.</summary>
     public void Start()
     {
         Watch();
@@ -116,7 +116,7 @@ internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
         }
         else
         {
-            // The tap takes the alert at once. A stream that has failed cannot send one, which changes nothing for the peer.
+            // The stream writes close_notify synchronously to this object. A stream that has failed cannot, so the error is ignored.
             _ = _connection.Tls?.ShutdownAsync().Exception;
         }
 
@@ -276,7 +276,7 @@ internal sealed class RelaySocket : IValueTaskSource<int>, IDisposable
         }
     }
 
-    // The stream's pending read is never completed from here on.
+    // Switches to TlsRecords if the TLS stream holds no part of a record. After a switch, the stream's pending read is never completed.
     private void TakeRecords()
     {
         if (_tapBuffer is not null && _encrypted.IsEmpty && _connection.Transport.Framing is { IsAtBoundary: true })

@@ -4,6 +4,12 @@ namespace Redoubt.Gateway.Relay;
 /// Matches the server's answers with the client's requests, by message type alone, as <c>PostgresMain</c> in postgres.c handles them.
 /// An answer that fits no request makes the session busy until it ends.
 /// </summary>
+/// <remarks>
+/// Client messages: P Parse, B Bind, D Describe, E Execute, C Close, S Sync, H Flush, Q Query, F FunctionCall, X Terminate.
+/// Server messages: 1 ParseComplete, 2 BindComplete, 3 CloseComplete, t ParameterDescription, T RowDescription, n NoData,
+/// C CommandComplete, I EmptyQueryResponse, s PortalSuspended, G CopyInResponse, H CopyOutResponse, V FunctionCallResponse,
+/// E ErrorResponse. Both directions: d CopyData, c CopyDone; from the client also f CopyFail.
+/// </remarks>
 internal sealed class RequestLedger
 {
     /// <summary>Stands for a Parse of the unnamed statement.</summary>
@@ -15,11 +21,20 @@ internal sealed class RequestLedger
     private const char None = '\0';
     private const int MaxRequests = 1 << 21;
 
+    // The types of the requests that wait for their answers, oldest first, and the one that the server is answering.
     private readonly Queue<byte> _requests = new();
     private char _current;
+
+    // Whether the server has begun no request since its last ReadyForQuery.
     private bool _isReady = true;
+
+    // Whether the client's last request ends in a ReadyForQuery: a Sync, a Query or a FunctionCall.
     private bool _lastWasSync = true;
+
+    // After an error in the extended protocol, the server skips all messages up to the next Sync.
     private bool _skipsToSync;
+
+    // Whether a COPY FROM STDIN is under way.
     private bool _copiesIn;
     private bool _inTransaction;
 
@@ -34,7 +49,7 @@ internal sealed class RequestLedger
 
     public UnnamedStatement Unnamed { get; } = new();
 
-    /// <summary>Whether the requests and answers no longer match.</summary>
+    /// <summary>Whether the requests and answers no longer match. That is permanent.</summary>
     public bool IsLost { get; private set; }
 
     /// <summary>Whether everything is answered, and no transaction is open.</summary>
@@ -165,7 +180,7 @@ internal sealed class RequestLedger
         _doubtfulSyncs = IsWaiting ? _doubtfulSyncs : 0;
     }
 
-    /// <summary>The server has answered the gateway's Sync; see <see cref="LacksOnlySync"/>.</summary>
+    /// <summary>Notes that the server has answered the gateway's Sync; see <see cref="LacksOnlySync"/>.</summary>
     public void Synced()
     {
         _requests.Clear();
@@ -179,6 +194,7 @@ internal sealed class RequestLedger
         Unnamed.TrimExcess();
     }
 
+    // Makes the oldest waiting request the current one, unless there is a current one.
     private void Advance()
     {
         if (_current == None && _requests.TryDequeue(out byte next))
@@ -189,7 +205,7 @@ internal sealed class RequestLedger
         }
     }
 
-    // Outside a COPY the server ignores CopyDone and CopyFail.
+    // Ends the current request. CopyDone and CopyFail behind it are dropped, because the server ignores them outside a COPY.
     private void Complete()
     {
         _current = None;
@@ -210,6 +226,7 @@ internal sealed class RequestLedger
         }
     }
 
+    // Handles an ErrorResponse. In the extended protocol, it also ends all requests up to the next Sync.
     private void Fail()
     {
         bool isExtended = _current is not ('S' or 'Q' or 'F');
@@ -219,6 +236,7 @@ internal sealed class RequestLedger
             _doubtfulSyncs = _requests.TakeWhile(request => request == 'S').Count();
             if (_doubtfulSyncs > 0 && isExtended)
             {
+                // Whether the server skips the request behind the doubtful Syncs is unknown, so only a further Sync may follow them.
                 char next = (char)_requests.Skip(_doubtfulSyncs).FirstOrDefault(request => (char)request is not ('c' or 'f'));
                 _needsSync = next == None;
                 IsLost = next is not (None or 'S');

@@ -68,7 +68,7 @@ internal sealed unsafe partial class TlsRecords
     {
         fixed (byte* bytes = plaintext)
         {
-            // SSL_get_error would need the thread's error queue cleared before every call.
+            // SSL_want is used, because SSL_get_error would need the thread's error queue cleared before every call.
             int count = _owner.IsClosed ? 0 : SslRead(_ssl, bytes, plaintext.Length);
             return count switch
             {
@@ -175,7 +175,7 @@ internal sealed unsafe partial class TlsRecords
     [LibraryImport(Crypto, EntryPoint = "BIO_write")]
     private static partial int BioWrite(nint bio, byte* buffer, int length);
 
-    // It only reads a length.
+    // The call only reads a length, so it needs no GC transition.
     [SuppressGCTransition]
     [LibraryImport(Crypto, EntryPoint = "BIO_ctrl_pending")]
     private static partial nuint BioPending(nint bio);

@@ -17,7 +17,7 @@ internal sealed class UnnamedStatement
     /// <summary>Whether the session has an unnamed statement that was too long to keep.</summary>
     public bool IsUnknown => _confirmed is { Bytes: null };
 
-    /// <summary>Empty if there is none.</summary>
+    /// <summary>The body of the last confirmed Parse; empty if there is none, or if it was too long to keep.</summary>
     public ReadOnlySpan<byte> Confirmed => _confirmed is { Bytes: { } bytes } body ? bytes.AsSpan(0, body.Length) : default;
 
     /// <summary>A message begins whose body has this length and starts with the empty name; <see cref="Append"/> gets the rest.</summary>

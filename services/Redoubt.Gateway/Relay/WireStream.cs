@@ -29,7 +29,7 @@ internal sealed class WireStream : SequentialStream
 
     public int Descriptor { get; }
 
-    /// <summary>Gets all bytes that are read; null before TLS begins.</summary>
+    /// <summary>Sees all bytes that are read, to track the boundaries of TLS records; null before TLS begins.</summary>
     public TlsFraming? Framing { get; set; }
 
     /// <exception cref="SocketException">Nobody accepts the connection.</exception>

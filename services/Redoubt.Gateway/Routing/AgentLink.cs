@@ -5,7 +5,7 @@ using Redoubt.Control.Gateway;
 namespace Redoubt.Gateway.Routing;
 
 /// <summary>The gateway's end of a link to an agent.</summary>
-/// <param name="link">Not owned.</param>
+/// <param name="link">The caller keeps ownership of the link.</param>
 internal sealed class AgentLink(GatewayLink link, IPAddress address)
 {
     private readonly ConcurrentDictionary<long, TaskCompletionSource<RoleLogin?>> _queries = new();
@@ -20,10 +20,10 @@ internal sealed class AgentLink(GatewayLink link, IPAddress address)
     /// <summary>The agent's last state. Its route's lock guards this and the next two members.</summary>
     public ComputeState? State { get; set; }
 
-    /// <summary>The drain that it has asked for since it was last ready.</summary>
+    /// <summary>The drain that the agent has asked for since it was last ready; null without one.</summary>
     public DrainRequest? Drain { get; set; }
 
-    /// <summary>The logins that it has sent since it was last ready.</summary>
+    /// <summary>The login data of all roles, which the agent sends before it sleeps; null again once it is ready.</summary>
     public Logins? Logins { get; set; }
 
     /// <summary>Sends a message without waiting. The receiving side notices a broken link.</summary>

@@ -5,9 +5,9 @@ using Redoubt.Control.Status;
 namespace Redoubt.Gateway.Routing;
 
 /// <summary>
-/// Elects a route's primary by epoch. Agents below the last primary's epoch count as fenced, even when that primary is gone. Restored
-/// storage disks have lower epochs again, so this floor holds only until a fenced agent's lease is over (docs/decisions/0157). Not
-/// thread-safe.
+/// Elects a route's primary: the linked agent with the highest epoch. The floor is the epoch of the last primary, and agents below it count
+/// as fenced even when that primary is gone. But storage that was restored from older disks has lower epochs again. So the floor is lowered
+/// to an agent that still serves after the length of its lease (docs/decisions/0157). Not thread-safe.
 /// </summary>
 internal sealed class EpochFloor
 {
@@ -26,8 +26,8 @@ internal sealed class EpochFloor
     public ComputeState? Newest { get; private set; }
 
     /// <summary>Returns the primary among the links, in any state. If epochs are equal, the latest link wins.</summary>
-    /// <param name="links">In the order in which they came.</param>
-    /// <param name="again">When to ask again even if no link changes; null: never.</param>
+    /// <param name="links">The links in the order of their arrival.</param>
+    /// <param name="again">The delay after which to elect again even if no link changes; null if that is not needed.</param>
     public AgentLink? Elect(List<AgentLink> links, out TimeSpan? again)
     {
         again = null;

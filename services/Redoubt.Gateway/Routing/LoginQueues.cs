@@ -44,7 +44,7 @@ internal sealed class LoginQueues
 
         public Task<long> Ended => _ended.Task;
 
-        /// <summary>The time since it joined, or since a login last succeeded or had a backend closed.</summary>
+        /// <summary>The time since this login joined, or since a login of its queue last succeeded or had a backend closed.</summary>
         public TimeSpan Stalled => Stopwatch.GetElapsedTime(_progressAt);
 
         public async Task WaitAsync(CancellationToken cancellation) =>

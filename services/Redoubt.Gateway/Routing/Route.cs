@@ -75,7 +75,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     /// <summary>The last login policy that a primary has sent.</summary>
     public LoginPolicy Policy { get; private set; } = LoginPolicy.Default;
 
-    /// <summary>What the primary sent when it fell asleep; null when it has been ready since.</summary>
+    /// <summary>The login data that the primary sent when it fell asleep; null when it has been ready since.</summary>
     public KeptLogins? Kept { get; private set; }
 
     /// <summary>Clients that wait for a ready primary.</summary>
@@ -157,7 +157,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         }
     }
 
-    /// <summary>Whether another compute has taken over from one that was the primary, so that its backends are of no use.</summary>
+    /// <summary>Whether another compute has taken over from this former primary, so that the former one's backends are of no use.</summary>
     public bool IsSuperseded(Primary former)
     {
         lock (_lock)
@@ -384,7 +384,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
             metrics.Wakes.Inc();
         }
 
-        // A drain without force precedes a sleep, which the request calls off.
+        // A drain without force precedes a sleep, and the wake request calls that sleep off.
         if (_primary is { } primary && (sleeps || primary is { State.State: ProcessStates.Ready, Link.Drain.Force: false }))
         {
             _wakeSent = true;

@@ -74,7 +74,7 @@ internal sealed class RouteTable
     /// <summary>Applies a valid list of routes. A known name with another volume becomes a new route.</summary>
     /// <param name="hash">The hash of the list's text.</param>
     /// <param name="nonce">The nonce that the list's signature covers.</param>
-    /// <returns>The routes that it has removed; null when another list has used the nonce.</returns>
+    /// <returns>The routes that were removed; null when another list has used the nonce.</returns>
     public IReadOnlyList<Route>? Replace(RouteList list, string hash, string? nonce)
     {
         lock (_lock)

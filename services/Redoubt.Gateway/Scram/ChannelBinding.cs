@@ -16,7 +16,7 @@ internal static class ChannelBinding
     private const string Sha2 = "2.16.840.1.101.3.4.2.";
     private const string Sha1 = "1.3.14.3.2.26";
 
-    /// <summary>A certificate's hash by the hash function of its signature; null when that has none, as with Ed25519.</summary>
+    /// <summary>Hashes a certificate with the hash function of its signature; null when the signature has none, as with Ed25519.</summary>
     public static byte[]? Of(X509Certificate2 certificate) =>
         (certificate.SignatureAlgorithm.Value is RsaPss ? PssHash(certificate) : certificate.SignatureAlgorithm.Value) switch
         {

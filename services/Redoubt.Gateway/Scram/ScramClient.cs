@@ -15,7 +15,7 @@ internal sealed class ScramClient
     private readonly byte[] _binding;
     private byte[]? _expectedFinal;
 
-    /// <param name="keys">From the exchange with the real client.</param>
+    /// <param name="keys">The keys that the gateway has learned in its own exchange with the real client.</param>
     /// <param name="binding">The channel binding data of the server's certificate; null when there is none.</param>
     public ScramClient(ScramKeys keys, IReadOnlyList<string> offered, byte[]? binding)
     {

@@ -7,9 +7,9 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Scram;
 
 /// <summary>The server's side of one SCRAM-SHA-256 exchange (RFC 5802, RFC 7677), with the errors of libpq/auth-scram.c.</summary>
-/// <param name="verifier">The role's, or a mock.</param>
+/// <param name="verifier">The role's verifier, or a mock one that no password fits.</param>
 /// <param name="binding">The channel binding data; null when the connection has none.</param>
-/// <param name="serverNonce">Printable, without a comma.</param>
+/// <param name="serverNonce">The server's part of the nonce: printable characters without a comma.</param>
 internal sealed class ScramServer(ScramVerifier verifier, byte[]? binding, string serverNonce)
 {
     private byte[] _expectedBinding = [];
@@ -40,7 +40,7 @@ internal sealed class ScramServer(ScramVerifier verifier, byte[]? binding, strin
             throw Malformed();
         }
 
-        // The client could bind and believes that the server cannot: somebody has removed the offer.
+        // The flag "y" says that the client could bind but was not offered that. The server did offer it, so this is a downgrade attack.
         if (flag == "y" && binding is not null)
         {
             throw new RefusedException(SqlStates.InvalidAuthorization, "SCRAM channel binding negotiation error");

@@ -11,7 +11,7 @@ internal sealed class Exchange(int steps)
     private readonly List<StepResult> _results = [];
     private StepResult _step;
 
-    /// <summary>Fails with an <see cref="IOException"/> if the backend goes first.</summary>
+    /// <summary>The result of each step. The task fails with an <see cref="IOException"/> if the backend is lost first.</summary>
     public Task<List<StepResult>> Results => _done.Task;
 
     /// <summary>Whether the first answer has come. That is never ReadyForQuery, so an earlier one answers the client.</summary>

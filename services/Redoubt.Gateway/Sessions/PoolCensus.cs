@@ -2,7 +2,7 @@ using Redoubt.Control.Resources;
 
 namespace Redoubt.Gateway.Sessions;
 
-/// <summary>Describes the pools of a route. On the loop only.</summary>
+/// <summary>Describes the pools of a route for the gateway's status. Use it only on the event loop.</summary>
 internal static class PoolCensus
 {
     private const string NotPooled = "it logged in while the server offered no pooling";

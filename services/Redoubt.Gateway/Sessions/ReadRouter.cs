@@ -79,7 +79,7 @@ internal sealed class ReadRouter(
         client.Send(answer.Bytes.Span[parametersAt..]);
         if (_member.Image.IdleTimeoutMs > 0 || answer.Changes.Exists(change => change.Tag == Sections.Options))
         {
-            // Later, when the image has the changes.
+            // The call is posted, because the image gets the answer's changes only after this method.
             _member.Pool.Shared.Loop.Post(session.WatchIdleTime);
         }
     }

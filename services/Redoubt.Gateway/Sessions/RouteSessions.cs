@@ -14,11 +14,11 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     private const int DrainPollMs = 2;
     private const int ShedWaitMs = 250;
 
-    // After a drain's deadline, for the saves that are under way.
+    // How long the saves that are under way may go on after a drain's deadline.
     private const int GraceMs = 500;
 
-    // How long a session must have been idle to lose its backend: to a session that PostgreSQL refused, to one that took this gateway
-    // above its share, and to nobody in particular.
+    // How long a session must have been idle to lose its backend. The three cases are: PostgreSQL has refused another session's login;
+    // another session's backend has just taken this gateway above its share; a sweep finds the gateway above its share.
     private const int IdleWhenFullMs = 10;
     private const int IdleWhenCrowdedMs = 100;
     private const int IdleWhenAboveShareMs = 1000;
@@ -41,7 +41,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     /// <summary>Whether idle sessions should give up their backends.</summary>
     public bool IsAboveShare => Excess > 0;
 
-    /// <summary>When a session last logged in or was used, on the loop's clock.</summary>
+    /// <summary>When a session last logged in or was used, on the loop's clock. It starts far in the past.</summary>
     public long LastActive { get; set; } = host.Loop.Now - int.MaxValue;
 
     /// <summary>Sessions that wait for a backend, or whose state is being restored.</summary>
@@ -72,7 +72,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         }
     }
 
-    /// <summary>As <see cref="AddBackend"/>, for one that a pool has given it.</summary>
+    /// <summary>Notes that a pool has given a session a backend. Unlike <see cref="AddBackend"/>, it releases no other.</summary>
     public void NoteBackend(Session session) => _withBackend.Add(session);
 
     public void RemoveBackend(Session session) => _withBackend.Remove(session);
@@ -182,8 +182,8 @@ internal sealed class RouteSessions(SessionHost host, Route route)
 
     /// <inheritdoc cref="ISessions.ShedAsync"/>
     /// <remarks>
-    /// The limit may be 0, and a pool could then not replace what it gives up. So a login never takes a pool's last backend, and the pools
-    /// under one limit give up another only after they have gained one.
+    /// A connection limit may be 0, and a pool could then not replace the backend that it gives up. So a new client's login never takes a
+    /// pool's last backend, and the pools under one limit give up another only after they have gained one.
     /// </remarks>
     public async Task<bool> ShedAsync(Login.BackendConnector wanting, string? role, string? database, CancellationToken cancellation)
     {
@@ -217,7 +217,7 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         return true;
     }
 
-    /// <summary>Makes sure that idle sessions are looked at soon. No timer runs while there is nothing to do.</summary>
+    /// <summary>Starts the timer that saves idle sessions and releases excess backends. It stops when there is nothing to do.</summary>
     public void Sweep()
     {
         if (!_isSweeping)

@@ -31,7 +31,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         _ => null,
     };
 
-    /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
+    /// <summary>Whether the gateway is saving the session's state, or closing or opening its backend.</summary>
     public bool IsWorking { get; private set; }
 
     /// <summary>Whether <see cref="ReleaseAsync"/> is worth a try.</summary>
@@ -254,7 +254,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         }
         else if (message.Type == 'E' && Member is { Backend.IsOutdated: true } && ErrorResponse.Field(message.Body, 'C') == "57P05")
         {
-            // The backend has been idle, but the session has read on replicas since.
+            // The backend's idle_session_timeout has expired, but the session was not idle: it has read on replicas since.
             LoseBackend();
         }
         else if (message.Type == 'E' && ErrorResponse.Field(message.Body, 'V') is "FATAL" or "PANIC")
@@ -470,7 +470,7 @@ internal sealed partial class Session : IMovingSession, IPooledSession
         return data;
     }
 
-    // The backend has ended before it read any of the client's messages, so they are held again.
+    // Handles a backend that has ended before it confirmed a handover. It has run none of the client's messages, so they are held again.
     private void TryAnotherBackend(PoolMember member, PooledBackend backend, Message refusal)
     {
         if (!backend.NeedsHandover)

@@ -11,9 +11,9 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions;
 
 /// <summary>
-/// A client that has logged in, and its backend if it has one. Bytes pass straight through unless the gateway is at work on the backend
-/// (Session.Moves.cs) or a drain is on; then the client's are held, and <see cref="Advance"/> decides what happens next.
-/// Everything runs on the <see cref="EventLoop"/>.
+/// A client that has logged in, and its backend if it has one. Bytes normally pass straight through. The client's bytes are held in a queue
+/// while the session has no backend, the gateway itself uses the backend (Session.Moves.cs), a drain is on, or a replica might take the
+/// request. <see cref="Advance"/> then decides what happens next. Everything runs on the <see cref="EventLoop"/>.
 /// </summary>
 internal sealed partial class Session : ISocketOwner, IDisposable
 {
@@ -29,7 +29,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     private readonly RelaySocket _client;
     private readonly ByteQueue _held = new();
 
-    // A message of the backend that answers no request of the client is looked at whole before it is passed on.
+    // Collects backend messages that answer no request of the client, because each is examined as a whole before it is passed on.
     private readonly ByteQueue _collected = new();
 
     private RelaySocket? _server;
@@ -67,10 +67,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     public string? ApplicationName => _tracker.Parameters.Find("application_name\0"u8);
 
-    /// <summary>When bytes last passed for a request, on the loop's clock.</summary>
+    /// <summary>When bytes of a request or of its answer last passed, on the loop's clock.</summary>
     public long LastActive { get; private set; }
 
-    /// <summary>What <c>pg_stat_activity</c> shows for its present or its last backend.</summary>
+    /// <summary>The process ID that <c>pg_stat_activity</c> shows for the present or the last backend.</summary>
     public int ProcessId => Member?.Backend?.ProcessId ?? _processId;
 
     /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
@@ -87,10 +87,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private bool IsReading => Reads is { IsActive: true };
 
-    // The next request must be looked at before a server gets it.
+    // Whether the next request might go to a replica, so that it must be held and examined first.
     private bool MayRoute => IsReading || (Member is not null && _group.Reads.IsOn && _tracker.IsIdle);
 
-    // Further requests wait until the transaction has ended.
+    // Whether further requests wait once the open transaction has ended: during a drain, or when the session's turn in its pool is over.
     private bool HoldsRequests => _group.IsDraining || Member is { IsOverdue: true };
 
     private bool PassesStraightThrough =>
@@ -150,8 +150,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     }
 
     /// <summary>
-    /// For <c>pg_terminate_backend</c>. A request under way may still commit, so the session ends with its backend or after the answer.
-    /// PostgreSQL's own signal misses a backend that has not read the handover yet.
+    /// Handles <c>pg_terminate_backend</c>, whose own signal misses a backend that has not read the handover yet. A request under way may
+    /// still commit, so the session ends only with its backend or after the answer.
     /// </summary>
     public void Terminate()
     {
@@ -246,7 +246,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             : ErrorResponse.Fatal(SqlStates.AdminShutdown, message));
     }
 
-    /// <summary>Ends the session with a last message, unless another has passed in part.</summary>
+    /// <summary>Ends the session with a last message. The message is left out if the client has received only a part of another.</summary>
     public void End(ReadOnlySpan<byte> lastMessage)
     {
         if (IsEnded)

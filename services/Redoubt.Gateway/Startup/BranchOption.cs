@@ -11,7 +11,7 @@ internal static class BranchOption
 {
     public const string Name = "redoubt.branch";
 
-    /// <summary>The largest edit distance of a mistyped name. One more would refuse <c>report.branch</c>.</summary>
+    /// <summary>The largest edit distance of a name that counts as mistyped. A distance of 3 would refuse <c>report.branch</c>.</summary>
     private const int MaxTypos = 2;
 
     /// <summary>The switches of <c>process_postgres_switches</c> (tcop/postgres.c) that take an argument.</summary>
@@ -120,7 +120,7 @@ internal static class BranchOption
             kept.AddRange(words[first..next].Select(w => w.Raw));
         }
 
-        // PostgreSQL refuses all that follows "--".
+        // The words after "--" are kept unexamined, because PostgreSQL refuses them.
         return branches.Count + clusters.Count == found ? options : string.Join(' ', kept.Concat(words[next..].Select(w => w.Raw)));
     }
 

@@ -15,7 +15,7 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
 {
     private const byte TlsHandshake = 0x16;
 
-    /// <summary>Whether it has arrived at the port that serves only branches.</summary>
+    /// <summary>Whether the client has connected to a port that serves only branches.</summary>
     public bool IsForBranch { get; init; }
 
     /// <summary>Negotiates as <c>ProcessSSLStartup</c> and <c>ProcessStartupPacket</c> do (tcop/backend_startup.c).</summary>

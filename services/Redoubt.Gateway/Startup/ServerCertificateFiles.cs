@@ -28,10 +28,10 @@ internal sealed class ServerCertificateFiles
         }
     }
 
-    /// <summary>Why the files as they are now are not in use; null: they are.</summary>
+    /// <summary>Why the present files are not in use; null if they are.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Gets each new <see cref="Problem"/>.</summary>
+    /// <summary>Is called with each new <see cref="Problem"/>.</summary>
     public Action<string>? Report { get; set; }
 
     /// <summary>The certificate for a handshake that begins now.</summary>

@@ -14,7 +14,7 @@ internal sealed class StartupPacket
     /// <summary><c>NAMEDATALEN</c> - 1, pg_config_manual.h.</summary>
     private const int MaxNameBytes = 63;
 
-    // pgshim must see it before any option of the client, and PostgreSQL applies "options" first.
+    // pgshim must see this setting before any of the client's. It goes at the start of "options", which PostgreSQL applies first.
     private const string PooledOption = "-c redoubt.pooled=on ";
 
     // The packet for PostgreSQL, without its length, its "options" and its terminator.
@@ -28,7 +28,7 @@ internal sealed class StartupPacket
 
     public required string User { get; init; }
 
-    /// <summary>Neither decoded nor truncated, and with what a <see cref="BranchUser"/> adds.</summary>
+    /// <summary>The user name as the client sent it: neither decoded nor truncated, and with any suffix that selects a branch.</summary>
     public required string SentUser { get; init; }
 
     public required string Database { get; init; }
@@ -70,7 +70,7 @@ internal sealed class StartupPacket
     /// <summary>The <see cref="SessionId"/> that the next backend is asked to take; null for none.</summary>
     public int? Id { get; set; }
 
-    /// <param name="selected">The parts of a user name that selects a branch; null: the user name is only a role.</param>
+    /// <param name="selected">The parts of a user name such as ROLE.BRANCH; null if the user name is only a role.</param>
     /// <exception cref="RefusedException">It is no valid packet.</exception>
     public static StartupPacket Parse(int version, ReadOnlySpan<byte> body, BranchUser? selected = null)
     {
@@ -117,7 +117,7 @@ internal sealed class StartupPacket
         string sentUser = user;
         if (selected is not null)
         {
-            // Without a database, libpq sends the user name for it.
+            // A client that names no database gets the whole user name as its database from libpq, so the suffix is removed there too.
             database = database == user ? selected.Role : database;
             user = selected.Role;
             branches.Add(selected.Branch);
@@ -185,7 +185,7 @@ internal sealed class StartupPacket
             : throw new RefusedException(SqlStates.ProtocolViolation, "invalid startup packet layout: expected terminator as last byte");
     }
 
-    /// <summary><c>parse_bool</c>, utils/adt/bool.c: any unambiguous prefix counts.</summary>
+    /// <summary>Parses a Boolean as <c>parse_bool</c> does (utils/adt/bool.c): any unambiguous prefix counts.</summary>
     private static bool ParseReplication(string value)
     {
         bool Abbreviates(params string[] words) => words.Any(word => word.StartsWith(value, StringComparison.OrdinalIgnoreCase));

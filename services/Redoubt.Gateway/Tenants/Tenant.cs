@@ -90,7 +90,7 @@ internal sealed class Tenant(string folder, GatewayOptions options, ILogger logg
         }
         catch (JsonException)
         {
-            // PostgreSQL is woken to judge the client.
+            // Without login data, PostgreSQL is woken to authenticate the client.
             return null;
         }
     }

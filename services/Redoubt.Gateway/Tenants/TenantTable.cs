@@ -22,7 +22,7 @@ internal sealed class TenantTable : IClusters
     private volatile Dictionary<string, Tenant> _byName = [], _byVolume = [];
     private long _listedAt;
 
-    /// <summary>Serves the clusters that its folder has.</summary>
+    /// <summary>Serves the clusters whose orders an earlier process has stored in the folder.</summary>
     /// <exception cref="ConfigurationException">TLS is off.</exception>
     public TenantTable(GatewayOptions options, ILogger logger)
     {

@@ -21,7 +21,7 @@ internal sealed class CancelKey : IEquatable<CancelKey>
     public static CancelKey? Parse(ReadOnlySpan<byte> body) =>
         body.Length - sizeof(int) is >= ShortSecretBytes and <= MaxSecretBytes ? new CancelKey(body.ToArray()) : null;
 
-    /// <summary>Makes a key whose random secret is as long as a protocol version allows.</summary>
+    /// <summary>Makes a key with a random secret, whose length depends on the protocol version.</summary>
     public static CancelKey Create(int processId, int protocol)
     {
         int secretBytes = protocol >= RequestCodes.Protocol32 ? LongSecretBytes : ShortSecretBytes;
@@ -44,7 +44,7 @@ internal sealed class CancelKey : IEquatable<CancelKey>
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException or RefusedException)
         {
-            // The protocol does not tell a client whether its request arrived.
+            // Errors are ignored, because the protocol never tells a client whether its request arrived.
         }
     }
 

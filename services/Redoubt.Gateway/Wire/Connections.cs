@@ -34,7 +34,7 @@ internal static class Connections
     /// <summary>Whether an exception means that a connection is broken or its peer speaks no valid TLS.</summary>
     public static bool IsBroken(Exception e) => e is IOException or SocketException or AuthenticationException;
 
-    /// <summary>Connects to a server of PostgreSQL's protocol, with <paramref name="tls"/> through an SSLRequest.</summary>
+    /// <summary>Connects to PostgreSQL or to another gateway. With <paramref name="tls"/>, it negotiates TLS with an SSLRequest.</summary>
     /// <exception cref="RefusedException">The server offers no TLS.</exception>
     public static async Task<Connection> OpenAsync(IPEndPoint server, bool tls, CancellationToken cancellation)
     {
@@ -72,7 +72,7 @@ internal static class Connections
         }
         catch (NotSupportedException e)
         {
-            // SslStream skips the callback for any other record, and then misses its certificate.
+            // If the first record is no ClientHello, SslStream skips the callback, and then throws because it has no certificate.
             throw new AuthenticationException("the handshake does not begin with a ClientHello", e);
         }
 

@@ -44,8 +44,8 @@ internal sealed class Listener : IDisposable
         return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
 
-    /// <summary>Accepts until it is disposed.</summary>
-    /// <param name="serve">Owns the socket, unless it throws.</param>
+    /// <summary>Accepts connections until the listener is disposed.</summary>
+    /// <param name="serve">Gets each socket, and owns it. If it throws, the listener closes the socket.</param>
     public async Task RunAsync(Func<Socket, Task> serve)
     {
         while (true)

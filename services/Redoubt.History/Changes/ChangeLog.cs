@@ -33,7 +33,7 @@ internal sealed class ChangeLog(StorageClient storage, string root)
             throw TooOld(xid);
         }
 
-        // The newest XID with the same lower 32 bits.
+        // The user may have given a 32-bit xmin. This is the newest 64-bit XID with the same lower 32 bits, for the advice below.
         ulong fullXid = found.NextXid - 1 - (uint)(found.NextXid - 1 - xid);
         return found.Fate switch
         {

@@ -10,7 +10,7 @@ namespace Redoubt.History.Changes;
 /// <summary>Sends history requests to storage: first to the copy that reaches back furthest, and after a failure to the next.</summary>
 internal sealed class HistoryCopies(StorageClient storage, string root)
 {
-    /// <summary>A call may have to read much WAL. A copy that hangs is asked last.</summary>
+    /// <summary>A call may have to read much WAL, so this is long. A copy that exceeds it moves to the end of the order.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(5), StragglerTimeout = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
@@ -73,7 +73,7 @@ internal sealed class HistoryCopies(StorageClient storage, string root)
             $"Storage cannot read its history now ({problem ?? "no process runs"})", "check the cluster's status, and try again.");
     }
 
-    /// <summary>Whether the first copy that answers knows of archived WAL.</summary>
+    /// <summary>Whether the copy that is first in the order knows of archived WAL.</summary>
     public async Task<bool> IsArchivedAsync(CancellationToken cancellation)
     {
         var client = new SegmentService.SegmentServiceClient(storage.ChannelTo((_order ??= await RankAsync(cancellation))[0].Endpoint));

@@ -1,14 +1,14 @@
 namespace Redoubt.History.Changes;
 
 /// <summary>
-/// Groups transactions into as few <see cref="Interval"/>s as possible, because each one starts two servers. An interval grows as long as
-/// no other transaction within it has written one of its blocks or changed a catalog.
+/// Groups the transactions of an undo into as few <see cref="Interval"/>s as possible, because each interval starts two PostgreSQL servers.
+/// An interval grows as long as no other transaction within it has written one of its blocks or changed a catalog.
 /// </summary>
 internal static class Intervals
 {
     /// <param name="commits">Of one database, oldest first.</param>
     /// <param name="blocks">Returns the blocks changed by the commits that end above one LSN and at or below another.</param>
-    /// <param name="oneEach">Each transaction gets an interval of its own, which keeps its update chains.</param>
+    /// <param name="oneEach">Gives each transaction an interval of its own; see <see cref="Interval.HasChains"/>.</param>
     /// <returns>Oldest first.</returns>
     public static async Task<List<Interval>> CoverAsync(
         IReadOnlyList<Commit> commits, Func<ulong, ulong, Task<ChangedBlocks>> blocks, bool oneEach = false)

@@ -10,7 +10,7 @@ namespace Redoubt.History.Commands;
 /// <summary>Explains where the history begins, and what works instead, to a user who asks for too early a point.</summary>
 internal static class Beginning
 {
-    /// <summary>Null unless a part of the archive is missing from the history.</summary>
+    /// <summary>A sentence that says why the archive's transactions are missing from the history; null if they are not.</summary>
     public static string? ArchiveNote(HistoryReach reach) =>
         reach.ArchiveProblem.Length > 0 ? $"Older transactions are not known: {reach.ArchiveProblem.TrimEnd('.')}." : null;
 

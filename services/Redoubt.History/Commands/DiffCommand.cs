@@ -33,7 +33,7 @@ internal static class DiffCommand
                 return HistoryProgram.WrongUsage;
             }
 
-            // Both mean the present, and were opened at once.
+            // Both points mean the present. They were opened concurrently, so either may have got the later LSN.
             (before, after) = (after, before);
         }
 

@@ -35,12 +35,12 @@ internal sealed class HistoryContext : IAsyncDisposable
 
     public PastServers Past { get; }
 
-    /// <summary>The application's database.</summary>
+    /// <summary>The name of the application's database, or postgres if the cluster has none.</summary>
     public string DefaultDatabase => _host.Live.Database ?? "postgres";
 
     public LiveCluster Live => new(_host.Live, _host.Bin, Past, Request) { IsRehearsal = _host.IsRehearsal };
 
-    /// <summary>With <c>--branch</c>, the log, the past and the live server are that branch's.</summary>
+    /// <summary>Creates the context. With <c>--branch</c>, the log, the past states and the live server are those of that branch.</summary>
     /// <exception cref="HistoryException">There is no such branch, or it runs another major version.</exception>
     public static async Task<HistoryContext> OpenAsync(
         HistoryRequest request, Terminal terminal, HistoryHost host, CancellationToken cancellation)
@@ -60,8 +60,8 @@ internal sealed class HistoryContext : IAsyncDisposable
                 "compare dumps of pg_dump instead.");
     }
 
-    /// <summary>Takes a snapshot of the present.</summary>
-    /// <returns>The sentence that says how to get back to it.</returns>
+    /// <summary>Takes a snapshot of the present state, before a recovery replaces rows.</summary>
+    /// <returns>A sentence that tells the user how to get the replaced rows back.</returns>
     /// <exception cref="HistoryException">Storage refuses, or does not answer.</exception>
     public async Task<string> KeepPresentAsync(CancellationToken cancellation)
     {

@@ -16,7 +16,7 @@ internal static class HistoryProgram
     /// <summary>EPIPE, asm-generic/errno-base.h.</summary>
     private const int BrokenPipe = 32;
 
-    /// <summary>Parses a request. If the line is not one, it writes why to the notes and returns null.</summary>
+    /// <summary>Parses a request from one line of JSON. If that fails, it writes the reason to the notes and returns null.</summary>
     public static HistoryRequest? Read(string? line, TextWriter notes)
     {
         try

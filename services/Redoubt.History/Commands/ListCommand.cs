@@ -31,7 +31,7 @@ internal static class ListCommand
                 throw new HistoryException($"The list is incomplete ({why.TrimEnd('.')}).");
             }
 
-            // An empty list would read as proof that nothing has happened.
+            // If the archive could not be searched, an empty list would wrongly read as proof that nothing has happened.
             if (count == 0 && reach is { IsArchived: false, ArchiveProblem: [_, ..] problem })
             {
                 throw new HistoryException(

@@ -30,7 +30,7 @@ internal static class RecoverCommand
         await using var past = await (isDatabase
             ? OpenWithAsync(context, point, named!, cancellation) : context.Past.OpenAsync(point, cancellation));
 
-        // DROP DATABASE runs in another database.
+        // The transaction does not tell which database to recover, because DROP DATABASE runs in another database.
         var (oid, name) = await ChooseDatabaseAsync(context, past, isDatabase ? null : commit, named, cancellation);
         var host = new RecoveryHost(context, past, oid, name);
         try
@@ -61,11 +61,11 @@ internal static class RecoverCommand
             + (live.Name == context.DefaultDatabase ? "" : $" --database {UserText.Quote(live.Name)}");
         if (report.WayBack is not null && place.Length > 0)
         {
-            // Without it, the command would mean a table of that name in the cluster, or in the application's database.
+            // Without these options, the advised command would mean a table of that name in the cluster or in the application's database.
             report.WayBack += $" Give{place} with it.";
         }
 
-        // It is committed, so it is reported even after an interrupt.
+        // The recovery is committed, so it is reported even after an interrupt.
         await context.Terminal.Output.WriteAsync(
             request.Output == HistoryOutput.Json
                 ? RecoveryOutput.Json(report, database, lsn) : Encoding.UTF8.GetBytes(RecoveryOutput.Text(report, database)),
@@ -96,7 +96,7 @@ internal static class RecoverCommand
         }
         catch (PastGoneException)
         {
-            // The point itself is refused, or the database is not found in it.
+            // The original point is used. Opening it fails, or the caller finds that it lacks the database.
         }
 
         return await context.Past.OpenAsync(point, cancellation);

@@ -13,7 +13,7 @@ namespace Redoubt.History.Commands;
 /// <summary>Gives a recovery access to the cluster's history and snapshots. The context closes the states that it opens.</summary>
 /// <param name="past">The state that is recovered from.</param>
 /// <param name="database">The OID of its database.</param>
-/// <param name="name">Its name in that state.</param>
+/// <param name="name">The database's name in that state.</param>
 internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint database, string name) : IRecoveryHost
 {
     private PastServer? _later;
@@ -102,7 +102,7 @@ internal sealed class RecoveryHost(HistoryContext context, PastServer past, uint
         }
     }
 
-    /// <summary>The state before the database was dropped, or else its present one.</summary>
+    /// <summary>The database's last state before it was dropped, or the live database if it was not dropped.</summary>
     private async Task<Database> LastOfDatabaseAsync(CancellationToken cancellation)
     {
         _beforeDrop ??= DatabaseDrops.LastAsync(context.Log.Copies, database, past.Lsn, cancellation);

@@ -15,7 +15,7 @@ internal static class Rehearsals
         Unfinished,
     }
 
-    /// <summary>The refusal's message, and a sentence with the first remedy that works.</summary>
+    /// <summary>Returns the refusal's message, followed by a sentence with the first remedy that works.</summary>
     public static async Task<string> AdviseAsync(HistoryException refusal, HistoryHost host, CancellationToken cancellation)
     {
         string unfinished = "";

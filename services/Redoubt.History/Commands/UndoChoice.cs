@@ -81,7 +81,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
             }
             catch (PastGoneException)
             {
-                // Opening its states then says why they cannot be read.
+                // The names are no longer known. The undo fails later, when it opens the transaction's states, and says why.
                 entries.Add(new HistoryEntry(commit, $"with OID {commit.Database}"));
             }
         }
@@ -124,7 +124,7 @@ internal sealed class UndoChoice(ChangeLog log, HistoryRequest request, TextWrit
             $"\"{request.Advice($"history --table {UserText.ShellWord(request.Table!)}")}\" lists its transactions.");
     }
 
-    /// <summary>The history list matches a name without a schema in every schema, so it may mean several tables.</summary>
+    /// <summary>Refuses a <c>--table</c> without a schema if tables of that name in several schemas have matched.</summary>
     private void RefuseAmbiguousName(List<HistoryEntry> entries, IEnumerable<string> parents)
     {
         var (schema, name) = SqlNames.Parse(request.Table!);

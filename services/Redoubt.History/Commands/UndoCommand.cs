@@ -24,7 +24,7 @@ internal static class UndoCommand
             new UndoOrder(request, commits, timeline, TargetAsync) { Progress = context.Terminal.Notes, Volume = context.Log.Copies.Root };
         if (entries.SelectMany(entry => entry.DroppedDatabases).FirstOrDefault() is { } dropped)
         {
-            // DROP DATABASE removes the files before it commits.
+            // DROP DATABASE removes the files before it commits, so the advice must name a point before that.
             ulong before = await DatabaseDrops.BeforeAsync(context.Log.Copies, dropped, commits[0].End - 1, cancellation);
             throw order.Refusal(
                 $"it dropped database {dropped}", order.Recovery(RecoveryScope.Database, [dropped]),

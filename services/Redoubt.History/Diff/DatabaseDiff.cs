@@ -18,7 +18,7 @@ internal sealed class DatabaseDiff(StatePair states, RowReader reader, List<Tabl
 
     public List<SchemaChange> Schema { get; private set; } = [];
 
-    /// <summary>Null if no catalog has changed, or without <c>pg_dump</c>.</summary>
+    /// <summary>The schema dumps of both states; null if no catalog has changed, or if <c>pg_dump</c> is not installed.</summary>
     public (List<DumpEntry> Before, List<DumpEntry> After)? Dumps { get; private set; }
 
     public List<SequenceChange> Sequences { get; private set; } = [];
@@ -28,7 +28,7 @@ internal sealed class DatabaseDiff(StatePair states, RowReader reader, List<Tabl
 
     public List<LargeObjectChange> LargeObjects { get; private set; } = [];
 
-    /// <summary>By OID, the rewritten tables with added or altered columns whose effect on the old rows is not known.</summary>
+    /// <summary>The OIDs of the rewritten tables with an added or altered column, if its effect on the old rows is not known.</summary>
     public HashSet<uint> Converted { get; } = [];
 
     /// <summary>The tables and materialized views whose rows may differ.</summary>
@@ -80,7 +80,7 @@ internal sealed class DatabaseDiff(StatePair states, RowReader reader, List<Tabl
         Schema.Count + Sequences.Count + LargeObjects.Count + Converted.Count > 0
         || await Tables.ToAsyncEnumerable().AnyAsync((pair, token) => RowsAsync(pair, token).AnyAsync(token), cancellation);
 
-    /// <summary>The names of the tables of which an extension keeps rows elsewhere, in either state.</summary>
+    /// <summary>The names of the tables for which an extension stores rows outside the table's own file, in either state.</summary>
     public async Task<List<string>> ElsewhereAsync(CancellationToken cancellation)
     {
         var tables = Pairs.ConvertAll(pair => pair.Table.Oid);

@@ -11,8 +11,8 @@ namespace Redoubt.History.Diff;
 /// Writes the script of <c>diff -o sql</c>, which turns the earlier state into the later one. If more than rows differ, each statement is
 /// also run on the earlier state ("the copy"), so the rows are compared with what the schema changes really leave.
 /// </summary>
-/// <param name="diff">Its earlier state may be changed.</param>
-/// <param name="script">Gets the script, which is useless if an exception follows.</param>
+/// <param name="diff">The comparison. Writing the script may modify its earlier state.</param>
+/// <param name="script">Receives the script. If an exception is thrown, what was written must be discarded.</param>
 internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, CancellationToken cancellation)
 {
     private static readonly (string Name, string Value)[] SchemaSettings =
@@ -20,7 +20,7 @@ internal sealed class DiffScript(DatabaseDiff diff, TextWriter script, Cancellat
 
     private readonly ScriptChecks _checks = new(diff, cancellation);
 
-    /// <summary>What the user must know before running it.</summary>
+    /// <summary>What the user must know before running the script.</summary>
     public List<string> Notes { get; } = [];
 
     private RowReader Reader => diff.Reader;

@@ -177,7 +177,7 @@ internal sealed class JsonReport : IDiffReport
                 continue;
             }
 
-            // The writer refuses a single piece of more than 166 MB.
+            // Utf8JsonWriter refuses a single value of more than 166 MB, so a long one is written in segments.
             _json.WritePropertyName(column.Name);
             for (int at = 0; at < value.Length; at += Piece)
             {

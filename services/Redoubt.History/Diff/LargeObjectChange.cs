@@ -37,7 +37,7 @@ internal sealed record LargeObjectChange(uint Oid, string Change)
         return [.. found.Values];
     }
 
-    /// <summary>Writes the statements that make the change. They write the whole object.</summary>
+    /// <summary>Writes the statements that make the change. They write the whole object again, not only the pages that differ.</summary>
     public async Task WriteAsync(TextWriter script, RowReader reader, CancellationToken cancellation)
     {
         if (Change == "dropped")

@@ -35,7 +35,7 @@ internal static class Printable
         return isAmbiguous ? $"'{shown}'" : shown;
     }
 
-    /// <summary>Both values, each from shortly before their first difference.</summary>
+    /// <summary>Formats an update as <c>old → new</c>. Long values are shown from shortly before their first difference.</summary>
     public static string Update(string? before, string? after)
     {
         int focus = before.AsSpan().CommonPrefixLength(after);

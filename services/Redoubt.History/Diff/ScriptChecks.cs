@@ -26,7 +26,7 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
     private ScriptInputs _inputs = new([], [], []);
     private List<string> _objects = [];
 
-    /// <summary>Sentences that tell the user what must not have changed.</summary>
+    /// <summary>Sentences that tell the user what must not change before the script is run.</summary>
     public List<string> Notes { get; } = [];
 
     /// <summary>PL/pgSQL that marks one of the checks of <see cref="Begin"/> as passed.</summary>
@@ -95,7 +95,7 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
                 cancellation));
         }
 
-        // A new partition or child would get its parent's conversion.
+        // A partition or child that was added since would be converted with its parent, so the set of children is checked too.
         foreach (string parent in await _copy.TextsAsync(Ancestors, cancellation, Oids(frozen)))
         {
             statements.Add(await SameAsync(
@@ -112,7 +112,7 @@ internal sealed class ScriptChecks(DatabaseDiff diff, CancellationToken cancella
         return await BlockAsync("start", statements, _copy, "is not as it was in the earlier state");
     }
 
-    /// <summary>The block <c>end</c>, once the copy has the later schema.</summary>
+    /// <summary>Returns the block of checks that ends the script. Call it once the copy has the later schema.</summary>
     public Task<string> EndAsync() => BlockAsync("end", [], diff.Reader.After, "has not become as it is in the later state");
 
     private static string Oids(List<Table> tables) => TableCatalog.Oids(tables.ConvertAll(table => table.Oid));

@@ -25,11 +25,11 @@ internal sealed record SequenceChange(Table Sequence, (long Value, bool IsCalled
         + $" FROM {Sequence.Sql} WHERE {ScriptChecks.AllPassed}"
         + (HasAdvanced ? $" AND last_value {(Increment > 0 ? "<=" : ">=")} {After.Value}" : "");
 
-    /// <summary>Calls of <c>nextval</c> explain the change.</summary>
+    /// <summary>Whether calls of <c>nextval</c> explain the change.</summary>
     public bool HasAdvanced =>
         After.IsCalled && Before is var (value, _) && (Increment > 0 ? value <= After.Value : value >= After.Value);
 
-    /// <summary>The sequence may hand out values again.</summary>
+    /// <summary>Whether the sequence was set back, or is new, so that it may hand out values that are already in use.</summary>
     public bool GoesBack => !HasAdvanced && Steps <= 0;
 
     private long Increment { get; init; } = 1;

@@ -4,8 +4,8 @@ using Redoubt.History.Servers;
 namespace Redoubt.History.Diff;
 
 /// <summary>One database in the two states that are compared.</summary>
-/// <param name="Before">Null: it does not exist yet. Writing a script may change it, so it must be disposable.</param>
-/// <param name="After">Null: it exists no more.</param>
+/// <param name="Before">Null if the database does not exist yet. Writing a script may modify it, so it must be a throwaway.</param>
+/// <param name="After">Null if the database has been dropped.</param>
 internal sealed record StatePair(Database? Before, Database? After, ChangedBlocks Changed)
 {
     /// <summary>The later name, if the database still exists.</summary>
@@ -13,7 +13,7 @@ internal sealed record StatePair(Database? Before, Database? After, ChangedBlock
 
     public bool AreUnrelated { get; init; }
 
-    /// <summary>A branch's script has run before both, so any value may come from a masked one.</summary>
+    /// <summary>A branch's script has run before both states, so any value may have been derived from a masked one.</summary>
     public bool IsMasked { get; init; }
 
     /// <summary>What has become of the database itself: <c>created</c>, <c>dropped</c> or null.</summary>
@@ -27,7 +27,7 @@ internal sealed record StatePair(Database? Before, Database? After, ChangedBlock
         _ => null,
     };
 
-    /// <summary>Call it for any data that a script writes.</summary>
+    /// <summary>Throws if <see cref="IsMasked"/>. Call it before a script writes any data, with a description of that data.</summary>
     public void RefuseIfMasked(string data)
     {
         if (IsMasked)

@@ -14,7 +14,7 @@ internal sealed record TableChoice(IReadOnlyList<uint> Roots, List<TablePair> Pa
         WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype IN ('a', 'i')
         """;
 
-    /// <summary>Null if neither state has that name.</summary>
+    /// <summary>Resolves the name in both states. Returns null if neither state has a relation of that name.</summary>
     public static async Task<TableChoice?> FindAsync(RowReader reader, string name, CancellationToken cancellation)
     {
         var (then, now) = await reader.BothAsync(state => Relation.ResolveAsync(state, name, cancellation));

@@ -3,11 +3,11 @@ using Redoubt.Wal;
 namespace Redoubt.History.Listing;
 
 /// <summary>
-/// Finds rows of a catalog through one of its indexes. The index only names heap blocks, whose rows are then compared: the versions of a
-/// HOT chain share a block and a key.
+/// Finds rows of a catalog through one of its B-tree indexes. The index is used only to find heap blocks, and the rows in those blocks are
+/// then compared with the keys. HOT chains need not be followed, because their versions share a block and a key.
 /// </summary>
-/// <param name="files">Positioned at the LSN to read.</param>
-/// <param name="columns">The offsets in a row of the index's leading columns of OIDs.</param>
+/// <param name="files">The source of pages, already moved to the LSN to read.</param>
+/// <param name="columns">For each leading OID column of the index, its byte offset in a heap row.</param>
 internal sealed class CatalogIndex(PastFiles files, RelFileLocator heap, RelFileLocator index, params int[] columns)
 {
     /// <summary>The rows with these OIDs that are not known to be deleted. Null means all OIDs.</summary>

@@ -25,7 +25,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 
     public Task<PastCatalog> ReadAsync(ulong lsn, CancellationToken cancellation) => ReadAsync(lsn, wanted: null, cancellation);
 
-    /// <summary>Reads the catalog with the wanted tables. The cost grows with their number.</summary>
+    /// <summary>Reads the catalog with the wanted tables, or with all if that is null. The cost grows with the number of tables.</summary>
     public async Task<PastCatalog> ReadAsync(ulong lsn, TableKeys? wanted, CancellationToken cancellation)
     {
         await _files.MoveToAsync(lsn, cancellation);
@@ -84,7 +84,7 @@ internal sealed class CatalogReader(HistoryCopies copies, PgVersion version, uin
 
     private async Task<List<PastTable>> TablesAsync(DatabaseId home, uint encoding, TableKeys? wanted, CancellationToken cancellation)
     {
-        // DROP DATABASE removes the files before it commits.
+        // The relation map is gone while a database is being dropped, because DROP DATABASE removes the files before it commits.
         var map = await _files.MapAsync(RelPath.RelationMap(version, home), cancellation);
         if (!map.TryGetValue(Class, out uint own))
         {

@@ -116,7 +116,7 @@ internal sealed class CommitNamer(HistoryCopies copies, PgVersion version)
             return last;
         }
 
-        // Reads an unchanged catalog at the same LSN again, because those pages are cached.
+        // If the catalog is unchanged and only lacks some files, it is read at the same LSN again, because those pages are cached.
         files.UnionWith(last?.Wanted?.Files ?? []);
         ulong lsn = last?.Lsn ?? commit.End - 1;
         var wanted = files.Count > MostLookedUp ? null : new TableKeys(files, []);

@@ -27,10 +27,10 @@ internal readonly struct HeapRow(ReadOnlyMemory<byte> tuple)
     /// <summary>A member of a multixact has updated or deleted the row. Multixacts are not looked up.</summary>
     public bool MayBeDeleted => !IsOnlyLocked && (Infomask & XmaxIsMulti) != 0;
 
-    /// <summary>The first column.</summary>
+    /// <summary>The first column, which is an OID in every catalog that is read.</summary>
     public uint Oid => UInt32(0);
 
-    /// <summary>The second column, in the database's encoding.</summary>
+    /// <summary>The second column, for a catalog that has a name there. The bytes are in the database's encoding.</summary>
     public ReadOnlySpan<byte> Name => Data.Slice(4, Data.Slice(4, NameLength).IndexOf((byte)0));
 
     private ReadOnlySpan<byte> Data => tuple.Span[tuple.Span[22]..];

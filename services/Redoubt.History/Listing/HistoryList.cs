@@ -16,7 +16,7 @@ internal sealed class HistoryList(HistoryCopies copies, HistoryRequest request, 
     private readonly CommitNamer _namer = new(copies, (PgVersion)reach.PgVersion);
     private readonly long? _since = request.Since is { } since ? TransactionTime.Of(since) : null;
 
-    /// <summary>The history window has moved past transactions before they were listed.</summary>
+    /// <summary>Whether the list is incomplete, because the history window moved past transactions before they were listed.</summary>
     public bool IsCutShort => WhyCutShort is not null;
 
     public string? WhyCutShort { get; private set; }

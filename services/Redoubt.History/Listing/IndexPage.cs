@@ -11,12 +11,12 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
     /// <summary>On the metapage: <c>btm_fastroot</c>, which is 0 in an empty index.</summary>
     public uint Root => UInt32(PageHeaderLength + 16);
 
-    /// <summary>Its right sibling; 0: there is none.</summary>
+    /// <summary>The block of the right sibling (<c>btpo_next</c>), or 0 if there is none.</summary>
     public uint Next => UInt32(Opaque + 4);
 
     public bool IsLeaf => (UInt16(Opaque + 12) & Leaf) != 0;
 
-    /// <summary><c>P_IGNORE</c>: its keys have gone to the right.</summary>
+    /// <summary>Whether the page is deleted or half dead (<c>P_IGNORE</c>). Its range of keys then belongs to its right sibling.</summary>
     public bool IsRemoved => (UInt16(Opaque + 12) & (Deleted | HalfDead)) != 0;
 
     /// <summary>The index of the first data item. A page with a right sibling has its high key before that.</summary>
@@ -24,7 +24,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
 
     private int Count => (UInt16(12) - PageHeaderLength) / 4;
 
-    /// <summary>Whether its right sibling may have a key too.</summary>
+    /// <summary>Whether the right sibling may have entries with the key too, judging by this page's high key.</summary>
     public bool Continues(IndexKey key) => Next != 0 && Compare(0, key, isPivot: true) <= 0;
 
     /// <summary>On an inner page: the leftmost child that may have the key. The first tuple stands for minus infinity.</summary>
@@ -60,7 +60,7 @@ internal readonly struct IndexPage(ReadOnlyMemory<byte> page)
         int columns = isPivot && HasAltTid(tuple) ? UInt16(tuple + 4) & CountMask : int.MaxValue;
         if (key.Name is not null)
         {
-            // An index stores a name as a C string, after which an OID is aligned.
+            // An index stores a name as a C string. The OID after its terminating zero is aligned to 4 bytes.
             int length = page.Span[at..].IndexOf((byte)0);
             order = page.Span.Slice(at, length).SequenceCompareTo(key.Name);
             at += (length + 4) & ~3;

@@ -13,7 +13,7 @@ internal sealed class ListWriter(Stream output, bool asJson) : IDisposable
     private int[]? _widths;
     private bool _hasBegun;
 
-    /// <summary>The first batch decides the widths of the columns.</summary>
+    /// <summary>Prints a batch. The first batch decides the widths of the columns, and the last one closes the JSON array.</summary>
     public async Task WriteAsync(List<HistoryEntry> entries, bool isLast, CancellationToken cancellation)
     {
         if (asJson)

@@ -20,8 +20,8 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
     public IEnumerable<uint> Databases => databases.Keys;
 
     /// <summary>
-    /// Equal for two states only if no name or file changed between them, except those of tables that came and went: every change of a row
-    /// gives it another xmin.
+    /// A hash of the tables' names, files and parents, independent of their order. It uses the xmin of each catalog row, which every change
+    /// of the row replaces. Equal hashes thus mean that nothing changed between two states, except that tables may have come and gone.
     /// </summary>
     public ulong Fingerprint => tables.Aggregate(
         0UL, (sum, table) => sum + Mix(Mix(((ulong)table.Oid << 32) | table.Row.Xmin) ^ table.File.SpcOid) + Mix(table.Schema?.Xmin ?? 0)
@@ -31,7 +31,7 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
 
     public string? DatabaseName(uint oid) => databases.TryGetValue(oid, out var row) ? SqlNames.Decode(row.Name, encoding: 0) : null;
 
-    /// <summary>Whether a database has the mark DATCONNLIMIT_INVALID_DB (catalog/pg_database.h).</summary>
+    /// <summary>Whether <c>DROP DATABASE</c> has set the connection limit to -2 (DATCONNLIMIT_INVALID_DB, catalog/pg_database.h).</summary>
     public bool IsBeingDropped(uint oid) => databases.TryGetValue(oid, out var row) && unchecked((int)row.UInt32(ConnectionLimitAt)) == -2;
 
     public PastTable? WithOid(uint oid) => _byOid.GetValueOrDefault(oid);
@@ -47,7 +47,7 @@ internal sealed class PastCatalog(Dictionary<uint, HeapRow> databases, uint data
         }
     }
 
-    /// <summary>The tables whose queries show a table's rows too, as a partition or as a child.</summary>
+    /// <summary>All tables above a table, whether it is their partition or inherits from them.</summary>
     public IEnumerable<PastTable> Ancestors(PastTable table) =>
         table.Inherits.Select(WithOid).OfType<PastTable>().SelectMany(parent => Ancestors(parent).Prepend(parent));
 

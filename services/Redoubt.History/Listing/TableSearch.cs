@@ -7,14 +7,19 @@ namespace Redoubt.History.Listing;
 
 /// <summary>
 /// Finds the files that a table name stood for in one database, going back in time. A table that had the name is followed to its earlier
-/// names, and includes the partitions and children that it had at each time.
+/// names, and includes the partitions and children that it had at each time. The commits that changed a catalog divide the history into
+/// <em>periods</em>. Either each period is looked up in the catalog's indexes, or whole catalogs are read to bisect a range of periods,
+/// whichever is cheaper.
 /// </summary>
 internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (string? Schema, string Name) name)
 {
     /// <summary>An index lookup costs about as much as reading this many blocks of <c>pg_class</c>, plus one for each table.</summary>
     private const int LookupBlocks = 16;
 
+    /// <summary>The OIDs of the tables that have had the name in any period so far.</summary>
     private readonly HashSet<uint> _followed = [];
+
+    /// <summary>Whether the name may have a <c>\xNN</c> escape of <see cref="SqlNames.Decode"/>, which an index cannot look up.</summary>
     private readonly bool _isEscaped = $"{name.Schema}{name.Name}".Contains('\\', StringComparison.Ordinal);
 
     public bool HasFound => _followed.Count > 0;
@@ -25,7 +30,7 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
     /// <summary>The name matches as a substring, so no index helps.</summary>
     public bool IsPart { get; init; }
 
-    /// <summary>Ranges of commits, newest first, each with the files that such tables have before and after those commits.</summary>
+    /// <summary>Returns ranges of commits, newest first, each with the files that the matching tables have in that range.</summary>
     public async IAsyncEnumerable<(ulong After, ulong UpTo, HashSet<RelFileLocator> Files)> RangesAsync(
         CatalogChangesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -36,7 +41,8 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
         var pending = new Stack<(int First, int Last, PastCatalog? AtFirst, PastCatalog? AtLast)>();
         for (int first = 0, last = 0; last <= count; last++)
         {
-            // A table that came and went between two equal states has dropped a file.
+            // A table may come and go between two catalogs that look equal, but that drops a file. So a range ends at each commit that has
+            // dropped one.
             if (last == count || changes.Drops[last])
             {
                 pending.Push((first, last, null, null));
@@ -46,10 +52,12 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
 
         // This read sets reader.ClassBlocks.
         await reader.ReadAsync(request.UpTo, new TableKeys([], []), cancellation);
+        // The files of the period after the current one, which was handled before it.
         HashSet<RelFileLocator> later = [];
         while (pending.TryPop(out var periods))
         {
             var (first, last) = (periods.First, periods.Last);
+            // Index lookups are used if one for each period of the range costs less than reading all of pg_class.
             bool looksUp = !_isEscaped && !IsPart && (last - first + 1L) * (LookupBlocks + later.Count) < reader.ClassBlocks;
             if (looksUp && first < last)
             {
@@ -60,6 +68,7 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
 
             var atLast = periods.AtLast ?? await ReadAsync(last, looksUp ? new TableKeys([], _followed) { Family = name } : null);
             var atFirst = first == last ? atLast : periods.AtFirst ?? await ReadAsync(first);
+            // If the catalogs at the two ends differ, bisect. The later half is pushed last, so that it is handled first.
             if (first < last && atFirst.Fingerprint != atLast.Fingerprint)
             {
                 int middle = (first + last) / 2;
@@ -92,6 +101,9 @@ internal sealed class TableSearch(HistoryCopies copies, CatalogReader reader, (s
     private bool Matches(PastCatalog catalog, PastTable table) =>
         IsPart ? catalog.NameOf(table).Contains(name.Name, StringComparison.OrdinalIgnoreCase) : catalog.IsNamed(table, name);
 
+    /// <summary>
+    /// The files of the followed tables and of their descendants. Tables that have the name in this catalog are followed from now on.
+    /// </summary>
     private HashSet<RelFileLocator> FilesOf(PastCatalog catalog)
     {
         _followed.UnionWith(catalog.Tables.Where(table => table.IsListed && Matches(catalog, table)).Select(table => table.Oid));

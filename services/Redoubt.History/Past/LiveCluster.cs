@@ -12,7 +12,7 @@ namespace Redoubt.History.Past;
 /// <param name="bin">Folder with PostgreSQL's programs.</param>
 internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServers past, HistoryRequest request)
 {
-    /// <summary>A sleeping primary has to start first.</summary>
+    /// <summary>The timeout is long, because a sleeping primary has to start first.</summary>
     private const int ConnectTimeoutSeconds = 60;
 
     /// <summary>A temporary branch of the present stands in for the cluster.</summary>
@@ -22,7 +22,7 @@ internal sealed class LiveCluster(HistoryEnvironment live, string bin, PastServe
     /// <exception cref="HistoryException">It is gone or closed, or the cluster cannot be reached or takes no writes.</exception>
     public Task<Database> FindAsync(uint oid, CancellationToken cancellation) => FindAsync(oid, avoided: null, cancellation);
 
-    /// <summary>Any database except the named one, from which the named one can be created or renamed.</summary>
+    /// <summary>Finds a database other than the named one. A session there can create or rename the named one.</summary>
     /// <exception cref="HistoryException">The cluster cannot be reached or takes no writes.</exception>
     public Task<Database> BesideAsync(string name, CancellationToken cancellation) => FindAsync(oid: null, name, cancellation);
 

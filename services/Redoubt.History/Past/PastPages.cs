@@ -12,7 +12,7 @@ namespace Redoubt.History.Past;
 /// </summary>
 internal sealed class PastPages(StorageClient storage, string root, string volume) : IAsyncDisposable
 {
-    /// <summary>Each branch takes the space of the WAL since its start.</summary>
+    /// <summary>The most branches that exist at once. Each takes as much disk space as the WAL since its starting point.</summary>
     private const int MostKept = 3;
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -76,7 +76,7 @@ internal sealed class PastPages(StorageClient storage, string root, string volum
 
     private sealed record State(ulong Lsn, BranchLease Lease, HistoryCopies Copies)
     {
-        /// <summary>The branch begins at the last record's end, which may lie below the LSN that it was made for.</summary>
+        /// <summary>Reads from the branch. Its own LSN is the end of a record, which may lie below the LSN that was requested.</summary>
         public Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation) =>
             Copies.ReadPastAsync(new(request) { Root = Copies.Root, Lsn = Math.Min(request.Lsn, Lease.Branch.Lsn) }, cancellation);
     }

@@ -23,7 +23,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
     /// <summary>Whether transactions were prepared in that state. They are rolled back here.</summary>
     public bool HadPreparedTransactions { get; private set; }
 
-    /// <summary>The <c>xmin</c> of each script of a branch that has run in that state.</summary>
+    /// <summary>The branch scripts (<c>--script</c>) that have run in this state, each identified by its transaction's XID.</summary>
     public IReadOnlyList<uint> Scripts { get; private set; } = [];
 
     public string Superuser => new NpgsqlConnectionStringBuilder(server.ConnectionString).Username!;
@@ -77,7 +77,7 @@ internal sealed class PastServer(BranchLease branch, IBranchServer server, strin
         }
     }
 
-    /// <summary>Ends the server and deletes the branch. It may be repeated.</summary>
+    /// <summary>Stops the server and deletes the branch. It may be called more than once.</summary>
     public ValueTask DisposeAsync() => new(_disposed ??= EndAsync());
 
     private async Task EndAsync()

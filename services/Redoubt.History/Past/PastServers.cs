@@ -25,7 +25,7 @@ internal sealed class PastServers(
     /// <summary>All servers that were opened, including those that have ended.</summary>
     public IEnumerable<PastServer> Opened => _opened;
 
-    /// <summary>For reading catalogs without a server.</summary>
+    /// <summary>Reads old pages without a server, for looking up names in the catalogs.</summary>
     public PastPages Pages { get; } = new(storage, root, source?.Volume ?? root);
 
     /// <exception cref="HistoryException">There is no such point, storage does not keep it, or PostgreSQL does not start on it.</exception>
@@ -91,7 +91,7 @@ internal sealed class PastServers(
         await Task.WhenAll(_opened.Select(server => server.DisposeAsync().AsTask()).Append(Pages.DisposeAsync().AsTask()));
     }
 
-    /// <summary>The first failure cancels the other task, and is the one that is thrown.</summary>
+    /// <summary>Opens two states concurrently. The first failure cancels the other task, and is the exception that is thrown.</summary>
     private static async Task<(PastServer, PastServer)> BothAsync(
         Func<CancellationToken, Task<PastServer>> a, Func<CancellationToken, Task<PastServer>> b, CancellationToken cancellation)
     {

@@ -11,13 +11,13 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
     public const uint Types = 1247, Functions = 1255, Relations = 1259, Constraints = 2606, LargeObjects = 2613, Schemas = 2615;
     public const uint Attributes = 1249, Databases = 1262, Defaults = 2604, PublishedTables = 6106, PublishedSchemas = 6237;
 
-    /// <summary>For <c>$1::oid, $2::oid, $3</c>.</summary>
+    /// <summary>The object as the arguments of a query that has <c>$1::oid, $2::oid, $3</c>.</summary>
     public object[] Arguments => [(long)Catalog, (long)Oid, Column];
 
     /// <summary>The relation if this is a column; otherwise the object itself.</summary>
     public CatalogObject Whole => this with { Column = 0 };
 
-    /// <summary>For <c>unnest($1::oid[], $2::oid[], $3::int4[])</c>.</summary>
+    /// <summary>The objects as three parallel arrays, for a query that has <c>unnest($1::oid[], $2::oid[], $3::int4[])</c>.</summary>
     public static object[] ArgumentsOf(IReadOnlyCollection<CatalogObject> items) =>
     [
         TableCatalog.Oids(items.Select(item => item.Catalog)), TableCatalog.Oids(items.Select(item => item.Oid)),
@@ -29,7 +29,7 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
 
     public static CatalogObject Read(NpgsqlDataReader row) => new(row.Oid(0), row.Oid(1));
 
-    /// <summary>Its kind and name, such as <c>view public.open_orders</c>; null if that state lacks it.</summary>
+    /// <summary>The object's kind and name, such as <c>view public.open_orders</c>; null if the session's database lacks it.</summary>
     public Task<string?> DescribeAsync(NpgsqlConnection connection, CancellationToken cancellation) => connection.ScalarAsync<string>(
         """
         SELECT type || ' ' || identity FROM pg_identify_object($1::oid, $2::oid, $3)
@@ -37,8 +37,8 @@ internal readonly record struct CatalogObject(uint Catalog, uint Oid, int Column
         """,
         cancellation, Arguments);
 
-    /// <summary>The OID of the live object that has the name which this one has in the past state; null without one.</summary>
-    /// <remarks>Inside a transaction the object must exist, because a failed lookup aborts the transaction.</remarks>
+    /// <summary>Looks up this object's past name in the live database, and returns the OID that has it there, or null.</summary>
+    /// <remarks>A failed lookup aborts an open transaction. Inside one, use this only for an object that must exist.</remarks>
     public async Task<uint?> FindByNameAsync(Sessions sessions, CancellationToken cancellation)
     {
         var address = await sessions.Past.RowsAsync(

@@ -4,7 +4,12 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.History.Recovery;
 
-/// <summary>The dump entries that a recovery runs: those of its plan, and those that its tables need and the live database lacks.</summary>
+/// <summary>
+/// Chooses the entries of the past state's dump that a recovery runs. <em>Required</em> entries are the plan's tables with their parts, and
+/// the types, functions and sequences that those need and the live database lacks. <em>Optional</em> entries are the plan's other objects,
+/// which may fail without stopping the recovery.
+/// </summary>
+/// <param name="columns">For each entry that <see cref="InlineParts"/> has made for a column: the column, by the entry's number.</param>
 internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictionary<int, CatalogObject> columns)
 {
     /// <summary>Kinds of objects without rows, which are recreated automatically. The user must recover a missing table or view.</summary>
@@ -15,21 +20,26 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
     ];
 
     private readonly Dictionary<int, DumpEntry> _archive = dump.ToDictionary(entry => entry.Number);
+
+    /// <summary>The numbers of all chosen entries, and of the optional ones among them.</summary>
     private readonly HashSet<int> _chosen = [], _optional = [];
 
-    /// <summary>In the order of a restore.</summary>
+    /// <summary>The chosen entries, in the order in which they must be run.</summary>
     public List<DumpEntry> Entries { get; } = [];
 
-    /// <summary>The entries that the tables need, and that are not their parts.</summary>
+    /// <summary>The entries that are chosen only because the tables need them, such as a column's type.</summary>
     public List<DumpEntry> Recreated { get; } = [];
 
-    /// <summary>The parts that a copy does not get.</summary>
+    /// <summary>The triggers, rules and foreign keys that a copy (<c>--as</c>) does not get, because they affect other tables.</summary>
     public List<DumpEntry> Omitted { get; } = [];
 
-    /// <summary>The schemas of the entries that the live database lacks.</summary>
+    /// <summary>The schemas that the entries are in and that the live database lacks.</summary>
     public List<CatalogObject> Schemas { get; } = [];
 
-    /// <summary>Dumps the past state again until its names are those of the live database.</summary>
+    /// <summary>
+    /// Dumps the past state and chooses the entries. If a needed object or a role has been renamed since, it is renamed in the past state
+    /// too, and the dump is taken again.
+    /// </summary>
     public static async Task<Definition> ReadAsync(
         Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
     {
@@ -41,6 +51,7 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
         var family = plan.AllCreated;
         var parts = await family.PartsAsync(sessions.Past, cancellation);
         var related = await family.RelatedAsync(sessions.Past, cancellation);
+        // The foreign keys that point to the recovered tables. A copy keeps only these.
         var inward = await sessions.Past.RowsAsync(
             "SELECT tableoid, oid FROM pg_constraint WHERE confrelid = ANY ($1::oid[])", CatalogObject.Read, cancellation, family.Oids);
         Dictionary<CatalogObject, List<CatalogObject>> references = [];
@@ -62,6 +73,7 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
             }
 
             var others = archive.Except(own).Where(entry => entry.Kind != "TABLE" && definition.IsPlanned(entry)).ToList();
+            // A copy gets no trigger, no rule except one that holds a view's query, and no foreign key to a table outside it.
             definition.Omitted.AddRange(own.Concat(others).Where(entry => plan.IsCopy && !others.Exists(view => entry.Completes(view))
                 && (entry.Kind is "TRIGGER" or "RULE" || (entry.Kind == "FK CONSTRAINT" && !inward.Contains(entry.Item())))));
             bool renamed = await definition.ChooseAsync(sessions, [.. own.Except(definition.Omitted)], isRequired: true, cancellation);
@@ -74,6 +86,7 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
                 continue;
             }
 
+            // An object whose definition names something that has been renamed since cannot be created.
             foreach (var (item, named) in references)
             {
                 var present = named.Where(other => !parts.Contains(other.Whole) && !plan.Objects.ContainsKey(other.Whole));
@@ -92,16 +105,23 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
 
     public bool IsOptional(DumpEntry entry) => _optional.Contains(entry.Number);
 
-    /// <summary>The optional entry that would be wrong without this one, as a view is without its grants.</summary>
+    /// <summary>
+    /// The optional entry that this entry completes, as a grant or a late query completes a view; otherwise null. That entry would be wrong
+    /// without this one.
+    /// </summary>
     public DumpEntry? CompletedBy(DumpEntry entry) => entry.AddsTo(_optional)
         ? _archive[entry.Needs.First(_optional.Contains)] : Needs(entry, "VIEW").FirstOrDefault(view => entry.Completes(view));
 
-    /// <summary>The entries of one kind that an entry depends on, also those that are not chosen.</summary>
+    /// <summary>The entries of one kind that an entry depends on, whether or not they are chosen.</summary>
     public IEnumerable<DumpEntry> Needs(DumpEntry entry, string kind) =>
         entry.Needs.Select(id => _archive.GetValueOrDefault(id)).OfType<DumpEntry>().Where(need => need.Kind == kind);
 
     private bool IsPlanned(DumpEntry entry) => plan.IsDatabase ? entry.Id.Catalog != 0 : plan.Objects.ContainsKey(ItemOf(entry));
 
+    /// <summary>
+    /// Chooses the entries, and searches their dependencies breadth first for objects that the live database lacks by name. One that was
+    /// only renamed is renamed in the past state. Otherwise it is chosen too, if it is recreatable and the entries are required.
+    /// </summary>
     /// <returns>Whether an object of the past state was renamed.</returns>
     private async Task<bool> ChooseAsync(Sessions sessions, List<DumpEntry> own, bool isRequired, CancellationToken cancellation)
     {
@@ -143,6 +163,10 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
         return renamed;
     }
 
+    /// <summary>
+    /// Fills <see cref="Entries"/> with the chosen entries and what adds to them, such as comments and grants. A chosen type brings its
+    /// shell type. A sequence that is recreated only as a dependency does not get its <c>OWNED BY</c>.
+    /// </summary>
     private void Complete(List<DumpEntry> archive) => Entries.AddRange(archive.Where(entry => entry.Kind switch
     {
         _ when plan.IsDatabase || _chosen.Contains(entry.Number) => true,
@@ -152,7 +176,7 @@ internal sealed class Definition(RecoveryPlan plan, List<DumpEntry> dump, Dictio
         _ => entry.AddsTo(_chosen),
     }));
 
-    /// <summary>A dump has no entry that creates <c>public</c>, so schemas come from the catalog.</summary>
+    /// <summary>Fills <see cref="Schemas"/>. They come from the catalog, because a dump has no entry that creates <c>public</c>.</summary>
     private async Task FindSchemasAsync(Sessions sessions, CancellationToken cancellation)
     {
         if (plan.IsDatabase)

@@ -30,7 +30,7 @@ internal sealed record Family(IReadOnlyList<Table> Members)
     public static Family Union(IEnumerable<Family> families) =>
         new([.. families.SelectMany(family => family.Members).DistinctBy(table => table.Oid)]);
 
-    /// <summary>The families of tables, without those that are within another one.</summary>
+    /// <summary>Reads the family of each table, and leaves out a family whose root is a member of another one.</summary>
     public static async Task<List<Family>> OutermostAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {
@@ -53,7 +53,7 @@ internal sealed record Family(IReadOnlyList<Table> Members)
     public async Task<HashSet<CatalogObject>> PartsAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         [.. await connection.RowsAsync(Parts, CatalogObject.Read, cancellation, Oids)];
 
-    /// <summary>The members, and the tables that their parts refer to.</summary>
+    /// <summary>The OIDs of the members and of the relations that their parts depend on, such as the target of a foreign key.</summary>
     public async Task<List<uint>> RelatedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
     [
         .. Members.Select(table => table.Oid),

@@ -7,7 +7,7 @@ namespace Redoubt.History.Recovery;
 /// <summary>Adds dump entries for a table's lost columns, defaults and checks, which pg_dump has only in CREATE TABLE.</summary>
 internal static class InlineParts
 {
-    /// <summary>Kinds of entries. Rows can be loaded without a generated column.</summary>
+    /// <summary>The kinds of these entries. A generated column has a kind of its own, because rows can be loaded without it.</summary>
     public const string Column = "COLUMN", GeneratedColumn = "GENERATED COLUMN", Clause = "CLAUSE";
 
     /// <summary>A child gets the column from its parent, and has only the settings of its own. The table is empty meanwhile.</summary>
@@ -75,7 +75,7 @@ internal static class InlineParts
                     Section = DumpEntry.BeforeRows,
                 });
 
-                // Its comment and its grants now add to this entry.
+                // The column's comment and grants depended on the table's entry. They now depend on the column's.
                 for (int i = 0; i < archive.Count; i++)
                 {
                     if (archive[i] is { Id.Catalog: 0, Needs: [var first, ..] } entry && first == owner && entry.Tag == $"COLUMN {tag}")
@@ -90,7 +90,7 @@ internal static class InlineParts
 
         foreach (var part in plan.Objects.Values.Where(part => part.Sql is not null && !numbers.Contains(part.Item)))
         {
-            // The past state loses the foreign keys to a table from which a partition is detached.
+            // Detaching a partition in the past state drops the foreign keys to its parent. Such a key uses the SQL that was saved earlier.
             string? sql = await ClauseAsync(sessions.Past, part.Item, cancellation);
             archive.Add(new DumpEntry(sql is null ? "FK CONSTRAINT" : Clause, "", part.Name, sql ?? part.Sql!, "", "")
             {

@@ -6,19 +6,19 @@ namespace Redoubt.History.Recovery;
 /// <summary>What one recovery brings from the past state into the live database.</summary>
 internal sealed class RecoveryPlan
 {
-    /// <summary>The recovery creates a copy, which must not affect other tables.</summary>
+    /// <summary>The recovery creates a copy (<c>--as</c>), which must not affect other tables.</summary>
     public bool IsCopy { get; init; }
 
     /// <summary>The live database is empty, and gets everything.</summary>
     public bool IsDatabase { get; init; }
 
-    /// <summary>The schema that is recovered.</summary>
+    /// <summary>The schema of <c>recover schema</c>; null for any other recovery.</summary>
     public CatalogObject? Schema { get; init; }
 
-    /// <summary>Past tables, each with the free name that it gets.</summary>
+    /// <summary>The past tables that are created, each with the schema and the name that it gets.</summary>
     public List<(Family Family, string Schema, string Name)> Created { get; } = [];
 
-    /// <summary>Past tables, each with the live one that gets its rows.</summary>
+    /// <summary>The past tables whose rows replace those of a live table, each with that table.</summary>
     public List<(Family Family, Relation Present)> Replaced { get; } = [];
 
     /// <summary>Replaced tables that the user has not named. They only get columns back, and their rows must be unchanged.</summary>
@@ -27,13 +27,13 @@ internal sealed class RecoveryPlan
     /// <summary>Dropped columns of the replaced tables.</summary>
     public HashSet<CatalogObject> Columns { get; } = [];
 
-    /// <summary>The other missing objects. Each is created or else reported, and none keeps the rows from coming back.</summary>
+    /// <summary>The other missing objects, such as views. One that cannot be created is reported, and does not stop the recovery.</summary>
     public Dictionary<CatalogObject, Dependent> Objects { get; } = [];
 
-    /// <summary>Why an object is not created.</summary>
+    /// <summary>The objects that must not be created, each with the reason to report.</summary>
     public Dictionary<CatalogObject, string> Blocked { get; } = [];
 
-    /// <summary>Past sequences, besides those of the tables, whose live counterparts of the same name are advanced.</summary>
+    /// <summary>Further past sequences, besides those of the tables. The live sequence of the same name is advanced for each.</summary>
     public List<uint> Sequences { get; } = [];
 
     public Family AllCreated => Family.Union(Created.Select(table => table.Family));

@@ -10,10 +10,10 @@ internal sealed class RecoveryReport
     /// <summary>The past name of the recovered table, schema or database; empty for several tables.</summary>
     public string Source { get; set; } = "";
 
-    /// <summary>The live schema or database.</summary>
+    /// <summary>The name that the recovered schema or database has in the live cluster.</summary>
     public string Target { get; set; } = "";
 
-    /// <summary>Partitions and inheritance children count with their parents.</summary>
+    /// <summary>The created and the replaced tables. Partitions and inheritance children count with their parents.</summary>
     public List<RecoveredTable> Tables { get; } = [];
 
     public long Rows => Tables.Sum(table => table.Rows);
@@ -21,13 +21,13 @@ internal sealed class RecoveryReport
     /// <summary>The sentence that says how to return to the state before <c>--replace</c>.</summary>
     public string? WayBack { get; set; }
 
-    /// <summary>Other objects that were missing.</summary>
+    /// <summary>The names of the other missing objects that were created too.</summary>
     public List<string> Recreated { get; } = [];
 
     /// <summary>Parts of the definitions that were not created.</summary>
     public List<Leftover> LeftOut { get; } = [];
 
-    /// <summary>Other objects that depended on them and are still gone, in an order in which they can be created.</summary>
+    /// <summary>Objects that depended on the recovered ones and are still gone, in an order in which they can be created.</summary>
     public List<Leftover> Dependents { get; } = [];
 
     public List<string> Notes { get; } = [];
@@ -46,7 +46,7 @@ internal sealed class RecoveryReport
         };
     }
 
-    /// <summary>Changes every text that has names of the database.</summary>
+    /// <summary>Applies a conversion of the encoding to every text that may contain names from the database.</summary>
     public void Convert(Func<string, string> convert)
     {
         Source = convert(Source);

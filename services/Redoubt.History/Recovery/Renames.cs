@@ -15,7 +15,7 @@ internal static class Renames
           JOIN pg_namespace n ON n.oid = schema WHERE (catalog, o.oid) = ($1::oid, $2::oid)
         """;
 
-    /// <summary>Follows <c>ALTER TYPE … RENAME VALUE</c>.</summary>
+    /// <summary>Gives the past state's enum labels the names that <c>ALTER TYPE … RENAME VALUE</c> has given them since.</summary>
     public static async Task FollowLabelsAsync(Sessions sessions, CancellationToken cancellation)
     {
         const string Labels = "SELECT oid::int8, enumlabel::text FROM pg_enum";
@@ -23,7 +23,7 @@ internal static class Renames
         var renamed = (await sessions.Past.RowsAsync(Labels, row => (Oid: row.GetInt64(0), Label: row.GetString(1)), cancellation))
             .Where(value => now.GetValueOrDefault(value.Oid, value.Label) != value.Label).Select(value => value.Oid).ToList();
 
-        // In two steps, because labels may have been swapped.
+        // Each label first gets a temporary name, because two labels may have been swapped.
         foreach (var (oid, label) in renamed.Select(oid => (oid, Unused())).Concat(renamed.Select(oid => (oid, now[oid]))))
         {
             await sessions.Past.ExecuteAsync("UPDATE pg_enum SET enumlabel = $2 WHERE oid = $1::oid", cancellation, oid, label);
@@ -104,7 +104,7 @@ internal static class Renames
         return changed;
     }
 
-    /// <summary>The present name of a past role, or of the one that has its name; null without either.</summary>
+    /// <summary>The live name of the role with this OID, or else of a live role with this name; null if there is neither.</summary>
     public static Task<string?> LiveRoleAsync(Sessions sessions, long oid, string name, CancellationToken cancellation) =>
         sessions.Live.ScalarAsync<string>(
             "SELECT rolname::text FROM pg_roles WHERE oid = $1::oid OR rolname = $2 ORDER BY oid <> $1::oid", cancellation, oid, name);

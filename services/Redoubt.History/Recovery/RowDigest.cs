@@ -22,9 +22,9 @@ internal readonly record struct RowDigest(long Rows, Int128 Sum)
         """;
 
     /// <summary>Computes the digest of some columns over the rows of several tables.</summary>
-    /// <param name="connection">Uses its own search path, on which the text of some values depends.</param>
-    /// <param name="columns">In the same order on both sides.</param>
-    /// <param name="sources">Each is what follows FROM.</param>
+    /// <param name="connection">The session. The text of some values depends on its search path.</param>
+    /// <param name="columns">The columns to include. Digests compare only if both sides give them in the same order.</param>
+    /// <param name="sources">One FROM clause for each table, without that keyword.</param>
     public static async Task<RowDigest> ReadAsync(
         NpgsqlConnection connection, Table table, IEnumerable<Column> columns, IEnumerable<string> sources, CancellationToken cancellation)
     {

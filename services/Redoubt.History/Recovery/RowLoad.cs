@@ -16,13 +16,13 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
     private const string BeginExactOutput =
         "BEGIN; UPDATE pg_type SET typoutput = 'textout'::regproc WHERE typoutput = 'xml_out'::regproc";
 
-    /// <summary>The source, or its partitions. Inheritance children do not count.</summary>
+    /// <summary>The tables that are read: the source, or its partitions. Inheritance children have loads of their own.</summary>
     public IReadOnlyList<Table> From { get; init; } = [Source];
 
     /// <summary>A WHERE clause for both sides, or empty.</summary>
     public string Filter { get; init; } = "";
 
-    /// <summary>The live server computes these again.</summary>
+    /// <summary>The stored generated columns. They are not copied, because the live server computes them again.</summary>
     private List<(Column Then, Column Now)> Generated { get; init; } = [];
 
     private bool HasXml { get; init; }
@@ -99,9 +99,9 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
     }
 
     /// <summary>Adds the rows to the empty target, compares both sides, and returns their number.</summary>
-    /// <param name="sessions">The live one is in its transaction.</param>
+    /// <param name="sessions">Its live session must be in a transaction.</param>
     /// <param name="schema">The schema in which the functions of constraints and generated columns may look for names.</param>
-    /// <param name="freeze">The transaction has created the target, so no vacuum has to write its pages again.</param>
+    /// <param name="freeze">Uses COPY FREEZE, which spares a later vacuum. This transaction must have created the target.</param>
     public async Task<long> RunAsync(Sessions sessions, string schema, bool freeze, RecoveryReport report, CancellationToken cancellation)
     {
         await sessions.Live.ExecuteAsync(
@@ -152,7 +152,7 @@ internal sealed record RowLoad(Table Source, Table Target, IReadOnlyList<(Column
         string read = $"SELECT {string.Join(", ", Columns.Select(pair => pair.Then.Sql))} FROM {from}";
         string into = Columns.Count == 0 ? Target.Sql : $"{Target.Sql} ({string.Join(", ", Columns.Select(pair => pair.Now.Sql))})";
 
-        // Neither is disposed of after an error, which would read the rest of the table.
+        // The reader and the writer are not disposed after an error, because that would read the rest of the table.
         var reader = await sessions.Past.BeginTextExportAsync($"COPY ({read}) TO STDOUT ({encoding})", cancellation);
         var writer = await sessions.Live.BeginTextImportAsync($"COPY {into} FROM STDIN ({encoding}, FREEZE {freeze})", cancellation);
         Stream source = reader.BaseStream, target = writer.BaseStream;

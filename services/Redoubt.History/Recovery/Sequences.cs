@@ -196,7 +196,7 @@ internal static class Sequences
 
     private sealed record State(string Name, long Last, bool IsCalled, long Increment, bool IsUnlogged, long Limit)
     {
-        /// <summary>Grows as the sequence is used, in either direction.</summary>
+        /// <summary>The position as a number that grows with each use, also for a sequence that counts down.</summary>
         public Int128 Used => ((Int128)Last * Math.Sign(Increment)) - (IsCalled ? 0 : 1);
     }
 }

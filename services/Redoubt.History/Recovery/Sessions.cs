@@ -13,7 +13,7 @@ internal sealed class Sessions(Database pastDatabase, NpgsqlConnection past, Npg
 {
     public Database PastDatabase => pastDatabase;
 
-    /// <summary>Its state is thrown away afterwards, so it may be changed.</summary>
+    /// <summary>The session in the past state. That state is thrown away afterwards, so it may be changed.</summary>
     public NpgsqlConnection Past => past;
 
     public NpgsqlConnection Live => live;
@@ -26,7 +26,7 @@ internal sealed class Sessions(Database pastDatabase, NpgsqlConnection past, Npg
         var earlier = await past.OpenAsync(cancellation);
         try
         {
-            // Npgsql can name only an ASCII database in another encoding than UTF-8.
+            // The database's name is sent in the session's encoding too, so Npgsql can use Latin-1 only if that name is ASCII.
             bool isBytes = earlier.PostgresParameters["server_encoding"] == "SQL_ASCII" && Ascii.IsValid(past.Name + live.Name);
             if (isBytes)
             {
@@ -43,10 +43,10 @@ internal sealed class Sessions(Database pastDatabase, NpgsqlConnection past, Npg
         }
     }
 
-    /// <summary>Converts a user's text for these sessions.</summary>
+    /// <summary>Converts a user's text to the form that these sessions take.</summary>
     public string FromUser(string text) => IsBytes ? Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)) : text;
 
-    /// <summary>Converts these sessions' text for a user.</summary>
+    /// <summary>Converts a text from these sessions to the form that a user can read.</summary>
     public string ToUser(string text) => IsBytes ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(text)) : text;
 
     /// <summary>Rolls back what the live session has not committed.</summary>

@@ -2,8 +2,8 @@ namespace Redoubt.History.Rows;
 
 /// <summary>A column in one state.</summary>
 /// <param name="Number">Its <c>attnum</c>, which identifies it across states.</param>
-/// <param name="Name">Not quoted.</param>
-/// <param name="Type">As SQL, with its modifier, and with its schema unless that is <c>pg_catalog</c>.</param>
+/// <param name="Name">The name without quotes.</param>
+/// <param name="Type">The type as SQL, with its modifier, and with its schema unless that is <c>pg_catalog</c>.</param>
 internal sealed record Column(int Number, string Name, string Type, uint TypeOid)
 {
     /// <summary>Type OIDs, from catalog/pg_type.dat.</summary>
@@ -42,7 +42,7 @@ internal sealed record Column(int Number, string Name, string Type, uint TypeOid
         _ => "",
     };
 
-    /// <summary>A domain or a composite holds XML, for which there is no such cast.</summary>
+    /// <summary>Whether XML is nested in a domain or a composite, where <see cref="TextCast"/> cannot reach it.</summary>
     public bool HasNestedXml => TypeFacts.Contains("xml");
 
     /// <summary>Whether a change between the two types that needs no rewrite keeps each value's text.</summary>

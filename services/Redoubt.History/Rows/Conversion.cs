@@ -12,7 +12,7 @@ namespace Redoubt.History.Rows;
 /// <param name="Table">The present table that was asked about. The rewrite may have been found in one of its partitions.</param>
 internal sealed record Conversion(Table Table, Column Column)
 {
-    /// <summary>The table and number of each column that the tables $1 or their ancestors reference.</summary>
+    /// <summary>The table and number of each column that a foreign key of the tables $1 or of their ancestors references.</summary>
     private const string Referenced = """
         WITH RECURSIVE own (t) AS (SELECT unnest($1::text::oid[]) UNION SELECT inhparent FROM own JOIN pg_inherits ON inhrelid = t)
         SELECT confrelid, unnest(confkey)::int4 FROM pg_constraint
@@ -78,7 +78,7 @@ internal sealed record Conversion(Table Table, Column Column)
     public static async Task<Conversion?> OfReferencedKeysAsync(
         NpgsqlConnection past, NpgsqlConnection live, IEnumerable<uint> tables, HashSet<uint> restored, CancellationToken cancellation)
     {
-        // A foreign key that is newer than the rows also shows what their values meant.
+        // The live foreign keys count too, because a key that is newer than the rows also shows what their values meant.
         var keys = (await KeysAsync(past)).Concat(await KeysAsync(live)).Where(key => !restored.Contains(key.Table)).ToHashSet();
         if (keys.Count == 0)
         {

@@ -46,7 +46,7 @@ internal static class ExtensionStorage
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation) =>
         (await PlansAsync(connection, tables, cancellation)).ConvertAll(found => found.Table);
 
-    /// <summary>A table whose rows an extension keeps in one of <paramref name="tables"/>; null: there is none.</summary>
+    /// <summary>The name of a table whose rows an extension stores in one of <paramref name="tables"/>; null if there is none.</summary>
     public static async Task<string?> OwnerAsync(NpgsqlConnection connection, IReadOnlyList<Table> tables, CancellationToken cancellation)
     {
         if ((await ListedAsync(connection, [.. tables.Select(table => table.Oid)], cancellation)).Count == 0)
@@ -72,7 +72,7 @@ internal static class ExtensionStorage
             Scanned, row => (row.GetString(0), row.GetString(1), row.GetString(2), row.GetBoolean(3), row.GetBoolean(4)), cancellation,
             TableCatalog.Oids(tables)))
         {
-            // An extension may take ONLY as a request for the file's own rows.
+            // ONLY is used just for a table with children, because an extension may take it as a request for the file's own rows.
             var plans = await connection.TextsAsync(
                 $"EXPLAIN (FORMAT JSON, VERBOSE) SELECT FROM {(isParent ? "ONLY " : "")}{display}", cancellation, 0);
             using var plan = JsonDocument.Parse(plans[0]);

@@ -6,13 +6,13 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Rows;
 
 /// <summary>A row of <c>pg_class</c> of any kind, found by name or OID.</summary>
-/// <param name="Schema">Not quoted.</param>
-/// <param name="Name">Not quoted.</param>
+/// <param name="Schema">The schema's name without quotes.</param>
+/// <param name="Name">The name without quotes.</param>
 /// <param name="Kind">In words, such as <c>table</c> or <c>view</c>.</param>
 /// <param name="Display">With its schema, quoted only where SQL needs it.</param>
 internal sealed record Relation(uint Oid, string Schema, string Name, string Kind, string Display)
 {
-    /// <summary>The elements of the <c>search_path</c> that the database, or else the server, gives its sessions.</summary>
+    /// <summary>The elements of the <c>search_path</c> that is set for the current database, or <c>public</c> if none is.</summary>
     private const string SearchPath = """
         SELECT btrim(element, ' "') FROM string_to_table(coalesce((
           SELECT substr(s, 13) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) s
@@ -34,7 +34,7 @@ internal sealed record Relation(uint Oid, string Schema, string Name, string Kin
         }
         catch (PostgresException e) when (e.SqlState[..2] == "22" && e.SqlState != PostgresErrorCodes.UntranslatableCharacter)
         {
-            // Refused below.
+            // Class 22 means invalid syntax here, which is refused below.
         }
 
         return parts switch

@@ -4,11 +4,11 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Rows;
 
 /// <summary>
-/// What is certain about the old rows of a table that may have got a new file. ALTER TABLE gives each row that it converts its own
-/// <c>xmin</c>, and VACUUM FULL and CLUSTER keep it. So one row with an earlier <c>xmin</c> proves that nothing was converted, and shows
-/// what ADD COLUMN gave the old rows, which the catalog forgets in any rewrite.
+/// Works out whether a table's new file came from converting its rows. ALTER TABLE gives each row that it converts a new <c>xmin</c>, while
+/// VACUUM FULL and CLUSTER keep the old one. So one row with an <c>xmin</c> from the earlier state proves that nothing was converted. That
+/// row also shows the value that ADD COLUMN gave the old rows, which the catalog forgets in any rewrite.
 /// </summary>
-/// <param name="Table">The later one, with each <see cref="Column.Missing"/> that is known.</param>
+/// <param name="Table">The later table, with <see cref="Column.Missing"/> filled in where it could be found.</param>
 /// <param name="Unknown">The numbers of the added or altered columns whose values in the old rows are not known.</param>
 internal sealed record Rewrite(Table Table, IReadOnlySet<int> Unknown)
 {

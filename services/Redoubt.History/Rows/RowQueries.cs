@@ -7,7 +7,7 @@ namespace Redoubt.History.Rows;
 /// <summary>Builds the queries of <see cref="RowReader"/>. Each has one parameter, a <c>tid[]</c>.</summary>
 internal static class RowQueries
 {
-    /// <summary>For <see cref="Ranges"/>: every block that a table can have.</summary>
+    /// <summary>The argument of <see cref="Ranges"/> that covers every block that a table can have.</summary>
     public static IReadOnlyList<BlockRange> Whole { get; } = [new(0, uint.MaxValue)];
 
     /// <summary>The parameter for ranges: the first tuple ID in each, and the first after it.</summary>

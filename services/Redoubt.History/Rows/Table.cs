@@ -10,7 +10,7 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
 {
     public string Sql => SqlText.Name(Schema, Name);
 
-    /// <summary>With its schema, quoted only where SQL needs it. Control characters are not escaped.</summary>
+    /// <summary>The qualified name for messages, quoted only where SQL needs it. Control characters are not escaped.</summary>
     public required string Display { get; init; }
 
     /// <summary>Null for a partitioned or foreign table.</summary>
@@ -22,7 +22,7 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
     /// <summary>False for a materialized view <c>WITH NO DATA</c>.</summary>
     public bool IsPopulated { get; init; } = true;
 
-    /// <summary>The top of its partition tree; its own OID if it is no partition.</summary>
+    /// <summary>The OID of the root of its partition tree; its own OID if it is no partition.</summary>
     public uint Root { get; init; }
 
     /// <summary>The tables that it is a partition of or inherits from, directly.</summary>
@@ -30,13 +30,13 @@ internal sealed record Table(uint Oid, string Schema, string Name, char Kind)
 
     public string? Extension { get; init; }
 
-    /// <summary>By number, with virtual columns and without dropped ones.</summary>
+    /// <summary>The columns in the order of their numbers, including virtual ones and excluding dropped ones.</summary>
     public IReadOnlyList<Column> Columns { get; init; } = [];
 
     /// <summary>Column numbers of the primary key, or else of a unique index on NOT NULL columns. Empty without either.</summary>
     public IReadOnlyList<int> Key { get; init; } = [];
 
-    /// <summary>The table's own file holds rows that a past state has.</summary>
+    /// <summary>Whether a past state has rows in the table's own file: it is a logged table or a populated materialized view.</summary>
     public bool HasRows => Kind is 'r' or 'm' && !IsUnlogged && IsPopulated;
 
     public Column? Column(int number) => Columns.FirstOrDefault(column => column.Number == number);

@@ -74,10 +74,10 @@ internal static class TableCatalog
         NpgsqlConnection connection, IEnumerable<uint> oids, CancellationToken cancellation) =>
         QueryAsync(connection, Oids(oids), cancellation);
 
-    /// <summary>The argument for <c>$1::text::oid[]</c>.</summary>
+    /// <summary>Formats OIDs as an array literal such as <c>{1,2}</c>, to be passed as <c>$1::text::oid[]</c>.</summary>
     public static string Oids(IEnumerable<uint> oids) => $"{{{string.Join(',', oids)}}}";
 
-    /// <summary>A table and its partitions and inheritance children at any depth.</summary>
+    /// <summary>The OIDs of a table and of its partitions and inheritance children at any depth, found by a depth-first search.</summary>
     public static HashSet<uint> Family(IReadOnlyDictionary<uint, Table> tables, uint oid)
     {
         var children = tables.Values.SelectMany(table => table.Parents, (table, parent) => (parent, table.Oid))

@@ -3,13 +3,13 @@ using Redoubt.History.Changes;
 namespace Redoubt.History.Rows;
 
 /// <summary>
-/// One table in two states, and how its rows are compared: in the stored columns of the later state. In the earlier state, an added
-/// column has the value that <c>ADD COLUMN</c> gave it if that is known, or else NULL.
+/// One table in two states, and how its rows are compared. They are compared in the stored columns of the later state. For a column that
+/// was added in between, the earlier rows count as having the value that <c>ADD COLUMN</c> gave them, or NULL if that is not known.
 /// </summary>
 internal sealed class TablePair
 {
-    /// <param name="before">Null: it does not exist yet.</param>
-    /// <param name="after">Null: it exists no more.</param>
+    /// <param name="before">Null if the table does not exist yet.</param>
+    /// <param name="after">Null if the table has been dropped.</param>
     public TablePair(Table? before, Table? after)
     {
         Before = before;

@@ -5,12 +5,12 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>
-/// Plans the steps that drop, add and convert columns of tables and composite types, matched by name. Each step has a condition, because a
-/// parent's step also changes its children. A conversion only prepares the column: the script writes each later value, and first proves
-/// that the table has no other rows.
+/// Plans the steps that drop, add and convert columns of tables and composite types, which are matched by name. Each step has a condition,
+/// because a parent's step also changes its children. A change of type only has to succeed, and may lose the values: the script writes each
+/// later value afterwards, and checks first that the table has no other rows.
 /// </summary>
-/// <param name="Drops">These run first.</param>
-/// <param name="Changes">By the OID of the table or type in the later state.</param>
+/// <param name="Drops">The steps that drop columns. They run first.</param>
+/// <param name="Changes">The steps that add and convert columns, by the OID of the table or type in the later state.</param>
 internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes)
 {
     private const string Columns = """
@@ -77,7 +77,7 @@ internal sealed record ColumnSteps(List<Step> Drops, ILookup<uint, Step> Changes
         return new ColumnSteps(drops, changes.ToLookup(change => change.Oid, change => change.Step));
     }
 
-    /// <summary>A partitioned table has the value only in its partitions.</summary>
+    /// <summary>The value that the old rows have in an added column. A partitioned table has it only in its partitions.</summary>
     private static string? MissingOf(IReadOnlyDictionary<uint, Table> tables, uint oid, string column) =>
         tables.Values.Where(table => table.Oid == oid || table.Root == oid).OrderBy(table => table.Oid).SelectMany(table => table.Columns)
             .FirstOrDefault(each => each.Name == column && each.Missing is not null)?.Missing;

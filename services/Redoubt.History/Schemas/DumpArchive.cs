@@ -24,7 +24,7 @@ internal static partial class DumpArchive
     public static bool IsAvailable(Database database) => File.Exists(Path.Combine(database.Bin, "pg_dump"));
 
     /// <summary>The entries in the order of a restore, without the publications that change streams keep for themselves.</summary>
-    /// <param name="only">A table, which is read with its partitions, children, indexes and the like; null: all.</param>
+    /// <param name="only">Limits the dump to this table with its partitions, children, indexes and the like; null dumps all.</param>
     public static async Task<List<DumpEntry>> ReadAsync(Database database, Table? only, CancellationToken cancellation)
     {
         List<string> arguments = [];
@@ -41,8 +41,8 @@ internal static partial class DumpArchive
     }
 
     /// <summary>The entries as <c>pg_dump</c> writes them, without those of the session and of the database itself.</summary>
-    /// <param name="input">For <c>--filter=-</c>.</param>
-    /// <param name="asBytes">A character of a string stands for one byte.</param>
+    /// <param name="input">The standard input of pg_dump, for <c>--filter=-</c>.</param>
+    /// <param name="asBytes">Reads the dump as Latin-1, so that each character of a string stands for one byte.</param>
     public static async Task<List<DumpEntry>> DumpAsync(
         Database database, IEnumerable<string> arguments, string input, bool asBytes, CancellationToken cancellation)
     {
@@ -118,7 +118,7 @@ internal static partial class DumpArchive
         string Text() => Nullable() ?? "";
         uint Oid() => uint.Parse(Text(), CultureInfo.InvariantCulture);
 
-        // The time in seven numbers; the database and two versions.
+        // Skip the creation time, which is seven integers, then the database's name and the versions of the server and of pg_dump.
         reader.ReadBytes(7 * 5);
         _ = (Text(), Text(), Text());
         List<DumpEntry> entries = [];

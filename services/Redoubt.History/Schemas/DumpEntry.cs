@@ -4,10 +4,10 @@ namespace Redoubt.History.Schemas;
 
 /// <summary>An entry of a <c>pg_dump</c> archive's table of contents (<c>TocEntry</c>).</summary>
 /// <param name="Kind">Such as <c>TABLE</c> or <c>FK CONSTRAINT</c>.</param>
-/// <param name="Schema">Not quoted; empty if it has none.</param>
-/// <param name="Tag">Its name, which for a part of a table begins with the table's.</param>
+/// <param name="Schema">Its schema's name without quotes; empty if it has none.</param>
+/// <param name="Tag">Its name. For a part of a table, such as a constraint, it begins with the table's name.</param>
 /// <param name="Drop">The statement that drops it, or empty.</param>
-/// <param name="Owner">Not quoted, or empty.</param>
+/// <param name="Owner">Its owner's name without quotes, or empty.</param>
 internal sealed record DumpEntry(string Kind, string Schema, string Tag, string Definition, string Drop, string Owner)
 {
     /// <summary>Values of <c>teSection</c>. Comments, security labels and grants have no section.</summary>
@@ -16,13 +16,13 @@ internal sealed record DumpEntry(string Kind, string Schema, string Tag, string 
     /// <summary>Its catalog's OID and its own. Both are 0 for grants, comments and the like.</summary>
     public (uint Catalog, uint Oid) Id { get; init; }
 
-    /// <summary>Identifies it within its archive.</summary>
+    /// <summary>Its dump ID, which identifies it only within its archive.</summary>
     public int Number { get; init; }
 
     /// <summary>The numbers of the entries that it depends on.</summary>
     public IReadOnlyList<int> Needs { get; init; } = [];
 
-    /// <summary>When it is restored.</summary>
+    /// <summary>Whether it is restored before or after the rows: one of the section constants above.</summary>
     public int Section { get; init; }
 
     /// <summary>Empty for the database's default tablespace.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.History.Schemas;
 /// <summary>The queries that read each kind of <see cref="Property"/>. They skip the objects of extensions and change streams.</summary>
 internal static class PropertyQueries
 {
-    /// <summary>Partitions and inheritance.</summary>
+    /// <summary>Each table's link to a parent, as a partition or by inheritance.</summary>
     public const string Links = $"""
         {Scope}
         SELECT subject, concat('child of ', parent, ' ', bound),
@@ -108,7 +108,7 @@ internal static class PropertyQueries
             AND (classoid, objoid) NOT IN (TABLE members)
         """;
 
-    /// <summary>A sequence that belongs to a column has its table's owner.</summary>
+    /// <summary>The owner of each object. A sequence that belongs to a column is left out, because it follows its table's owner.</summary>
     public const string Owners = $"""
         {Scope}
         SELECT type || ' ' || identity, owner::regrole::text, format('ALTER %s %s OWNER TO %s', {Keyword}, identity, owner::regrole), NULL
@@ -186,7 +186,7 @@ internal static class PropertyQueries
             AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid) = (p.tableoid, p.oid) AND deptype IN ('e', 'i')))
         """;
 
-    /// <summary>For the <c>type</c> of <c>pg_identify_object</c>.</summary>
+    /// <summary>Turns the <c>type</c> of <c>pg_identify_object</c> into the key word that ALTER and COMMENT take.</summary>
     private const string Keyword = "upper(replace(replace(type, 'statistics object', 'statistics'), '-', ' '))";
 
     private const string Grantee = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END";

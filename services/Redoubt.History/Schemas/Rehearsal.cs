@@ -23,7 +23,7 @@ internal sealed class Rehearsal(NpgsqlConnection session, TextWriter script)
     public HistoryException Refusal(string subject) =>
         Refusal(subject, _waiting is [var (step, error), ..] ? $"{step.Subject}: {error}" : null);
 
-    /// <summary>Runs the steps. Then it retries the waiting ones, for as long as any of them succeeds.</summary>
+    /// <summary>Runs the steps. If any succeeds, it then retries all waiting steps, in rounds, until a round makes no progress.</summary>
     public async Task RunAsync(IEnumerable<Step> steps, CancellationToken cancellation)
     {
         List<Step> round = [.. steps];

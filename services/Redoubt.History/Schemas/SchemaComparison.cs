@@ -60,7 +60,7 @@ internal static class SchemaComparison
         from change in (string[])["dropped", "created"]
         select new SchemaChange(change, "column", $"{pair.Table.Display}.{added.Name}");
 
-    /// <summary>Without <c>pg_dump</c>: the objects whose catalog rows differ, without definitions.</summary>
+    /// <summary>The fallback without <c>pg_dump</c>: the objects whose catalog rows differ, without their definitions.</summary>
     public static async Task<List<SchemaChange>> FromCatalogsAsync(RowReader reader, CancellationToken cancellation)
     {
         var (before, after) = await reader.BothAsync(state => CatalogDigest.ReadAsync(state, cancellation));
@@ -82,7 +82,7 @@ internal static class SchemaComparison
         _ => null,
     };
 
-    /// <summary>The owner of a part, such as an index or a grant, is that of its table.</summary>
+    /// <summary>Whether the entry's own owner has changed. A part, such as an index or a grant, only shows its table's owner.</summary>
     private static bool HasNewOwner(DumpEntry then, DumpEntry now) => then.Owner != now.Owner && now.Id.Catalog != 0 && !now.IsIdentity
         && now.Kind is not ("INDEX" or "CONSTRAINT" or "FK CONSTRAINT" or "CHECK CONSTRAINT" or "DEFAULT" or "TRIGGER"
             or "RULE" or "POLICY");

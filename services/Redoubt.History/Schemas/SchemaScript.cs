@@ -57,7 +57,7 @@ internal sealed class SchemaScript(
         await UnsetAsync(PropertyQueries.Constraints);
         await UnsetAsync(PropertyQueries.Contents);
 
-        // Read before the new objects exist, so that each gets its owner whoever runs the script.
+        // The owners are read before the new objects exist. So the script sets the owner of each new object, whoever runs it.
         _owners = await Property.ReadAsync(copy.Session, PropertyQueries.Owners, cancellation);
         var present = (await DumpAsync()).ToDictionary(entry => entry.Key);
         await copy.RunAsync(
@@ -107,7 +107,7 @@ internal sealed class SchemaScript(
     private static bool IsProperty(DumpEntry entry) => entry.Kind is "ACL" or "DEFAULT ACL" or "COMMENT" or "DEFAULT" or "CHECK CONSTRAINT"
         or "ROW SECURITY" or "SEQUENCE OWNED BY" or "TABLE ATTACH";
 
-    /// <summary>Nothing is lost when one of these is dropped and created again.</summary>
+    /// <summary>Whether a change of this kind of object is made by dropping and creating it, which loses nothing.</summary>
     private static bool IsRecreated(DumpEntry entry) => entry.Kind is "INDEX" or "CONSTRAINT" or "FK CONSTRAINT" or "TRIGGER" or "RULE"
         or "POLICY" or "STATISTICS" or "EVENT TRIGGER" or "PUBLICATION TABLE" or "CAST" or "MATERIALIZED VIEW" or "FOREIGN TABLE"
         or "TEXT SEARCH CONFIGURATION";

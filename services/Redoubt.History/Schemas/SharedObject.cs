@@ -7,8 +7,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Schemas;
 
 /// <summary>A cluster-wide object, which no database's dump has: a role, a tablespace, or a database's own settings.</summary>
-/// <param name="Kind">In lower case.</param>
-/// <param name="Name">Not quoted.</param>
+/// <param name="Kind">Such as <c>role</c> or <c>tablespace</c>.</param>
+/// <param name="Name">The name without quotes.</param>
 /// <param name="Password">A digest of a role's password. It is never shown.</param>
 internal sealed record SharedObject(string Kind, uint Oid, string Name, string Definition, string Password)
 {
@@ -50,7 +50,7 @@ internal sealed record SharedObject(string Kind, uint Oid, string Name, string D
     /// <param name="forBranch">Leaves out the passwords that each branch has of its own: the superuser's and the application's.</param>
     public static async Task<List<SharedObject>> ReadAsync(Database any, bool forBranch, CancellationToken cancellation)
     {
-        // A shared catalog has each text in the encoding of the database that wrote it.
+        // The texts are fetched as bytes, because a shared catalog has each in the encoding of the database that wrote it.
         static string Text(NpgsqlDataReader row, int column) => Encoding.UTF8.GetString(row.GetFieldValue<byte[]>(column));
 
         await using var session = await any.OpenAsync(cancellation);

@@ -42,7 +42,7 @@ internal static class ChangeScript
 
     /// <param name="guards">PL/pgSQL statements that run under the locks, before the others.</param>
     /// <param name="last">PL/pgSQL statements that run after all checks.</param>
-    /// <param name="byValue">A row without a key that is not at its <c>tid</c> is searched for.</param>
+    /// <param name="byValue">If a row without a key is not at its <c>tid</c>, the table is searched for an equal row.</param>
     public static string Block(ChangePlan plan, IEnumerable<string> guards, IEnumerable<string> last, bool byValue)
     {
         static string Section(string comment, IEnumerable<string> statements) =>
@@ -66,7 +66,7 @@ internal static class ChangeScript
     public static string Do(params IEnumerable<string> statements) =>
         $"DO {DollarQuoted($"\n#variable_conflict use_column\nBEGIN\n{string.Concat(statements.Select(sql => $"  {sql};\n"))}END\n")}";
 
-    /// <summary>A string constant whose tag does not occur in <paramref name="body"/>.</summary>
+    /// <summary>Puts the text in dollar quotes, with a tag that does not occur in it.</summary>
     public static string DollarQuoted(string body)
     {
         string tag = "$changes";

@@ -43,7 +43,7 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
         ORDER BY k.oid, i
         """;
 
-    /// <summary><c>MATCH FULL</c>.</summary>
+    /// <summary>Whether it is <c>MATCH FULL</c>, so that its columns must be all NULL or all not NULL.</summary>
     public bool IsFull { get; init; }
 
     /// <summary>False for <c>NOT VALID</c>: older rows may violate it.</summary>
@@ -52,13 +52,13 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
     /// <summary>Its last column is a <c>PERIOD</c>.</summary>
     public bool HasPeriod { get; init; }
 
-    /// <summary>The requested tables that are <see cref="Child"/> or its partitions.</summary>
+    /// <summary>Those of the tables given to <see cref="ReadAsync"/> that are <see cref="Child"/> or its partitions.</summary>
     public IReadOnlyList<uint> Children { get; init; } = [];
 
-    /// <summary>The requested tables that are <see cref="Parent"/> or its partitions.</summary>
+    /// <summary>Those of the tables given to <see cref="ReadAsync"/> that are <see cref="Parent"/> or its partitions.</summary>
     public IReadOnlyList<uint> Parents { get; init; } = [];
 
-    /// <summary>Counts the rows of the whole child that violate it.</summary>
+    /// <summary>A query that counts the orphans: the rows of the child table that violate the key.</summary>
     public string CountOrphans => $"SELECT count(*) FROM {Child.Rows} c WHERE {Violates(name => Child.Column(name).In("c"), probe: false)}";
 
     /// <summary>Reads the keys that have one of the tables, or a table that it is a partition of, on either side.</summary>
@@ -99,7 +99,7 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
 
     /// <summary>The condition that a child's row refers to nothing.</summary>
     /// <param name="child">Gives the value of a column by its name.</param>
-    /// <param name="probe">Each row is looked up in the index, however many the planner expects.</param>
+    /// <param name="probe">Forces an index lookup for each row with <c>OFFSET 0</c>, however many rows the planner expects.</param>
     public string Violates(Func<string, Operand> child, bool probe = true)
     {
         string nulls = $"num_nulls({string.Join(", ", Parts.Select(part => child(part.Child).Sql))})";
@@ -110,7 +110,7 @@ internal sealed record ForeignKey(string Name, TargetTable Child, TargetTable Pa
         return IsFull && Parts.Count > 1 ? $"{nulls} < {Parts.Count} AND ({nulls} > 0 OR {missing})" : $"{nulls} = 0 AND {missing}";
     }
 
-    /// <summary>The condition that a row of the child refers to a parent's key that is gone.</summary>
+    /// <summary>The SQL condition that a child row still refers to a key that the parent has lost.</summary>
     /// <param name="parent">Gives the value that a column had, by its name.</param>
     public string IsMissed(Func<string, Operand> parent)
     {

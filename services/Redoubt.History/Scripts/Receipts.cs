@@ -16,13 +16,13 @@ internal static class Receipts
     private const string All = "pg_catalog.pg_shseclabel WHERE objoid = 2 AND classoid = 0";
     private const string Database = "(SELECT oid::text FROM pg_catalog.pg_database WHERE datname = pg_catalog.current_database())";
 
-    /// <summary>The statement for an undo that stands for these transactions.</summary>
+    /// <summary>The statement that adds an undo's receipt, which has the range of the undone XIDs.</summary>
     public static string OfUndo(IReadOnlyCollection<ulong> xids) => Insert([Span(xids)]);
 
-    /// <summary>The statement for a recovery that replaces the rows of these tables.</summary>
+    /// <summary>The statement that adds a recovery's receipt, which has a mark for each replaced table.</summary>
     public static string OfRecovery(IEnumerable<uint> tables) => Insert(tables.Select(Replaced));
 
-    /// <summary>The statement for an undo that takes back all rows of these undos.</summary>
+    /// <summary>The statement that deletes the receipts of earlier undos, once all of their rows have been taken back.</summary>
     public static string Withdraw(IEnumerable<ulong> undos) =>
         $"DELETE FROM {All} AND split_part(provider, ' in ', 1) = ANY ({Array(undos.Select(xid => $"{Prefix}{xid}"))})";
 

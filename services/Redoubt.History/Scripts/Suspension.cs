@@ -49,8 +49,8 @@ internal sealed record Suspension(IReadOnlyList<string> Begin, IReadOnlyList<str
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>
-    /// Refuses triggers and rules that are newer than the past state. One may rely on seeing every write, as that of an online schema
-    /// change does, and the past state has no rows that could stand for its effect.
+    /// Refuses triggers and rules that are newer than the past state. Such a trigger may rely on seeing every write, as that of an online
+    /// schema change does, and the past state has no rows that could stand for its effect.
     /// </summary>
     public static async Task RefuseNewerAsync(
         NpgsqlConnection past, IEnumerable<uint> then, NpgsqlConnection live, IEnumerable<uint> now, CancellationToken cancellation)

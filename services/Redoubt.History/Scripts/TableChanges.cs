@@ -23,8 +23,8 @@ internal sealed class TableChanges
     private long _replaces;
 
     /// <param name="target">A table or partition that holds rows itself.</param>
-    /// <param name="number">Unique within the script.</param>
-    /// <param name="isKeyed">The rows differ in the table's <see cref="Table.Key"/>, by which they are then found.</param>
+    /// <param name="number">Numbers the temporary table. It must be unique within the script.</param>
+    /// <param name="isKeyed">Each row has its own value of the table's <see cref="Table.Key"/>, so it can be located by that.</param>
     public TableChanges(TargetTable target, int number, bool isKeyed)
     {
         Target = target;
@@ -62,7 +62,7 @@ internal sealed class TableChanges
 
     public long Count => Inserts + Updates + Deletes;
 
-    /// <summary>A row may be deleted and inserted again.</summary>
+    /// <summary>Whether one row may be deleted and inserted again, by a replace or as a separate delete and insert.</summary>
     public bool MayReplace => _replaces > 0 || (Inserts > 0 && Deletes > 0);
 
     /// <summary>The FROM clause for the row <c>t</c> that has the key of the staged row <c>s</c>, or else its tuple ID.</summary>
@@ -102,8 +102,8 @@ internal sealed class TableChanges
         + (dropOnCommit ? ") ON COMMIT DROP" : ", origin bigint, origin_tid tid, is_chained bool)");
 
     /// <summary>Counts a change and decides how it is made; null if it changes no column that can be written.</summary>
-    /// <param name="present">The texts of the columns that are not virtual; null for an insert.</param>
-    /// <param name="wanted">The same; null for a delete.</param>
+    /// <param name="present">The present row's texts, for all columns that are not virtual; null for an insert.</param>
+    /// <param name="wanted">The wanted row's texts, for the same columns; null for a delete.</param>
     /// <param name="tid">Where the present row probably is.</param>
     /// <param name="evenIfEqual">An update that changes nothing is staged too, so the result is never null.</param>
     public StagedRow? Add(string?[]? present, string?[]? wanted, string? tid, bool evenIfEqual = false)
@@ -222,9 +222,9 @@ internal sealed class TableChanges
         }
     }
 
-    /// <summary>The condition that a staged row gains or loses values in some columns; null if none can.</summary>
+    /// <summary>The SQL condition that the staged row <c>s</c> changes one of some columns; null if no staged row can.</summary>
     /// <param name="numbers">Column numbers; 0 is the whole row.</param>
-    /// <param name="gains">True: the row has the values afterwards. False: it had them before.</param>
+    /// <param name="gains">True selects the rows that get new values there, and false the rows that lose their old ones.</param>
     public string? Touches(IReadOnlyList<int> numbers, bool gains)
     {
         int[] inputs = Target.Inputs(numbers);
@@ -241,8 +241,8 @@ internal sealed class TableChanges
     private static string Differs(int i) => $"present[{i + 1}] IS DISTINCT FROM wanted[{i + 1}]";
 
     /// <summary>
-    /// The columns whose change makes an update a delete and an insert. A subscriber would lose its own columns by that, so a published
-    /// table is updated unless a value passes from one row to another.
+    /// The positions of the columns whose change makes an update a delete and an insert. That would reset the columns that only a
+    /// subscriber has. So in a published table, a unique column counts only if a value passes from one row to another.
     /// </summary>
     private async Task<int[]> ReplacedByAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {

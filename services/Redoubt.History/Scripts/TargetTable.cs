@@ -8,7 +8,11 @@ namespace Redoubt.History.Scripts;
 /// <param name="Columns">All columns, in the order of their numbers.</param>
 internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Columns, IReadOnlyList<UniqueIndex> Indexes)
 {
-    /// <summary>The casts from text to name and "char" are exact, and those from bpchar are not.</summary>
+    /// <summary>
+    /// For each column of the tables $1: its base type without domains, whether it is a domain, whether a function casts text to it, and
+    /// its collation unless that is none (0) or the default (100). <see cref="TargetColumn"/> avoids such a function by casting through
+    /// bpchar. The types name and "char" are exempt, because their casts from text are exact and those from bpchar are not.
+    /// </summary>
     private const string Types = """
         WITH RECURSIVE base AS (
           SELECT attrelid, attnum, atttypid, attcollation, atttypid AS type FROM pg_attribute
@@ -22,7 +26,7 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
         FROM base JOIN pg_type t ON t.oid = type AND typtype <> 'd'
         """;
 
-    /// <summary>The columns that are not generated.</summary>
+    /// <summary>The columns that a script writes, which are those that are not generated.</summary>
     public IReadOnlyList<TargetColumn> Written { get; } = [.. Columns.Where(column => !column.IsGenerated)];
 
     /// <summary>For a FROM clause: its rows as its constraints see them, with partitions and without inheritance children.</summary>
@@ -37,7 +41,10 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
             FROM pg_class WHERE oid = {SqlText.Literal(Table.Display)}::regclass
         """;
 
-    /// <summary>An expression on a row of <c>pg_class</c> that sets its owner's <c>search_path</c>, followed by a schema.</summary>
+    /// <summary>
+    /// A call of <c>set_config</c> for a query on <c>pg_class</c>. The path is <c>pg_catalog</c>, the paths that are configured for the
+    /// table's owner and for the database, the owner's own schema, <c>public</c>, and the given schema.
+    /// </summary>
     public static string SetOwnersPath(string schemaSql) => $"""
         set_config('search_path', concat_ws(',', 'pg_catalog', (
               SELECT string_agg(nullif(substr(c, 13), '""'), ',' ORDER BY setrole DESC, setdatabase DESC)
@@ -71,26 +78,36 @@ internal sealed record TargetTable(Table Table, IReadOnlyList<TargetColumn> Colu
 
     public TargetColumn Column(int number) => Columns.First(column => column.Column.Number == number);
 
-    /// <summary>A partition's columns have the names of its parent's, but not their numbers.</summary>
+    /// <summary>Finds a column by name. A partition's columns have the same names as its parent's, but may have other numbers.</summary>
     public TargetColumn Column(string name) => Columns.First(column => column.Column.Name == name);
 
-    /// <summary>Positions in <see cref="Written"/>, from 0, that can decide the columns with these numbers. 0 is the whole row.</summary>
+    /// <summary>
+    /// The positions in <see cref="Written"/>, counted from 0, on which the columns with these numbers depend. A generated column, and the
+    /// number 0 for the whole row, depend on all.
+    /// </summary>
     public int[] Inputs(IReadOnlyList<int> numbers) =>
     [
         .. Enumerable.Range(0, Written.Count)
             .Where(i => numbers.Contains(Written[i].Column.Number) || numbers.Any(number => number == 0 || Column(number).IsGenerated)),
     ];
 
+    /// <summary>The SQL for an array of the texts of a row's written columns, in the form in which rows are staged.</summary>
     public string Texts(string alias) => "ARRAY["
         + string.Join(',', Written.Select(column => $"\n      {SqlText.TextOf($"{alias}.{column.Column.Sql}{column.Column.TextCast}")}"))
         + "]::text[]";
 
-    /// <summary>A column's value in a row that is given as an array of the texts of <see cref="Written"/>.</summary>
+    /// <summary>
+    /// The SQL for a column's value in a staged row. <paramref name="texts"/> is the SQL of that row's array of texts. A generated column
+    /// is computed from the others.
+    /// </summary>
     public Operand Value(TargetColumn column, string texts) => column.IsGenerated
         ? new($"(SELECT ({column.Column.Default})::{column.Column.Type} FROM {Row(texts, Written)})::{column.BaseType}", column.BaseType)
         : column.From($"{texts}[{Written.TakeWhile(other => other != column).Count() + 1}]");
 
-    /// <summary>For a FROM clause: such a row with the table's column names, over which its expressions can be evaluated.</summary>
+    /// <summary>
+    /// A FROM item <c>r</c> that presents a staged row under the table's column names, so that the table's expressions can be evaluated
+    /// over it.
+    /// </summary>
     public string Row(string texts, IEnumerable<TargetColumn> columns) =>
         "(SELECT " + string.Concat(columns.Select(column =>
             $"{Value(column, texts).Sql}{(column.IsDomain ? $"::{column.Column.Type}" : "")}"

@@ -5,7 +5,7 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Scripts;
 
 /// <summary>A unique index, or the index of an exclusion constraint.</summary>
-/// <param name="Name">Quoted where SQL needs it.</param>
+/// <param name="Name">The index's name, quoted where SQL needs it.</param>
 /// <param name="IsExclusion">It belongs to an exclusion constraint, or to a key <c>WITHOUT OVERLAPS</c>.</param>
 /// <param name="IsDeferrable">A trigger checks it, which does not fire under <c>session_replication_role = replica</c>.</param>
 /// <param name="NullsCollide"><c>NULLS NOT DISTINCT</c>.</param>
@@ -35,10 +35,10 @@ internal sealed record UniqueIndex(
     /// <summary>Its key: a column's number or 0, the expression, a collation other than the column's, and the operator.</summary>
     public IReadOnlyList<(int Column, string Sql, string? Collation, Comparison Comparison)> Parts { get; init; } = [];
 
-    /// <summary>It is a valid unique index on plain columns of all rows.</summary>
+    /// <summary>Whether it is a valid unique index without expressions and without a predicate.</summary>
     public bool IsPlain => !IsExclusion && IsValid && Predicate is null && Parts.All(part => part.Column != 0);
 
-    /// <summary>By the OID of the table.</summary>
+    /// <summary>Reads the indexes of the tables, grouped by the table's OID.</summary>
     public static async Task<ILookup<uint, UniqueIndex>> ReadAsync(
         NpgsqlConnection connection, IEnumerable<uint> tables, CancellationToken cancellation)
     {

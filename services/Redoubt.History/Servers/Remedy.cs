@@ -5,9 +5,9 @@ using Redoubt.Wal;
 namespace Redoubt.History.Servers;
 
 /// <summary>A command that a refusal may advise. It is rehearsed first, so that the user gets one that works.</summary>
-/// <param name="Request">What the command asks for; null if it needs no rehearsal.</param>
-/// <param name="Command">As the user types it.</param>
-/// <param name="Effect">Completes a sentence whose subject is the command.</param>
+/// <param name="Request">The request that the command makes, for the rehearsal; null if it needs none.</param>
+/// <param name="Command">The command line as the user types it.</param>
+/// <param name="Effect">What the command does, as the rest of a sentence, such as "brings it back".</param>
 internal sealed record Remedy(HistoryRequest? Request, string Command, string Effect)
 {
     /// <param name="point">A request to recover, with an XID, or with an LSN or a snapshot and the database.</param>

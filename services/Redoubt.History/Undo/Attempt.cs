@@ -6,8 +6,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Runs a plan's writes and checks once. PostgreSQL itself judges unique indexes, CHECK and NOT NULL constraints, domains and partition
-/// bounds: when it refuses a statement, that table is written row by row to learn which rows it refuses.
+/// Runs a plan's writes and checks once. Unique indexes, CHECK and NOT NULL constraints, domains and partition bounds are left to
+/// PostgreSQL. When it refuses a table's statement, that table is written again row by row, to learn which rows it refuses.
 /// </summary>
 internal static class Attempt
 {
@@ -47,7 +47,7 @@ internal static class Attempt
             await connection.ExecuteAsync(ChangeScript.Do(plan.Tables.Select(Outcome.Guard)), cancellation);
         }
 
-        // While some writes are missing, the checks would blame rows that are right.
+        // The checks are skipped if a write has failed, because they would then blame rows that are right.
         foreach (var check in failures.Count == 0 ? plan.Checks : [])
         {
             if (await connection.ScalarAsync<long[]>(

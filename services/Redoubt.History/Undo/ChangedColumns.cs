@@ -5,25 +5,31 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Implements <c>--changed-columns</c> for one table with a key. An update is carried over to a later version of its row if that differs
-/// only in other columns. Each version in between is read, and a row with too many writers is in conflict.
+/// Implements <c>--changed-columns</c> for one table with a key. An update can be undone in a later version of its row, provided that the
+/// later writers changed only other columns. To prove that, the row is followed back through each version in between. A row with too many
+/// writers is in conflict.
 /// </summary>
 internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Stage stage)
 {
-    /// <summary>Reading each writer starts two servers.</summary>
+    /// <summary>The most later transactions that are read. Each one starts two servers.</summary>
     public const int MostWriters = 20;
 
+    /// <summary>The condition that the staged row <c>s</c> is an update whose present version was not found.</summary>
     private const string IsLostUpdate = "s.tid IS NULL AND s.present <> s.wanted";
 
     private readonly string _rows = stage.Changes.Stage;
 
     /// <summary>
-    /// For each staged row that is not ruled out: the staged row of the next newer transaction with its key, if any; the <c>xmin</c> that
-    /// was found; and the <c>version</c> back to which the columns are proven, which is NULL once that is the row's own.
+    /// A temporary table with one row for each staged update that is not ruled out yet. <c>newer</c> is the staged row of the next newer
+    /// transaction with the same key, if any. <c>seen</c> is the xmin of the later version that was found. <c>version</c> is the xmin back
+    /// to which the changed columns are proven untouched; it is NULL once the proof has reached the staged version.
     /// </summary>
     private readonly string _trail = $"pg_temp.redoubt_trail_{stage.Changes.Number}";
 
-    /// <summary>Runs before the locks, on a located stage.</summary>
+    /// <summary>
+    /// Builds the trail, follows it back, and merges the proven updates of one row. It runs before the locks, after the stage's rows have
+    /// been located.
+    /// </summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
         var changes = stage.Changes;
@@ -54,7 +60,10 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
         }
     }
 
-    /// <summary>Runs under the locks, on a located stage: gives the updates the present values of the other columns.</summary>
+    /// <summary>
+    /// Makes each proven update expect the present version, and keep that version's values in the other columns. Updates whose proof is
+    /// incomplete become conflicts. It runs under the locks, after the stage's rows have been located.
+    /// </summary>
     public async Task RebaseAsync(Conflicts conflicts, CancellationToken cancellation)
     {
         await workspace.JoinAsync(
@@ -73,7 +82,10 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
         await conflicts.AddAsync(new Check(stage.Changes, isUnproven, reason), cancellation);
     }
 
-    /// <summary>Rules out a row that was inserted anew, or had other values in those columns for a while.</summary>
+    /// <summary>
+    /// Follows the rows back one writer at a time, the newest first. A row leaves the trail if a writer inserted it anew, or if it had
+    /// other values in the changed columns for a while.
+    /// </summary>
     private async Task WalkAsync(CancellationToken cancellation)
     {
         for (int left = MostWriters; ; left--)
@@ -95,7 +107,8 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
             var restored = writer is { Marks: [_, ..] } ? await later.RestoredAsync(writer, stage.Oid, cancellation) : null;
             var earlier = restored ?? (writer is null ? null : await later.ChangesAsync(writer, stage.Oid, cancellation));
 
-            // An equal key does not make the same row: one transaction can delete and insert it, or pass it to another row.
+            // An equal key does not prove that it is the same row, because one transaction can delete and insert a key, or pass it to
+            // another row. So an update chain must link the versions, unless the writer only copied rows.
             bool isCopy = restored is not null || (earlier is not null && LaterWrites.IsRewrite(writer!, earlier));
             string step = earlier is null ? "" : $"""
                 UPDATE {_trail} r SET version = nullif(e.origin, s.version) FROM {_rows} s, {earlier.Changes.Stage} e
@@ -106,14 +119,17 @@ internal sealed class ChangedColumns(Workspace workspace, LaterWrites later, Sta
         }
     }
 
+    /// <summary>The SQL for the key columns' texts in a row's array.</summary>
     private string Key(string texts) =>
         $"ARRAY[{string.Join(", ", stage.Changes.Target.Inputs(stage.Changes.Target.Table.Key).Select(i => $"{texts}[{i + 1}]"))}]::text[]";
 
     /// <summary>The condition that a row has what the staged row <c>s</c> expects in the columns that it changes.</summary>
     private string Fits(string texts) => $"{texts} = {Mixed(texts, "s.present")}";
 
+    /// <summary>The SQL for a row with the wanted values in the columns that the staged row <c>s</c> changes.</summary>
     private string Patched(string texts) => Mixed(texts, "s.wanted");
 
+    /// <summary>The SQL for a row that takes the columns which <c>s</c> changes from one array, and the rest from the other.</summary>
     private string Mixed(string others, string changed) => "ARRAY[" + string.Join(
         ", ",
         Enumerable.Range(1, stage.Changes.Target.Written.Count)

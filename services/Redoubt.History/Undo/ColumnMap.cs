@@ -16,7 +16,7 @@ internal sealed class ColumnMap
     /// <summary>Why rows cannot be carried over, as the end of a sentence; null if they can.</summary>
     public string? Obstacle { get; private set; }
 
-    /// <summary>The newer columns, each with the value that the old rows get as its <see cref="Column.Missing"/>.</summary>
+    /// <summary>The columns that were added since. <see cref="Column.Missing"/> is the value that the old rows get in each.</summary>
     public List<Column> Added { get; } = [];
 
     /// <param name="columns">For each value of a row, its column there.</param>
@@ -70,7 +70,7 @@ internal sealed class ColumnMap
         return map;
     }
 
-    /// <summary>The texts of the present columns that are not virtual.</summary>
+    /// <summary>Converts a row to the texts of the present columns that are not virtual. A null row stays null.</summary>
     public string?[]? Of(Row? row) => row is null ? null : [.. _columns.Select(value => value(row.Values))];
 
     /// <summary>The present label for each earlier one; none unless the type is an enum.</summary>

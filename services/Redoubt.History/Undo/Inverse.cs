@@ -72,7 +72,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
         return staging.Stages;
     }
 
-    /// <summary>Adds the rows that would name a large object which existed then and has been deleted since.</summary>
+    /// <summary>Adds to the conflicts the rows that would name a large object which existed then and has been deleted since.</summary>
     public async Task AddConflictsAsync(Conflicts conflicts, CancellationToken cancellation)
     {
         foreach (var (table, position, oids) in _lostLargeObjects)
@@ -157,7 +157,7 @@ internal sealed class Inverse(UndoOrder order, Workspace workspace)
     /// <summary>After a handover, the application would never see the undo, or would take the old values for converted ones.</summary>
     private async Task RefuseHandoverAsync(RowReader reader, List<Stage> stages, CancellationToken cancellation)
     {
-        // The states have other names only if the transactions ran DDL.
+        // The later state is checked too only if the transactions ran DDL, because otherwise both states have the same names.
         foreach (var past in _ddl is null ? [reader.Before] : new[] { reader.Before, reader.After })
         {
             if (await Handover.FindAsync(past, workspace.Session, stages.Select(stage => stage.Oid), cancellation) is [var first, ..])

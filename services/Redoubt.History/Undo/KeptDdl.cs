@@ -66,7 +66,7 @@ internal sealed class KeptDdl(UndoOrder order)
         return !isUndone && before.File != after.File ? $"rewrote {before.Display}" : null;
     }
 
-    /// <summary>A past state lacks the rows of an unlogged table, so that may have had any.</summary>
+    /// <summary>Whether a row meets the SQL condition. It is assumed for an unlogged table, whose rows a past state lacks.</summary>
     private static async Task<bool> HasAsync(NpgsqlConnection state, Table table, string condition, CancellationToken cancellation) =>
         table.IsUnlogged || await state.ScalarAsync<bool>($"SELECT EXISTS (SELECT FROM {table.Sql} WHERE {condition})", cancellation);
 }

@@ -15,7 +15,7 @@ internal sealed class LaterWrites(UndoOrder order, Workspace workspace, IReadOnl
     public async Task<Commit?> WriterAsync(long xmin, CancellationToken cancellation) =>
         await FindAsync((uint)xmin, cancellation) is { } writer && writer.End > order.Commits[0].End ? writer : null;
 
-    /// <summary>The inverse of what a transaction did to a table; null if that is nothing, or not known.</summary>
+    /// <summary>The staged inverse of what a transaction did to a table; null if it did nothing there, or if that cannot be read.</summary>
     public Task<Stage?> ChangesAsync(Commit writer, uint table, CancellationToken cancellation) =>
         StageAsync((writer.Xid, true), table, () => CoverAsync([writer], cancellation), cancellation);
 
@@ -47,8 +47,8 @@ internal sealed class LaterWrites(UndoOrder order, Workspace workspace, IReadOnl
     }
 
     /// <summary>
-    /// A query for <c>wanted</c> and <c>origin</c> of the versions that a transaction has only copied under an <c>xmin</c>. It is null
-    /// if the transaction's rows are its own work.
+    /// Returns a query for the versions that a transaction has merely copied, by an undo, a recovery or a rewrite. Each row has the values
+    /// (<c>wanted</c>) and the xmin of the original (<c>origin</c>). Returns null if the transaction's rows are its own work.
     /// </summary>
     public async Task<string?> CopiedAsync(Commit writer, long xmin, uint table, CancellationToken cancellation)
     {

@@ -4,23 +4,35 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.History.Undo;
 
 /// <summary>
-/// Finds staged versions that have moved or were copied (decision 0248). A row with the same values is a candidate. Its <c>xmin</c> is
-/// followed back through undos, recoveries and rewrites. If that ends at the staged version, the stage expects the candidate instead.
+/// Finds the staged rows that are <em>lost</em> only because their version has moved or was copied (decision 0248). Any row with the same
+/// values is a <em>candidate</em>. Its <c>xmin</c> is followed back through undos, recoveries and rewrites. If that ends at the staged
+/// version, the candidate is the same row, and the stage expects the candidate instead.
 /// </summary>
 internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stage)
 {
-    /// <summary><c>seen</c> is a row's own <c>xmin</c>, and <c>version</c> the oldest that it is proven to stand for.</summary>
+    /// <summary>
+    /// The temporary table of candidates. <c>seen</c> is a candidate's own xmin, and <c>version</c> is the xmin of the oldest version that
+    /// it is proven to be a copy of.
+    /// </summary>
     private const string Candidates = "pg_temp.redoubt_candidates";
 
-    /// <summary>The tuple ID of a version that only the stage has.</summary>
+    /// <summary>
+    /// The tuple ID of a candidate that is not in the table, because a newer one of the undone transactions has removed it.
+    /// </summary>
     private const string Nowhere = "'(0,0)'::tid";
 
-    /// <summary>Each writer is looked up in the log. The rows of further writers stay in conflict.</summary>
+    /// <summary>
+    /// The most distinct xmins that are followed, because each is looked up in the log. The rows of others stay in conflict.
+    /// </summary>
     private const int MostWriters = 1000;
 
+    /// <summary>A subquery for the staged rows whose present version was not found.</summary>
     private readonly string _lost = $"(SELECT * FROM {stage.Changes.Stage} WHERE present IS NOT NULL AND tid IS NULL)";
 
-    /// <summary>Runs before the locks, because it may read the whole table and past states. The stage must be located.</summary>
+    /// <summary>
+    /// Traces all lost rows of the stage, whose rows must have been located. It runs before the locks, because it may read the whole table
+    /// and past states.
+    /// </summary>
     public async Task TraceAsync(CancellationToken cancellation)
     {
         await FindCandidatesAsync(cancellation);
@@ -35,7 +47,8 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
                 }
             }
 
-            // The newest comes first, so that all rows of an older writer are counted together.
+            // Step back through one writer per round, the newest first, so that all rows of an older writer are counted together. The
+            // candidates that cannot be followed further are then deleted.
             var ended = open.Except(writers.Select(each => each.Xmin)).ToList();
             foreach (var (xmin, writer) in writers.OrderByDescending(each => each.Writer.End))
             {
@@ -57,7 +70,10 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
         }
     }
 
-    /// <summary>The table's rows, and the versions that the newer transactions of a series have removed.</summary>
+    /// <summary>
+    /// Fills the table of candidates: the table's rows, and the versions that newer transactions of the series have removed, if they equal
+    /// a lost row. Beyond exact matches, only the xmins with the most rows are kept.
+    /// </summary>
     private async Task FindCandidatesAsync(CancellationToken cancellation)
     {
         var changes = stage.Changes;
@@ -100,7 +116,10 @@ internal sealed class Lineage(Workspace workspace, LaterWrites later, Stage stag
         return await workspace.Session.RowsAsync($"SELECT DISTINCT version FROM {Candidates}", row => row.GetInt64(0), cancellation);
     }
 
-    /// <summary>Equal copies of different versions cannot be told apart, so they count only while the table has them all.</summary>
+    /// <summary>
+    /// Replaces the version <paramref name="xmin"/> of candidates with the origin that the query <paramref name="sources"/> gives for their
+    /// values. Equal copies of different versions cannot be told apart, so those count only if the table still has them all.
+    /// </summary>
     private Task<int> StepBackAsync(long xmin, string sources, CancellationToken cancellation) => workspace.JoinAsync(
         $"""
         UPDATE {Candidates} t SET version = o.origin

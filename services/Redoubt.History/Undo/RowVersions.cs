@@ -13,7 +13,10 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal sealed class RowVersions(Workspace workspace)
 {
-    /// <summary>Pairs of rows, each by its <see cref="TableChanges.Number"/> and its own. A row that was merged away still links.</summary>
+    /// <summary>
+    /// A temporary table of linked pairs of staged rows. A row is named by its stage's <see cref="TableChanges.Number"/> and its own
+    /// number. A row that was merged into another one keeps its links.
+    /// </summary>
     public const string Links = "pg_temp.redoubt_links";
 
     public const string Create = $"""
@@ -21,9 +24,13 @@ internal sealed class RowVersions(Workspace workspace)
         CREATE TEMPORARY TABLE {Links} (stage int, n bigint, other_stage int, other_n bigint)
         """;
 
+    /// <summary>
+    /// A temporary table with the current interval's update chains: the tuple IDs of each updated row's old and new version.
+    /// </summary>
     private const string Updates = "pg_temp.redoubt_updates";
     private const int Batch = 20_000;
 
+    /// <summary>The numbers of the columns of the partition $1 that are in the partition key of any of its ancestors.</summary>
     private const string PartitionKey = """
         SELECT DISTINCT own.attnum::int4 FROM pg_partition_ancestors($1::text::oid) a
           JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = a.relid AND d.refobjid = a.relid AND d.deptype = 'i'
@@ -31,7 +38,10 @@ internal sealed class RowVersions(Workspace workspace)
           JOIN pg_attribute own ON own.attrelid = $1::text::oid AND own.attname = k.attname
         """;
 
-    /// <summary>Reads a table's update chains. A past state has no vacuum, but a scan may prune them, so this comes first.</summary>
+    /// <summary>
+    /// Fills <see cref="Updates"/> for one table. It finds the earlier state's tuples that have an xmax, and asks the later state for their
+    /// newest versions with <c>currtid2</c>. A scan of the later state may prune the chains, so this must run before any.
+    /// </summary>
     public async Task ReadChainsAsync(RowReader reader, TablePair pair, int stage, ChangedBlocks changed, CancellationToken cancellation)
     {
         await reader.Before.ExecuteAsync("SET enable_seqscan = off", cancellation);
@@ -59,7 +69,9 @@ internal sealed class RowVersions(Workspace workspace)
         }
     }
 
-    /// <summary>Links the rows of the interval that was staged last, while they have the tuple IDs of its states.</summary>
+    /// <summary>
+    /// Links the rows of the interval that was staged last. Call it while they still have the tuple IDs of that interval's states.
+    /// </summary>
     public async Task LinkAsync(RowReader reader, Interval interval, IReadOnlyList<Stage> stages, CancellationToken cancellation)
     {
         foreach (var family in stages.GroupBy(stage => stage.Pair.Table.Root))
@@ -70,13 +82,18 @@ internal sealed class RowVersions(Workspace workspace)
         }
     }
 
-    /// <summary>Sets <c>is_chained</c> where the two versions that a key has paired are proven to be of one row.</summary>
+    /// <summary>
+    /// Sets <c>is_chained</c> for each staged update whose two versions, which were paired by key, are also linked by an update chain.
+    /// </summary>
     public Task ProvePairsAsync(Stage stage, CancellationToken cancellation) => workspace.JoinAsync(
         $"UPDATE {stage.Changes.Stage} s SET is_chained = true FROM {Updates} u "
         + $"WHERE u.stage = {stage.Changes.Number} AND s.n > {stage.Parts[^1].After} AND (s.origin_tid, s.tid) = (u.old, u.new)",
         cancellation);
 
-    /// <summary>Merges the delete and the insert of an update that kept all values, and clears the chains.</summary>
+    /// <summary>
+    /// In tables without a key, merges the delete and the insert that stand for an update which kept all values. Then it forgets the
+    /// interval's chains.
+    /// </summary>
     public async Task EndIntervalAsync(IEnumerable<Stage> stages, CancellationToken cancellation)
     {
         foreach (var stage in stages.Where(stage => stage.Pair.Key.Count == 0))
@@ -87,7 +104,10 @@ internal sealed class RowVersions(Workspace workspace)
         await workspace.Session.ExecuteAsync($"TRUNCATE {Updates}", cancellation);
     }
 
-    /// <summary>Equal rows of one transaction cannot be told apart. If it matters which one is gone, all are linked.</summary>
+    /// <summary>
+    /// In a table without a key, equal rows of one transaction cannot be told apart. If it matters which of them is gone, because one is
+    /// linked or updated, they are all linked.
+    /// </summary>
     public Task LinkEqualAsync(TableChanges changes, CancellationToken cancellation) => changes.IsKeyed
         ? Task.CompletedTask
         : workspace.JoinAsync(
@@ -100,10 +120,11 @@ internal sealed class RowVersions(Workspace workspace)
             """,
             cancellation);
 
-    /// <summary>Prepares <see cref="SpreadAsync"/>, after the last link.</summary>
+    /// <summary>Adds the reverse of each link, and an index, for <see cref="SpreadAsync"/>. Call it after the last link.</summary>
     public Task FinishAsync(CancellationToken cancellation) => workspace.Session.ExecuteAsync(
         $"INSERT INTO {Links} SELECT other_stage, other_n, stage, n FROM {Links}; CREATE INDEX ON {Links} (stage, n)", cancellation);
 
+    /// <summary>Adds to the conflicts every row that is linked, directly or through others, to a row that is in conflict.</summary>
     public async Task SpreadAsync(IEnumerable<TableChanges> tables, Conflicts conflicts, CancellationToken cancellation)
     {
         var linked = await workspace.Session.RowsAsync(
@@ -124,11 +145,17 @@ internal sealed class RowVersions(Workspace workspace)
         }
     }
 
-    /// <summary>For a query: each update with the staged rows <c>o</c> of its old version and <c>s</c> of its new one.</summary>
+    /// <summary>
+    /// FROM and WHERE clauses that join each update chain to the staged rows <c>o</c> of its old version and <c>s</c> of its new one.
+    /// <paramref name="join"/> is empty or LEFT.
+    /// </summary>
     private static string Chained(Stage stage, string join) => $"FROM {Updates} u {join} JOIN {stage.LastPart} o ON o.origin_tid = u.old "
         + $"{join} JOIN {stage.LastPart} s ON s.tid = u.new WHERE u.stage = {stage.Changes.Number}";
 
-    /// <summary>The texts that stay when a row moves: its key without the partition key, or else all other columns.</summary>
+    /// <summary>
+    /// The SQL for the texts that stay the same when a row moves between partitions: its key without the partition key, or else all columns
+    /// outside the partition key.
+    /// </summary>
     private static async Task<string> IdentityAsync(RowReader reader, Stage stage, CancellationToken cancellation)
     {
         var (pair, changes) = (stage.Pair, stage.Changes);
@@ -141,7 +168,7 @@ internal sealed class RowVersions(Workspace workspace)
         return $"ARRAY[{string.Join(", ", texts)}]::text[]";
     }
 
-    /// <summary>Without chains, any delete and any insert may be one row.</summary>
+    /// <summary>Links all deletes and inserts of a family of partitions, because without update chains any two may be one row.</summary>
     private Task<int> LinkAllAsync(IEnumerable<Stage> family, CancellationToken cancellation)
     {
         var loose = family.Select(stage =>
@@ -168,7 +195,8 @@ internal sealed class RowVersions(Workspace workspace)
             await LinkMovesAsync(reader, family, cancellation);
         }
 
-        // After SET id = id + 1, most new versions may equal the old ones of their keys. Those are not staged, so the chains have gaps.
+        // After SET id = id + 1, most new versions may equal the old versions of their keys. Those are not staged, so some chains have only
+        // one staged end. All such ends are linked to each other.
         foreach (var (stage, number) in family.Select(stage => (stage, stage.Changes.Number)))
         {
             await workspace.JoinAsync(
@@ -178,6 +206,7 @@ internal sealed class RowVersions(Workspace workspace)
         }
     }
 
+    /// <summary>Links the deletes and inserts that may be moves between partitions, by pairing those with an equal identity.</summary>
     private async Task LinkMovesAsync(RowReader reader, Stage[] family, CancellationToken cancellation)
     {
         List<string> loose = [];
@@ -191,7 +220,8 @@ internal sealed class RowVersions(Workspace workspace)
                 """);
         }
 
-        // A delete and an insert that are left over may be a move with other changes, and then the pairs may be chance too.
+        // If both a delete and an insert stay unpaired, they may be a move that also changed other values. The pairs may then be
+        // coincidences too, so all rows are linked.
         await workspace.JoinAsync(
             $"""
             WITH loose AS (

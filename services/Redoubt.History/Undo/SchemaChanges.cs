@@ -13,9 +13,12 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal static class SchemaChanges
 {
+    /// <summary>The OID of <c>pg_class</c>.</summary>
     private const string Relations = "1259";
+    // Verbs for the phrase that says what happened to a table.
     private const string Dropped = "dropped", Refiled = "truncated or rewrote", Narrowed = "dropped a column of";
 
+    /// <summary>The OID and file of each catalog of the database, in <c>pg_catalog</c> (OID 11), whose changes may be DDL.</summary>
     private const string Catalogs = """
         SELECT oid, coalesce(nullif(reltablespace, 0), (SELECT dattablespace FROM pg_database WHERE datname = current_database())),
           pg_relation_filenode(oid)
@@ -23,12 +26,16 @@ internal static class SchemaChanges
           AND relname NOT IN ('pg_statistic', 'pg_statistic_ext_data', 'pg_subscription_rel', 'pg_aggregate', 'pg_range')
         """;
 
+    /// <summary>The type and name of each object in the arrays $1 and $2, in their order, and whether it is temporary.</summary>
     private const string Identify = """
         SELECT type, identity, coalesce(schema, identity) ~ '\mpg_(toast_)?temp_[0-9]+\M'
         FROM unnest($1::text::oid[], $2::text::oid[]) WITH ORDINALITY o (class, id, i), pg_identify_object(class, id, 0) ORDER BY i
         """;
 
-    /// <summary>A past state has passwords of its own, so only the transaction's own version of a role shows a new one.</summary>
+    /// <summary>
+    /// A description and a value for each role, membership, setting and database. A past state has passwords of its own, so they are not
+    /// compared. Instead a role differs if one of the transactions $1 has written its row.
+    /// </summary>
     private const string Shared = """
         SELECT 'role ' || quote_ident(rolname), concat(to_jsonb(r) - 'rolpassword', r.xmin::text = ANY ($1)) FROM pg_authid r
         UNION ALL SELECT 'the members of role ' || roleid::regrole, to_jsonb(m)::text FROM pg_auth_members m
@@ -47,24 +54,29 @@ internal static class SchemaChanges
         ["pg_inherits"] = (Relations, "inhrelid"),
         ["pg_partitioned_table"] = (Relations, "partrelid"),
         ["pg_foreign_table"] = (Relations, "ftrelid"),
+        // 1247 is the OID of pg_type, and 3602 that of pg_ts_config.
         ["pg_enum"] = ("1247", "enumtypid"),
         ["pg_ts_config_map"] = ("3602", "mapcfg"),
     };
 
-    /// <summary>What PostgreSQL keeps in <c>pg_class</c> as an estimate or a hint.</summary>
+    /// <summary>The columns of <c>pg_class</c> that are only estimates or hints, so that their change is no DDL.</summary>
     private static readonly HashSet<string> Hints =
     [
         "relpages", "reltuples", "relallvisible", "relallfrozen", "relfrozenxid", "relminmxid", "relhasindex", "relhasrules",
         "relhastriggers", "relhassubclass",
     ];
 
-    /// <returns>Null if they changed only rows. Otherwise a phrase that follows "it", and what the user can do.</returns>
+    /// <summary>Describes the interval's changes to schema objects, or else to large objects, or else to roles and settings.</summary>
+    /// <returns>Null if only rows were changed. Otherwise a phrase that follows "it", the commands to advise, and whether a large object
+    /// was deleted or overwritten.</returns>
     public static async Task<(string Text, Remedy[] Advice, bool LostLargeObject)?> FindAsync(
         UndoOrder order, Interval interval, RowReader reader, CancellationToken cancellation)
     {
         var (objects, large, isLost) = await ChangedObjectsAsync(interval.Changed, reader, cancellation);
         var before = await IdentifyAsync(reader.Before, objects.Keys, cancellation);
         var after = await IdentifyAsync(reader.After, objects.Keys, cancellation);
+        // Each change is (the verb, the object before, the object after). The order puts first what the user most needs to know: a dropped
+        // schema, then tables that existed before.
         var changes = (
             from change in objects.Values.Zip(before, after)
             let known = change.Second ?? change.Third
@@ -87,7 +99,7 @@ internal static class SchemaChanges
             return (large, [], isLost);
         }
 
-        // Two databases of one server share these.
+        // If both states are databases of one server, they have the same shared catalogs.
         if ((reader.Before.Host, reader.Before.Port) == (reader.After.Host, reader.After.Port))
         {
             return null;
@@ -116,7 +128,10 @@ internal static class SchemaChanges
         };
     }
 
-    /// <summary>What happened to each changed object that both states have, by catalog and OID, and to the first large object.</summary>
+    /// <summary>
+    /// Compares the rows of the catalogs that have changed blocks. It returns a verb for each changed object, by catalog and OID, a phrase
+    /// for the first changed large object, and whether a large object has lost contents.
+    /// </summary>
     private static async Task<(Dictionary<(string Class, string Id), string>, string? Large, bool IsLargeLost)> ChangedObjectsAsync(
         ChangedBlocks changed, RowReader reader, CancellationToken cancellation)
     {
@@ -160,6 +175,8 @@ internal static class SchemaChanges
 
                 if (!columns.All(Hints.Contains))
                 {
+                    // Find the object that the row describes: through the table of parts, through a generic reference as in pg_depend, by
+                    // the row's own OID, or else the catalog itself.
                     var id = pair.Table switch
                     {
                         var table when Parts.TryGetValue(table.Name, out var part) => (part.Class, Value(part.Column)!),

@@ -13,10 +13,10 @@ internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair
 
     public uint Oid => changes.Target.Table.Oid;
 
-    /// <summary>The table around the interval that was staged last.</summary>
+    /// <summary>The table in the two states of the interval that was staged last.</summary>
     public TablePair Pair { get; set; } = pair;
 
-    /// <summary>The range of row numbers of each interval that has rows.</summary>
+    /// <summary>For each interval that has rows, the range of their numbers in the stage.</summary>
     public List<(long After, long UpTo)> Parts { get; } = [];
 
     /// <summary>For a FROM clause: the rows of the last of <see cref="Parts"/>.</summary>
@@ -48,8 +48,8 @@ internal sealed class Stage(Workspace workspace, TableChanges changes, TablePair
         cancellation);
 
     /// <summary>
-    /// The condition that the staged row <c>s</c> has the values that it had. It does not hold if a changed row has the same version,
-    /// because then only the presence of both proves that the changed one is still there.
+    /// The SQL condition that the staged row <c>s</c> needs no write, because it already has the wanted values. Without a key, it does not
+    /// hold if a changed row has the same version and values, because only finding both proves that the changed one is still there.
     /// </summary>
     public string IsUnchanged() => "s.present = s.wanted" + (changes.IsKeyed ? "" : $"""
          AND NOT EXISTS (SELECT FROM {changes.Stage} o

@@ -12,7 +12,7 @@ namespace Redoubt.History.Undo;
 /// </summary>
 internal static class TableLocks
 {
-    /// <param name="connection">Has no transaction.</param>
+    /// <param name="connection">A session that is not in a transaction.</param>
     /// <param name="plan">Its tables are locked, and its suspension begins.</param>
     /// <exception cref="HistoryException">The locks were not granted in time.</exception>
     public static async Task BeginAsync(

@@ -63,7 +63,7 @@ internal sealed class UndoLog(
 
             foreach (ulong xid in next.Commit.Undoes)
             {
-                // A transaction that has left the history gets a placeholder, which finds its later undos.
+                // A transaction that is no longer in the history gets a placeholder, through which its later undos are still found.
                 var earlier = await find((uint)xid, cancellation) is { } found && found.End < next.Commit.End
                     ? found
                     : next.Commit with { Xid = xid, End = next.Commit.End - 1, Marks = [] };

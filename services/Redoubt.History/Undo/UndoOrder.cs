@@ -6,7 +6,7 @@ using Redoubt.History.Servers;
 namespace Redoubt.History.Undo;
 
 /// <summary>The transactions to undo and the database to undo them in. It also builds the undo's refusals and advice.</summary>
-/// <param name="Commits">Of one database, oldest first.</param>
+/// <param name="Commits">The transactions, which are all of one database, oldest first.</param>
 /// <param name="Target">Gives the database as it is now. Without <c>--apply</c> the writes there are rolled back.</param>
 internal sealed record UndoOrder(
     HistoryRequest Request, IReadOnlyList<Commit> Commits, ITimeline Timeline, Func<CancellationToken, Task<Database>> Target)

@@ -174,7 +174,7 @@ internal static class UndoReport
 
     private static string Action(StagedRow row) => row.Action == "replace" ? "update" : row.Action;
 
-    /// <summary>Such as <c>(id)=(7), to insert</c>. A row without a key shows its first columns.</summary>
+    /// <summary>Names a row by its key, such as <c>(id)=(7), to insert</c>. A row without a key shows its first eight columns.</summary>
     private static string Describe(TableChanges table, StagedRow row)
     {
         var all = table.Target.Written.Select(column => column.Column).Zip((row.Present ?? row.Wanted)!).ToList();

@@ -34,7 +34,7 @@ internal sealed class Workspace(Func<CancellationToken, Task<Database>> target) 
 
         if (tables.Except(Tables.Keys).ToList() is [_, ..] unknown)
         {
-            // The checksum comes first, so that a change in between fails its guard.
+            // The checksum is read before the definitions, so that DDL between the two reads makes the checksum's guard fail.
             await Definitions.AddAsync(_session, unknown, cancellation);
             var found = await LookUpAsync(unknown.Count, () => TargetTable.ReadAsync(_session, unknown, cancellation), cancellation);
             unknown.ForEach(oid => Tables[oid] = found.GetValueOrDefault(oid));

@@ -27,7 +27,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     /// <summary>The label selector of what belongs to a cluster's change streams.</summary>
     public static string StreamSelector(string cluster) => $"redoubt.dev/stream-of={cluster}";
 
-    /// <summary>The same with another deadline, for cleaning up after the first has passed.</summary>
+    /// <summary>A copy of this client with another deadline, for cleaning up after the first has passed.</summary>
     public ClusterApi Until(Deadline other) => new(client, ns, other);
 
     public async Task<DatabaseCluster> ClusterAsync(string name) =>
@@ -39,7 +39,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<DatabaseBranch> BranchAsync(string name) => await FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name)
         ?? throw CliException.NotFound($"There is no DatabaseBranch {name} in namespace {ns}", $"{Advice.Of("branch list")} shows all.");
 
-    /// <exception cref="CliException">The cluster has no such branch, or that has no volume.</exception>
+    /// <exception cref="CliException">The cluster has no such branch, or the branch has no volume.</exception>
     public async Task<string> BranchVolumeAsync(string cluster, string name)
     {
         var branch = await BranchAsync(name);
@@ -62,7 +62,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public Task<IReadOnlyList<ChangeStream>> StreamsAsync() => AllAsync<ChangeStream>(ChangeStream.Plural);
 
-    /// <summary>The same as <see cref="VisibleBranchesAsync"/> for change streams.</summary>
+    /// <summary>The change streams of a cluster; none where the kind is not installed, or the user may not list it.</summary>
     public Task<IReadOnlyList<ChangeStream>> VisibleStreamsAsync(string cluster) =>
         VisibleAsync(StreamsAsync(), s => s.Spec.Cluster == cluster);
 
@@ -89,7 +89,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public Task PatchBranchAsync(string name, JsonObject patch) => PatchAsync(DatabaseBranch.Plural, name, patch);
 
-    /// <summary>Deletes this object, and no later one of its name.</summary>
+    /// <summary>Deletes an object by its uid, so that a later object of the same name is safe.</summary>
     public Task DeleteAsync(string plural, V1ObjectMeta which) => SendAsync(t => client.CustomObjects.DeleteNamespacedCustomObjectAsync(
         Group, Version, ns, plural, which.Name, new V1DeleteOptions { Preconditions = new() { Uid = which.Uid } }, cancellationToken: t));
 
@@ -148,7 +148,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     public async Task<IList<V1Pod>> OperatorPodsAsync() => (await SendAsync(t => client.CoreV1.ListPodForAllNamespacesAsync(
         labelSelector: "app.kubernetes.io/name=redoubt-operator", cancellationToken: t))).Items;
 
-    /// <summary>Its PersistentVolumeClaims and its PoolClaims.</summary>
+    /// <summary>A cluster's PersistentVolumeClaims and PoolClaims.</summary>
     public async Task<IList<IMetadata<V1ObjectMeta>>> ClaimsAsync(string cluster)
     {
         var dedicated = await SendAsync(
@@ -156,7 +156,7 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         return [.. dedicated.Items, .. await VisiblePoolClaimsAsync(cluster)];
     }
 
-    /// <summary>The same as <see cref="VisibleBranchesAsync"/> for PoolClaims.</summary>
+    /// <summary>The PoolClaims of a cluster; none where the kind is not installed, or the user may not list it.</summary>
     public Task<IReadOnlyList<PoolClaim>> VisiblePoolClaimsAsync(string cluster) =>
         VisibleAsync(AllAsync<PoolClaim>(PoolClaim.Plural), claim => claim.GetLabel("redoubt.dev/cluster") == cluster);
 

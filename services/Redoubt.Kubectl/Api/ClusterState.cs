@@ -15,17 +15,17 @@ internal static class ClusterState
     public static string WriteService(this DatabaseCluster cluster) =>
         $"{cluster.Name()}-{(cluster.Spec.GatewayInForce() is null || cluster.IsStandby() ? "rw" : "gateway")}";
 
-    /// <summary>The StoragePool whose gateways serve it; null: none.</summary>
+    /// <summary>The StoragePool whose gateways serve the cluster, or null.</summary>
     public static (string Namespace, string Name)? GatewayPool(this DatabaseCluster cluster) =>
         cluster.Status?.Gateway?.StoragePool?.Split('/') is [var ns, var name] ? (ns, name) : null;
 
-    /// <summary>What the operator is doing about the cluster, or else how the cluster is.</summary>
+    /// <summary>What the operator is doing about the cluster, or else the cluster's status message.</summary>
     public static string Progress(this DatabaseCluster cluster) =>
         cluster.Is(ConditionTypes.Progressing) && !cluster.Is(ConditionTypes.Degraded)
             ? cluster.Condition(ConditionTypes.Progressing)!.Message
             : cluster.Status?.Message ?? "The operator has not reported on it yet";
 
-    /// <summary>Prints which subscriptions a copy of a cluster holds back, if any.</summary>
+    /// <summary>Prints the notice about logical replication subscriptions that are held back in a copy of a cluster, if any.</summary>
     public static void PrintHeld(this DatabaseCluster cluster)
     {
         if (cluster.Condition(ConditionTypes.SubscriptionsHeld) is { } held)

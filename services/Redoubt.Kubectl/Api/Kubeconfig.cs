@@ -6,7 +6,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Api;
 
-/// <summary>Makes a client for the context that kubectl would use: kubectl itself merges the files and chooses it.</summary>
+/// <summary>Makes a client for the context that kubectl would use. kubectl itself merges the kubeconfig files and selects it.</summary>
 internal static class Kubeconfig
 {
     public static async Task<(Kubernetes Client, string Namespace)> ConnectAsync(KubectlProgram kubectl, Deadline deadline)
@@ -45,7 +45,7 @@ internal static class Kubeconfig
         var document = JsonNode.Parse(json)!;
         var user = document["users"]?.AsArray().FirstOrDefault()?["user"];
 
-        // KubernetesClient reads neither tokenFile, proxy-url nor impersonation.
+        // The KubernetesClient library ignores tokenFile, proxy-url and impersonation, so they are handled here.
         if ((string?)user?["tokenFile"] is { } tokenFile)
         {
             user["token"] = File.ReadAllText(tokenFile).Trim();
@@ -57,7 +57,7 @@ internal static class Kubeconfig
             user?.AsObject().Remove(key);
         }
 
-        // It also refuses a user without credentials, which is how a context that goes through an authenticating proxy looks.
+        // The library also refuses a user without credentials, which is normal for a context behind an authenticating proxy.
         if (user is not JsonObject { Count: > 0 })
         {
             document["contexts"]![0]!["context"]!.AsObject().Remove("user");

@@ -12,7 +12,7 @@ namespace Redoubt.Kubectl.Api;
 /// <summary>One run of a verb. The API server is contacted on first use, so a verb can check its arguments without one.</summary>
 internal sealed class KubernetesCall : Call
 {
-    /// <summary>Timers take at most 49 days.</summary>
+    /// <summary>The limit of <c>--timeout</c>. One is needed because timers accept at most 49 days.</summary>
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(30);
 
     private readonly List<IAsyncDisposable> _owned = [];
@@ -86,7 +86,7 @@ internal sealed class KubernetesCall : Call
         return branch;
     }
 
-    /// <summary>Keeps the objects of the cluster that the line names, which must exist; all if it names none.</summary>
+    /// <summary>Filters objects by the cluster that the command line names, which must exist. Returns all if it names none.</summary>
     public async Task<List<T>> OfClusterAsync<T>(IEnumerable<T> objects, Func<T, string> clusterOf)
     {
         string? cluster = ClusterName is null ? null : (await ClusterAsync()).Metadata.Name;
@@ -101,7 +101,7 @@ internal sealed class KubernetesCall : Call
         }
     }
 
-    /// <summary>Has the resource disposed when the verb ends, while the API can still be used.</summary>
+    /// <summary>Registers a resource to be disposed when the verb ends, while the API can still be used.</summary>
     public T Own<T>(T resource)
         where T : IAsyncDisposable
     {
@@ -123,7 +123,7 @@ internal sealed class KubernetesCall : Call
         await base.DisposeAsync();
     }
 
-    /// <summary>A resource, a part of one, or an array of resources. Without the managed fields, which kubectl hides too.</summary>
+    /// <summary>Formats a resource, a part of one, or an array of them. It omits the managed fields, as kubectl does.</summary>
     protected override string ToJson(object document)
     {
         var json = JsonNode.Parse(KubernetesJson.Serialize(document))!;

@@ -17,7 +17,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
 
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
 
-    /// <summary>The kubelet reports the end of a container a moment after its connections have ended.</summary>
+    /// <summary>How long to wait for the kubelet, which reports the end of a container a moment after its connections have ended.</summary>
     private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(3);
 
     private bool _mayExist;
@@ -135,7 +135,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
         }
         catch (ApiException)
         {
-            // It ends by itself, and then the operator deletes it.
+            // The pod ends by itself, and the operator then deletes it.
         }
     }
 
@@ -159,7 +159,7 @@ internal sealed class CommandPod(ClusterApi api, DatabaseCluster cluster) : IAsy
             ? KubernetesJson.Deserialize<V1Pod>(json)
             : throw new CliException($"The operator of {cluster.Name()} is of a release without this command", "upgrade Redoubt's chart.");
 
-        // The template of a paused cluster is not kept up to date.
+        // The template may be for an earlier volume, for example because the operator does not update it in a paused cluster.
         return pod.GetLabel("redoubt.dev/volume") == cluster.Status?.VolumeId
             ? pod
             : throw new CliException($"{cluster.Name()} is switching to another volume", "try again when it is ready.");

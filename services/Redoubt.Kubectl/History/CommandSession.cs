@@ -14,7 +14,7 @@ namespace Redoubt.Kubectl.History;
 /// </summary>
 internal sealed class CommandSession : IDisposable
 {
-    /// <summary>The script's modes: it runs one command, or keeps the pod for those of other sessions.</summary>
+    /// <summary>The script's modes: run one command, or only keep the pod alive for the commands of other sessions.</summary>
     public const string Run = "run", Keep = "keep";
 
     private const string End = "end ";
@@ -35,7 +35,7 @@ internal sealed class CommandSession : IDisposable
     public bool HasEnded => _kubectl.HasExited;
 
     /// <summary>Waits until the script runs. Before that it has no request, so nothing can have been changed.</summary>
-    /// <returns>Null when it runs; otherwise why not, in kubectl's words.</returns>
+    /// <returns>Null once the script runs; otherwise kubectl's error message.</returns>
     public async Task<string?> BeginAsync(CancellationToken cancellation)
     {
         using var errorText = new MemoryStream();
@@ -48,9 +48,9 @@ internal sealed class CommandSession : IDisposable
         return new ProcessOutput(_kubectl.ExitCode, "", Encoding.UTF8.GetString(errorText.ToArray())).LastError;
     }
 
-    /// <summary>Runs the command, and passes its outputs on. Cancelling only gives up; disposing stops the command.</summary>
+    /// <summary>Runs the command, and passes its outputs on. Cancelling ends only the wait; disposing stops the command.</summary>
     /// <param name="keepPresent">For <c>--replace</c>: takes a snapshot when the command asks, and returns the sentence about it.</param>
-    /// <returns>Its exit status; null when the connection has ended first.</returns>
+    /// <returns>The command's exit status, or null when the connection has ended first.</returns>
     public async Task<int?> RunAsync(
         HistoryRequest request, Stream output, Stream errors, Func<Task<string>>? keepPresent, CancellationToken cancellation)
     {
@@ -58,7 +58,7 @@ internal sealed class CommandSession : IDisposable
         await SendAsync(JsonSerializer.Serialize(request, HistoryJson.Default.HistoryRequest), cancellation);
         Task<string?>[] both = [Task.Run(() => _output.CopyToMarkAsync(output, cancellation), cancellation), NotesAsync()];
 
-        // When one fails, nobody reads its pipe any more, and the other would wait forever.
+        // The double await throws as soon as one copy fails. Nobody reads its pipe then, and the other would wait forever.
         await await Task.WhenAny(both);
         return await Task.WhenAll(both).WaitAsync(cancellation) is [{ } last, var same] && last == same
             && last.StartsWith(End, StringComparison.Ordinal)
@@ -76,7 +76,7 @@ internal sealed class CommandSession : IDisposable
         }
     }
 
-    /// <summary>The end of its input stops the command, and ends the script.</summary>
+    /// <summary>Closes the script's standard input, which stops the command and ends the script.</summary>
     public void Dispose()
     {
         try
@@ -105,7 +105,7 @@ internal sealed class CommandSession : IDisposable
         }
         catch (IOException)
         {
-            // kubectl has ended, which its outputs tell.
+            // kubectl has ended, which the caller learns from the end of its outputs.
         }
     }
 }

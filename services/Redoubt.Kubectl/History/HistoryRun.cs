@@ -15,14 +15,14 @@ internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCl
 {
     private const string Command = HistoryPod.Command;
 
-    /// <summary>The command may hold locks while it waits.</summary>
+    /// <summary>The wait for a snapshot is short, because the command may hold locks meanwhile.</summary>
     private static readonly TimeSpan SnapshotLimit = TimeSpan.FromMinutes(1);
 
-    /// <summary>The options that mean this namespace, for advice.</summary>
+    /// <summary>The command-line options that select this namespace, for the commands in advice.</summary>
     private string Place => Advice.Place(api.Namespace);
 
-    /// <param name="request">As the user has written it.</param>
-    /// <param name="into">Null: this program's standard output and standard error.</param>
+    /// <param name="request">The request as the user has written it.</param>
+    /// <param name="into">Where the command's outputs go. Null means this program's standard output and standard error.</param>
     /// <returns>The command's exit status.</returns>
     public async Task<int> RunAsync(
         HistoryRequest request, IReadOnlyDictionary<string, ResourceQuantity> sizes, (Stream Output, Stream Notes)? into)
@@ -68,7 +68,7 @@ internal sealed class HistoryRun(KubernetesCall call, ClusterApi api, DatabaseCl
         throw new CliException($"{await pod.CauseAsync(status)}. {aftermath}");
     }
 
-    /// <summary>The request with what its messages need to advise a command.</summary>
+    /// <summary>Adds the program's name and the cluster's options, so that the pod's messages can suggest complete commands.</summary>
     public static HistoryRequest WithAdvice(HistoryRequest request, string cluster, ClusterApi api) =>
         request with { Command = Command, ClusterArguments = $"--cluster {cluster} {Advice.Place(api.Namespace)}" };
 

@@ -6,8 +6,8 @@ using Redoubt.Kubectl.Api;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// Keeps one <see cref="CommandPod"/> for many read-only commands. The first command starts it, and one that finds it gone starts another.
-/// An open session keeps it alive, so it ends by itself when the plugin is killed. Disposing deletes it.
+/// Keeps one <see cref="CommandPod"/> for many read-only commands. The first command starts the pod, and a command that finds it gone
+/// starts another. An open session keeps the pod alive, so the pod ends by itself when the plugin is killed. Disposing deletes it.
 /// </summary>
 internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, IReadOnlyDictionary<string, ResourceQuantity> sizes)
     : IAsyncDisposable
@@ -16,7 +16,7 @@ internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, 
 
     private readonly SemaphoreSlim _gate = new(1);
 
-    /// <summary>The pod's start. It outlives the command that began it, because the user may come back to the page.</summary>
+    /// <summary>The task that starts the pod. It outlives the command that began it, because the console's user may ask again.</summary>
     private Task _start = Task.CompletedTask;
     private CommandPod? _pod;
     private CommandSession? _keeper;
@@ -42,7 +42,7 @@ internal sealed class KeptPod(KubernetesCall call, ClusterApi api, string name, 
 
     /// <summary>Returns the pod once it runs.</summary>
     /// <param name="deadline">Limits the check of a pod that has been started. A start has its own deadline.</param>
-    /// <param name="cancellation">Gives up waiting; the start goes on.</param>
+    /// <param name="cancellation">Ends only the wait; the pod's start continues.</param>
     public async Task<CommandPod> RunningAsync(DatabaseCluster cluster, Deadline deadline, CancellationToken cancellation)
     {
         await _gate.WaitAsync(cancellation);

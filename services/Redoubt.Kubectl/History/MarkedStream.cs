@@ -13,7 +13,7 @@ internal sealed class MarkedStream(Stream source, string token)
     private int _length;
 
     /// <summary>Passes bytes on as they come, up to the next mark.</summary>
-    /// <returns>Its words; null when the stream ends first.</returns>
+    /// <returns>The mark's words, or null if the stream ends first.</returns>
     public async Task<string?> CopyToMarkAsync(Stream target, CancellationToken cancellation)
     {
         while (true)

@@ -8,8 +8,8 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.History;
 
 /// <summary>
-/// Reads the load history through <c>kubectl exec</c> in a storage pod. A cluster in a pool has none, and its users may have no rights in
-/// the pool's namespace, so the pod of the history commands reads for it. It wakes no database.
+/// Reads the load history through <c>kubectl exec</c> in a storage pod, without waking the database. A cluster in a pool has no storage
+/// pods, and its users may have no rights in the pool's namespace, so the history commands' pod reads it instead.
 /// </summary>
 internal sealed class PodLoad(ClusterApi clusterApi, KubectlProgram kubectl, KeptPod history)
 {

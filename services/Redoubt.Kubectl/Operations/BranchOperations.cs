@@ -71,7 +71,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         var change = new JsonObject { ["reset"] = id };
         if (script is not null)
         {
-            // The nulls remove another source.
+            // The nulls remove a reference to a ConfigMap or a Secret that the earlier script may have had.
             change["script"] = new JsonObject
             {
                 ["sql"] = script.Sql, ["database"] = script.Database, ["configMapKeyRef"] = null, ["secretKeyRef"] = null,
@@ -149,7 +149,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
     private static bool IsReady(DatabaseBranch branch) => Ready(branch)?.Status == "True";
 
-    /// <summary>Whether waiting would not help.</summary>
+    /// <summary>Whether the operator has refused the branch for a reason that waiting does not remove.</summary>
     private static bool IsRefused(DatabaseBranch branch) =>
         Ready(branch)?.Reason is "CreateFailed" or "ResetFailed" or "ScriptInvalid" or "ScriptsLost"
             or "NameTaken" or "NoGateway" or "NoCluster" or "NoArchive" or "VersionInvalid" or UpgradeStatus.FailedReason;
@@ -166,7 +166,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
     private static string Progress(DatabaseBranch branch) => branch.Status?.Message ?? "The operator has not reported on it yet";
 
-    /// <summary>The operator would wait for a parent or a snapshot that will not come.</summary>
+    /// <summary>Fails at once if the branch's parent or snapshot is gone, because the operator would wait for it forever.</summary>
     private async Task RequireOriginAsync(string refusal, DatabaseCluster cluster, DatabaseBranchSpec spec)
     {
         await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);

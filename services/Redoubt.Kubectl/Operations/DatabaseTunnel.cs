@@ -74,13 +74,13 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
                 : throw new CliException($"Secret {secret} has no {key} yet", "wait until the cluster is ready.");
         }
 
-        // Selects the branch for a role that -U names.
+        // A branch's Secret has options that select the branch, which is needed when -U names another role.
         if (data.TryGetValue("options", out byte[]? options))
         {
             _environment["PGOPTIONS"] = $"{Encoding.UTF8.GetString(options)} {Environment.GetEnvironmentVariable("PGOPTIONS")}".TrimEnd();
         }
 
-        // A user's own certificate may come without its CA; the API server still leads to the right pod.
+        // Without a CA, as with a user's own certificate, the server is not verified. The API server still leads to the right pod.
         _environment["PGSSLMODE"] = "require";
         if (data.TryGetValue("ca.crt", out byte[]? authorities) && authorities.Length > 0)
         {

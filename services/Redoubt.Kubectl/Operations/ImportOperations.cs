@@ -13,7 +13,7 @@ using Redoubt.Postgres.Libpq;
 namespace Redoubt.Kubectl.Operations;
 
 /// <summary>Writes <c>spec.bootstrap.import</c> or <c>spec.export</c>, and waits for the answer in <c>status.import</c>.</summary>
-/// <param name="cluster">As it was read. One without a UID is still to be created.</param>
+/// <param name="cluster">The cluster as it was read, or one without a uid that is yet to be created.</param>
 internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, Deadline deadline, bool isExport)
 {
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromSeconds(10);
@@ -45,7 +45,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         var status = await AwaitAsync(ImportGoal.Follow, "the copy to begin", Continues);
         if (status.Phase == ImportPhases.Refused)
         {
-            // Otherwise the operator would retry, and begin the import when nobody expects it.
+            // The refused request is removed, or the operator would retry it and begin the import when nobody expects it.
             await RemoveAsync(spec);
             if (status.IsPhysical)
             {
@@ -75,7 +75,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
             throw new CliException(why);
         }
 
-        // The manifest's reverse counts too.
+        // Without the reverse option, the manifest's own value stays in force.
         await PatchAsync(api, new JsonObject
         {
             ["goal"] = goal.ToString(),
@@ -258,7 +258,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         using var limit = new Deadline(CleanupLimit, CancellationToken.None);
         var fields = new JsonObject { ["goal"] = null };
 
-        // Taking "reverse" back would make spec.promote ask for a new cutover, one without the way back.
+        // With spec.promote set, "reverse" stays: taking it back would request a new cutover, without reverse replication.
         bool isPromoted = cluster.Spec.Promote is not null && !isExport;
         if (!isPromoted)
         {
@@ -293,7 +293,7 @@ internal sealed class ImportOperations(ClusterApi api, DatabaseCluster cluster, 
         }
         catch (ApiException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
         {
-            // It goes with the cluster at the latest.
+            // The cluster owns the Secret, so it is deleted with the cluster at the latest.
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class InPlaceRestore
         await CheckAsync(api, cluster, target);
         string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Environment.ProcessId}");
 
-        // A snapshot of another major version needs that version in the spec, and a consent to an upgrade ends with it.
+        // A snapshot of another major version needs that version in the spec. The patch then also removes spec.upgrade.
         var version = await VersionChoice.OfAsync(api, cluster, target.Snapshot);
         bool isOther = version.Version != VersionChoice.Running(cluster).Version;
 
@@ -75,7 +75,7 @@ internal static class InPlaceRestore
             throw new CliException($"{name} is a standby cluster and cannot be restored in place", "write --as NEW, or promote it first.");
         }
 
-        // The operator marks a request that a new cluster carries as met, without restoring anything.
+        // A new cluster is refused, because the operator would mark its request as done without restoring anything.
         if (cluster.Status?.VolumeId is null)
         {
             throw new CliException($"{name} has no database yet", $"see {Advice.Of($"status {name}")}");

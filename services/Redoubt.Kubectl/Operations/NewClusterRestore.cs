@@ -155,7 +155,7 @@ internal static class NewClusterRestore
             throw CliException.AlreadyExists($"There is a cluster {name} already", "choose another name for --as.");
         }
 
-        // The operator would refuse them, or adopt them if the same restore has made them.
+        // Claims of an earlier cluster must not exist: the operator would refuse them, or adopt them if the same restore made them.
         if (await api.ClaimsAsync(name) is [.., var last])
         {
             throw new CliException(

@@ -12,8 +12,8 @@ internal static class Switchover
 {
     private const string Annotation = "redoubt.dev/primary";
 
-    /// <param name="cluster">A cluster that is no standby cluster.</param>
-    /// <param name="asked">The replica's pod; null: the ready one with the least lag.</param>
+    /// <param name="cluster">The cluster, which must not be a standby cluster.</param>
+    /// <param name="asked">The name of the replica's pod, or null for the ready replica with the least lag.</param>
     public static async Task RunAsync(ClusterApi api, DatabaseCluster cluster, string? asked, Deadline deadline)
     {
         string name = cluster.Name();

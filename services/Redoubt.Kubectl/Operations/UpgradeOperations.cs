@@ -16,7 +16,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
     private readonly string _name = cluster.Name();
     private readonly VersionChoice _running = VersionChoice.Running(cluster);
 
-    /// <summary>The lines of <c>status</c>; none when there is nothing to say.</summary>
+    /// <summary>The lines about upgrades in the output of <c>status</c>, if there are any.</summary>
     public static IEnumerable<string> Describe(DatabaseCluster cluster)
     {
         if (cluster.Condition(ConditionTypes.MajorUpgrade) is { } condition)
@@ -89,7 +89,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
             c.Condition(ConditionTypes.MajorUpgrade) is { Status: "False" } stop && stop.ObservedGeneration >= generation ? stop : null;
     }
 
-    /// <summary>Creates a branch of the new version, which stays.</summary>
+    /// <summary>Rehearses the upgrade by creating a branch with the new version. The branch is kept for the user.</summary>
     public async Task<DatabaseBranch> RehearseAsync(int version, string? image, string name)
     {
         RequireNewer(version);
@@ -171,7 +171,7 @@ internal sealed class UpgradeOperations(ClusterApi api, DatabaseCluster cluster,
         _ => _running with { Version = version, PostgresImage = image },
     };
 
-    /// <returns>No number when the new version cannot be asked.</returns>
+    /// <summary>Counts the commits that a rollback would lose. The count is null if the database cannot be queried.</summary>
     private async Task<(long? Commits, bool IsExact, string? Subscriptions)> CountAsync(KubectlProgram kubectl, long nextXid)
     {
         using var limit = new Deadline(CountLimit, deadline.Token);

@@ -7,7 +7,7 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.Operations;
 
 /// <summary>Polls an object until the operator is done, and prints its progress. It outlasts an outage of the API server.</summary>
-/// <param name="Awaited">Completes "waiting for".</param>
+/// <param name="Awaited">The words that follow "waiting for" in a message.</param>
 /// <param name="Aftermath">Cleans up after a timeout or a signal, and says in a sentence what became of the request.</param>
 internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>> Aftermath)
 {
@@ -19,7 +19,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
     {
     }
 
-    /// <summary>Where progress is printed. An empty text is not.</summary>
+    /// <summary>Where progress is printed. Empty messages are skipped.</summary>
     public TextWriter Progress { get; init; } = Console.Out;
 
     /// <summary>Withdraws a request that the operator has not begun, so that it cannot take effect later. Has its own deadline.</summary>
@@ -46,7 +46,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
             }
             catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
             {
-                // The status has changed since it was read.
+                // The cluster has changed since it was read, so it is read and checked again.
             }
             catch (CliException)
             {
@@ -83,7 +83,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
                     message = e.Message;
                 }
 
-                // "Ready" before the operator has seen the request would read like success.
+                // "Ready" is not printed: before the operator has seen the request, it would read like success.
                 if (message != last && message is not ("Ready" or ""))
                 {
                     await Progress.WriteLineAsync(message);

@@ -35,7 +35,7 @@ internal static class ClusterArgument
             ["recover", var name, var kind, _, ..] when IsAction(kind) => Named(["recover", .. words[2..]], name),
             ["import", var action, var name, .. var rest] when IsAction(action) => Named(["import", action, .. rest], name),
 
-            // A cluster's name begins with a letter, and a transaction's ID does not.
+            // In "undo WORD", a word that begins with a letter is a cluster's name. A transaction's id begins otherwise.
             ["undo", [>= 'a' and <= 'z', ..] name, .. var rest] when rest.Length > 0 || Has("--since") => Named(["undo", .. rest], name),
             [not "undo" and var verb, var name, .. var rest] when plugin.Below(verb) is { } command && IsTakenBy(command) =>
                 Named([verb, .. rest], name),
@@ -65,8 +65,8 @@ internal static class ClusterArgument
     }
 
     /// <summary>
-    /// <c>snapshot NAME [SNAPSHOT]</c> is older than the commands of <c>snapshot</c>, so a cluster that is called like one of them keeps
-    /// that meaning. Only the API server knows whether there is one.
+    /// Resolves the ambiguous line <c>snapshot WORD</c>, where the word may be a cluster or a subcommand such as <c>list</c>. If a cluster
+    /// has that name, the line keeps its older meaning and takes a snapshot of it. Only the API server knows whether such a cluster exists.
     /// </summary>
     public static async Task<string[]> ResolveSnapshotAsync(CommandProgram plugin, string[] line, Signals signals)
     {

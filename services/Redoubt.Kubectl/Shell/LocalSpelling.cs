@@ -20,7 +20,7 @@ internal static class LocalSpelling
         };
     }
 
-    /// <summary>What to do in place of a local command; null for any other words.</summary>
+    /// <summary>Says what to do in place of a command that only the local tool has. Null for any other command.</summary>
     public static string? Advice(string command)
     {
         string? instead = command switch

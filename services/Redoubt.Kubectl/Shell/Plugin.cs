@@ -32,13 +32,13 @@ internal sealed class Plugin : CommandProgram
             timeout.DefaultValueFactory = _ => verb.Timeout ?? (verb.Parent() as Verb)?.Timeout ?? "1m";
             verb.Under(CommonHeading, [.. common, timeout]);
 
-            // Scripts pass it out of habit, and the manual allows that.
+            // Every verb accepts --force, with a warning where it has no effect. Scripts pass it out of habit, and the manual allows that.
             if (verb.Options.All(option => option.Name != _unusedForce.Name))
             {
                 verb.Add(_unusedForce);
             }
 
-            // A flag must not take the next word, which may be the name true or false.
+            // A flag must not take the next word as its value, because a cluster may be named "true" or "false".
             verb.Options.OfType<Option<bool>>().ToList().ForEach(flag => flag.Arity = ArgumentArity.Zero);
         }
     }
@@ -86,7 +86,7 @@ internal sealed class Plugin : CommandProgram
         return [.. sets.SelectMany(set => set.Listings), BenchVerb.Create(), ReportVerb.Create()];
     }
 
-    /// <summary>As in kubectl, the last value wins.</summary>
+    /// <summary>An option that may be repeated. As in kubectl, the last value wins.</summary>
     private static Option<string?> Repeatable(string name, string placeholder, string description, params string[] aliases)
     {
         var option = Value<string?>(name, placeholder, description, aliases);

@@ -40,7 +40,7 @@ internal static class BenchVerb
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
         string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
 
-        // A superuser who cannot connect has created nothing; after any later failure the database may exist.
+        // The connection is tested first, because nothing needs cleaning up if it fails. After any later failure the database may exist.
         var connected = await ChildProcess.CaptureAsync(tunnel.Client(psql, ["-qXw", "-c", ""]), "a connection", deadline);
         if (connected.ExitCode != 0)
         {
@@ -80,11 +80,11 @@ internal static class BenchVerb
         }
     }
 
-    /// <summary>Drops the database, through a new port-forward if need be: the run's one ends with its pod, as in a failover.</summary>
+    /// <summary>Drops the database. Retries use a new port-forward, because the old one ends with its pod, as in a failover.</summary>
     /// <returns>The last error; null when the database is gone.</returns>
     private static async Task<string?> DropAsync(DatabaseTunnel tunnel, string psql, string database)
     {
-        // A CREATE DATABASE goes on after its client was killed, and would commit after the DROP.
+        // The creating session is terminated first. CREATE DATABASE continues after its client is killed, and would commit after the DROP.
         string end = $"SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE application_name = '{database}'";
         string drop = $"DROP DATABASE IF EXISTS {database} WITH (FORCE)";
         string[] arguments = ["-qXw", "-v", "ON_ERROR_STOP=1", "-c", end, "-c", drop];

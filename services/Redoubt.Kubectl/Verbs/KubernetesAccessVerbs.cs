@@ -47,7 +47,7 @@ internal sealed class KubernetesAccessVerbs : AccessVerbs<KubernetesCall>
 
         var (cluster, found) = await call.ClusterOfAsync(branch);
 
-        // A Secret of its name may be another's.
+        // The branch's status is checked first, because a Secret with the branch's name may belong to something else.
         if (found is { Status: not { SecretName: not null, VolumeId: not null, Refusal: null } })
         {
             throw new CliException($"{branch} takes no connections: {found.Status?.Message ?? "the operator has not reported on it yet"}");

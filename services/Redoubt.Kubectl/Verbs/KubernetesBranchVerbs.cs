@@ -9,7 +9,7 @@ using Redoubt.Kubectl.Operations;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary>Turns the options of a branch into a DatabaseBranch. A result's document is that resource.</summary>
+/// <summary>The <c>branch</c> verbs on Kubernetes. They write DatabaseBranches, and their JSON output is that resource.</summary>
 internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall>
 {
     /// <summary>The limits of the CRD.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
 
     private static async Task<BranchOperations> OperationsAsync(KubernetesCall call) => new(await call.ApiAsync(), call.Deadline);
 
-    /// <summary>The spec without its cluster.</summary>
+    /// <summary>Builds the spec from the options. The caller fills in the cluster.</summary>
     private static DatabaseBranchSpec SpecOf(NewBranch branch)
     {
         if (branch.Name.Length > LongestName)
@@ -137,7 +137,7 @@ internal sealed partial class KubernetesBranchVerbs : BranchVerbs<KubernetesCall
         }
     }
 
-    /// <summary>A duration as the CRD takes it.</summary>
+    /// <summary>Formats a duration as the CRD takes it, or refuses the option.</summary>
     private static string Field(string option, TimeSpan length) => Duration.Format(length) switch
     {
         var field when WholeUnits().IsMatch(field) => field,

@@ -10,7 +10,7 @@ using static Redoubt.CommandLine.SharedOptions;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary>Turns the order of an import or export into a DatabaseCluster's spec.</summary>
+/// <summary>The <c>import</c> and <c>export</c> verbs on Kubernetes. They write the request into a DatabaseCluster's spec.</summary>
 internal sealed class KubernetesImportVerbs : ImportVerbs<KubernetesCall>
 {
     private readonly Option<string?> _secret = Text("--secret", "SECRET", "In place of a URI: a Secret with the key uri.");
@@ -88,7 +88,7 @@ internal sealed class KubernetesImportVerbs : ImportVerbs<KubernetesCall>
         };
     }
 
-    /// <summary>The cluster that a start is to create; null when there is one of that name.</summary>
+    /// <summary>The cluster that <c>import start</c> is to create. Null if the named cluster exists, or none is named.</summary>
     private async Task<DatabaseCluster?> NewClusterAsync(KubernetesCall call, ImportOrder order)
     {
         int? major = call.Value(_version);

@@ -8,7 +8,7 @@ using Redoubt.WebConsole.Server;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary>Reads the load history, and for the console the transactions too, inside pods.</summary>
+/// <summary>The <c>load</c> and <c>console</c> verbs on Kubernetes. Both get their data by running programs inside pods.</summary>
 internal sealed class KubernetesLoadVerbs : LoadVerbs<KubernetesCall>
 {
     private readonly PodSizes _sizes = new();

@@ -9,7 +9,7 @@ using Redoubt.Kubectl.Tools;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary>Writes and reads DatabaseSnapshots. A result's document is that resource.</summary>
+/// <summary>The <c>snapshot</c> verbs on Kubernetes. They work on DatabaseSnapshots, and their JSON output is that resource.</summary>
 internal sealed class KubernetesSnapshotVerbs : SnapshotVerbs<KubernetesCall>
 {
     public KubernetesSnapshotVerbs()

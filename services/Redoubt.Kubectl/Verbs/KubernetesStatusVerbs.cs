@@ -36,7 +36,7 @@ internal sealed class KubernetesStatusVerbs : StatusVerbs<KubernetesCall>
 
     protected override async Task<Report> ListAsync(KubernetesCall call)
     {
-        // Also before kubectl's table: this request gives the same errors as every other verb.
+        // The clusters are requested even when kubectl prints the table, so that errors read the same as in every other verb.
         var all = await (await call.ApiAsync()).ListAsync(DatabaseCluster.Plural);
         var clusters = await call.OfClusterAsync(all, cluster => (string)cluster!["metadata"]!["name"]!);
         if (call.IsJson)

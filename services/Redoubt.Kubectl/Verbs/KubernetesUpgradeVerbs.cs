@@ -6,7 +6,7 @@ using Redoubt.Kubectl.Operations;
 
 namespace Redoubt.Kubectl.Verbs;
 
-/// <summary>Asks for a major upgrade. A result's document is the DatabaseCluster, or the rehearsal's DatabaseBranch.</summary>
+/// <summary>The <c>upgrade</c> verb on Kubernetes. Its JSON output is the DatabaseCluster, or a rehearsal's DatabaseBranch.</summary>
 internal sealed class KubernetesUpgradeVerbs : UpgradeVerbs<KubernetesCall>
 {
     private readonly Option<string?> _image = SharedOptions.Text("--image", "IMAGE", "Its image, if the cluster runs one of its own.");

@@ -59,7 +59,7 @@ internal static class ReportVerb
         }
     }
 
-    /// <summary>Each file of the report, with the kubectl command that prints it.</summary>
+    /// <summary>Each file of the report, with the kubectl command that prints it. A null namespace means the cluster's.</summary>
     private static async Task<List<(string File, string? Namespace, string[] Arguments)>> PartsAsync(ClusterApi api, string name) =>
     [
         ("version.txt", null, ["version"]),

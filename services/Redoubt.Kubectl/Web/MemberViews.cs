@@ -7,8 +7,8 @@ using Redoubt.WebConsole.Model;
 namespace Redoubt.Kubectl.Web;
 
 /// <summary>
-/// Builds the web console's view of a cluster's pods. The status lags by seconds, and stands still while no operator runs, so an unhealthy
-/// pod overrides it.
+/// Builds the web console's view of a cluster's pods. The cluster's status lags by seconds, and is not updated while no operator runs, so
+/// the state of an unhealthy pod overrides it.
 /// </summary>
 internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IReadOnlyDictionary<string, string?> zones)
 {
@@ -26,7 +26,7 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
         .. OfRole(PodState.Gateway).Select(pod => Member(pod.Name(), ProcessRoles.Gateway, ProcessStates.Ready)), .. Storage(),
     ];
 
-    /// <summary>The state that the pod itself shows; null: it serves.</summary>
+    /// <summary>The problem that the pod's own status shows, or null if the pod serves.</summary>
     private static (string State, string? Message)? Trouble(V1Pod? pod)
     {
         if (pod is null)
@@ -55,7 +55,7 @@ internal sealed class MemberViews(DatabaseCluster cluster, IList<V1Pod> pods, IR
     private static string? Ending(V1ContainerStateTerminated? end) =>
         end is null ? null : end.Message?.Trim() ?? $"Its container has ended with status {end.ExitCode} ({end.Reason}).";
 
-    /// <summary>In a failover a replica's label changes before the status does.</summary>
+    /// <summary>The primary is found by the pods' labels, because in a failover a replica's label changes before the status does.</summary>
     private MemberView Primary()
     {
         var pod = OfRole(PodState.Primary)

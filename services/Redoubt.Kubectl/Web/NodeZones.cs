@@ -15,7 +15,7 @@ internal sealed class NodeZones(ClusterApi api, CancellationToken end)
 
     private readonly ConcurrentDictionary<string, string?> _zones = new();
 
-    /// <returns>By node; null where it cannot be found out.</returns>
+    /// <returns>The zone of each node, by name. It is null or missing where it cannot be found out.</returns>
     public async Task<IReadOnlyDictionary<string, string?>> OfAsync(DatabaseCluster cluster, IList<V1Pod> pods)
     {
         string key = cluster.Spec.Storage.TopologyKey;

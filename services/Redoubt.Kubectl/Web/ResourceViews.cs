@@ -18,7 +18,7 @@ internal static class ResourceViews
     /// <summary>The operator renews its name and the time in this annotation every 5 minutes.</summary>
     private const string OperatorAnnotation = "redoubt.dev/operator";
 
-    /// <summary>Two renewals, and some difference between the clocks.</summary>
+    /// <summary>After this long without a renewal, no operator seems to run: two renewals, plus some skew between the clocks.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(12);
 
     /// <summary>Conditions that are present only while they warn of something.</summary>

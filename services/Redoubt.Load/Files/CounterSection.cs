@@ -7,7 +7,7 @@ internal static class CounterSection
 {
     private const byte Format = 1;
 
-    /// <summary>Below this limit, no sum of a week's counts overflows.</summary>
+    /// <summary>Counts are capped at this value, so that no sum over a week overflows.</summary>
     private const long MaxCount = 1L << 44;
 
     /// <param name="writer">At the end of the minutes.</param>

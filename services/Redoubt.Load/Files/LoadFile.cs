@@ -15,7 +15,7 @@ public static class LoadFile
     /// <summary>The size limit of a file with one hour.</summary>
     public const int MaxHourBytes = 128 << 10;
 
-    /// <summary>These two bound the time and the memory that a report of a week takes.</summary>
+    /// <summary>The most uncompressed bytes and the most rows in a file. They bound the time and memory of a report over a week.</summary>
     private const int MaxBodyBytes = 192 << 10, MaxRows = 8_192;
 
     private const int MostTerms = 512;

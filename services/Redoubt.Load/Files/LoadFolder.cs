@@ -16,7 +16,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
 
     private const int BlockBytes = 4096;
 
-    /// <summary>An hour, plus the time that a query about the last hour takes to arrive.</summary>
+    /// <summary>How long a minute keeps its seconds: an hour, plus the time that a query about the last hour takes to arrive.</summary>
     private const int SecondsKeptMinutes = 62;
 
     /// <summary>All copies move the same minutes into their hours, so that they seldom differ.</summary>
@@ -53,7 +53,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
         }
     }
 
-    /// <summary>Whether another copy's file may have samples that this one lacks and would keep.</summary>
+    /// <summary>Whether another copy's file may have samples that this copy lacks and would keep.</summary>
     public bool Wants(LoadHeader header)
     {
         lock (_gate)
@@ -162,7 +162,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
 
     private long SecondsBytes() => Index.Values.Sum(file => file.Header.HasSeconds ? file.Bytes : 0L);
 
-    /// <summary>The first minute that is kept, by the newest primary's setting.</summary>
+    /// <summary>The first minute that is kept. The retention is the newest primary's setting, but at most the default.</summary>
     private long Oldest()
     {
         LoadHeader? newest = null;
@@ -198,7 +198,7 @@ public sealed class LoadFolder(string path, TimeProvider time)
         }
     }
 
-    /// <summary>An hour is synced, because its minutes are deleted next.</summary>
+    /// <summary>Replaces a file atomically. An hour's file is synced, because the files of its minutes are deleted next.</summary>
     private void Write(LoadHeader header, ReadOnlySpan<byte> file)
     {
         string temporary = Path.Combine(path, "next.tmp");

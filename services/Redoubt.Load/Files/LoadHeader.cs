@@ -11,7 +11,7 @@ namespace Redoubt.Load.Files;
 /// <param name="First">The number of its first minute.</param>
 /// <param name="Last">The number of its last minute.</param>
 /// <param name="RetentionMinutes">The setting of the newest primary in the file.</param>
-/// <param name="Run">With seconds: the run's id.</param>
+/// <param name="Run">The run's ID in a minute file; 0 in an hour file.</param>
 /// <param name="Digest">Equal for files with the same versions of the same minutes, however they were folded.</param>
 public sealed record LoadHeader(
     bool HasSeconds, bool HasPrimary, byte Progress, long First, long Last, int RetentionMinutes, ulong Run, ulong Digest)

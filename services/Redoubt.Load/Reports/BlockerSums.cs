@@ -3,12 +3,18 @@ using Redoubt.Load.Samples;
 
 namespace Redoubt.Load.Reports;
 
-/// <summary>Adds up the waits for each blocker: a session with one state and statement, whatever it has blocked.</summary>
+/// <summary>
+/// Adds up the time that sessions have waited for each blocker. In the result, a blocker is a session with one state and statement,
+/// whichever statements it has blocked.
+/// </summary>
 internal sealed class BlockerSums
 {
+    /// <summary>The most blockers in a report, and the most further blocked statements that one of them lists.</summary>
     private const int Shown = 20, MostAlsoBlocked = 10;
 
-    /// <summary>If more sessions than this did the same, they are shown as one.</summary>
+    /// <summary>
+    /// If more sessions than this blocked with the same role, application, state and statement, they are shown as one group.
+    /// </summary>
     private const int MostAlike = 3;
 
     private readonly Dictionary<Blocker, Sum> _sums = [];
@@ -20,6 +26,7 @@ internal sealed class BlockerSums
         _sums[wait.Blocker] = _sums.TryGetValue(wait.Blocker, out var before) ? before.Plus(sum) : sum;
     }
 
+    /// <summary>A blocker's entry in a report. <paramref name="from"/> and <paramref name="to"/> are in Unix seconds.</summary>
     public static LockBlocker Describe(Blocker blocker, long seconds, long from, long to) => new()
     {
         Pid = blocker.Pid,
@@ -33,6 +40,7 @@ internal sealed class BlockerSums
         To = DateTimeOffset.FromUnixTimeSeconds(to),
     };
 
+    /// <summary>The blockers that were waited for longest. Each names the statement that it blocked most, and then the others.</summary>
     public List<LockBlocker> Longest(QueryNames names) =>
     [
         .. _sums.GroupBy(s => s.Key with { Pid = 0, Query = names.NameOf(s.Key.Query), Blocked = Term.Other }, s => s.Value)
@@ -48,7 +56,10 @@ internal sealed class BlockerSums
 
     private static long Seconds(IEnumerable<Sum> sums) => sums.Sum(s => s.Seconds);
 
-    /// <summary>Among sessions that did the same, one that accounts for a third of the waits keeps its own entry.</summary>
+    /// <summary>
+    /// Splits alike blockers by process ID if they are few. Otherwise they form one group with process ID 0, and only a session that
+    /// accounts for at least a third of the waits keeps its own entry.
+    /// </summary>
     private static IEnumerable<IGrouping<Blocker, Sum>> BySession(IGrouping<Blocker, Sum> alike)
     {
         var (sessions, total) = (alike.AggregateBy(s => s.Pid, 0L, (seconds, s) => seconds + s.Seconds).ToDictionary(), Seconds(alike));

@@ -19,7 +19,7 @@ internal sealed class MetricSums
 
     /// <param name="from">The range's start, in Unix seconds. The range is widened to whole periods.</param>
     /// <param name="step">The fewest seconds that a point covers.</param>
-    /// <param name="hasSeconds">False: a period is a minute.</param>
+    /// <param name="hasSeconds">If false, the readings are summed by minute already, so a period is a minute.</param>
     public MetricSums(long from, long to, long now, long step, bool hasSeconds)
     {
         _now = now;
@@ -30,7 +30,7 @@ internal sealed class MetricSums
         _points = new Point[(_to - _from + _step - 1) / _step];
     }
 
-    /// <param name="minute">In the order of time.</param>
+    /// <param name="minute">The next minute. They must be added in the order of time.</param>
     /// <param name="leads">The minute is a primary's, or belongs to the one compute that the query names.</param>
     public void Add(Minute minute, bool leads)
     {
@@ -64,7 +64,7 @@ internal sealed class MetricSums
         };
     }
 
-    /// <summary>Null when no call was counted.</summary>
+    /// <summary>A statement's calls per second, mean latency in milliseconds and rows per call; null if no call was counted.</summary>
     public QueryCalls? CallsOf(Term query, QueryNames names)
     {
         Flush();
@@ -89,7 +89,7 @@ internal sealed class MetricSums
                 Count(ref _points[(period.Key - _from) / _step], computes.ConvertAll(readings => Reading.Sum([.. readings])));
             }
 
-            // A compute is gone only when its reading has had the time to arrive.
+            // A missing compute stops being expected only after its reading has had the time to arrive.
             _expected = isWhole || period.Key + _period + Timeline.UnsentSeconds < _now ? names : _expected;
         }
 

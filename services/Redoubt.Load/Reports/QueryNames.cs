@@ -10,7 +10,7 @@ internal sealed class QueryNames
     private readonly Dictionary<(string Database, long Id), Term> _names = [];
     private readonly HashSet<(string Database, long Id)> _ambiguous = [];
 
-    /// <summary>A text keeps the first ID that it is seen with.</summary>
+    /// <summary>Records a text with its query ID. A text keeps the first ID that it is seen with.</summary>
     public void Learn(Term query)
     {
         if (query.QueryId == 0)

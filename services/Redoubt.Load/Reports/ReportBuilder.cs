@@ -32,7 +32,7 @@ internal sealed class ReportBuilder
     private SampleLimits _limits;
 
     /// <param name="from">The range's start, in Unix seconds.</param>
-    /// <param name="hasSeconds">False: some minutes lack their seconds, so the range is widened to whole minutes.</param>
+    /// <param name="hasSeconds">False if some minutes lack their seconds. The range is then widened to whole minutes.</param>
     public ReportBuilder(LoadQuery query, long from, long to, long now, bool hasSeconds)
     {
         int unit = hasSeconds ? 1 : 60, points = query.Points ?? UsualPoints;

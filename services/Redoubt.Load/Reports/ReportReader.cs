@@ -101,7 +101,7 @@ public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider t
         ];
     }
 
-    /// <summary>Asks each file's holders in turn.</summary>
+    /// <summary>Fetches the files. Each round asks the next holder of every file that is still missing.</summary>
     private static async Task<Dictionary<Wanted, ReadOnlyMemory<byte>>> FetchAsync(Wanted[] wanted, CancellationToken cancellation)
     {
         Dictionary<Wanted, ReadOnlyMemory<byte>> files = [];
@@ -146,6 +146,6 @@ public sealed class ReportReader(IReadOnlyList<ILoadCopy> copies, TimeProvider t
             : throw new IOException(calls.Select(c => c.Exception?.InnerException?.Message).GroupBy(m => m).MaxBy(m => m.Count())!.Key);
     }
 
-    /// <summary>A file, and the copies that have it; the fullest version first.</summary>
+    /// <summary>A file to fetch, and the copies that have it. The copy with the fullest version is first.</summary>
     private sealed record Wanted(LoadHeader Header, ILoadCopy[] Holders);
 }

@@ -11,13 +11,13 @@ internal sealed class Tally(Term term)
 
     public long Total { get; private set; }
 
-    /// <summary>A number may occur more than once.</summary>
+    /// <summary>The count for each number. A number may occur more than once, so a reader must add them up.</summary>
     public List<(int Number, long Count)> Parts { get; } = [];
 
     public static Tally Of(Dictionary<Term, Tally> tallies, Term term) =>
         tallies.TryGetValue(term, out var tally) ? tally : tallies[term] = new Tally(term);
 
-    /// <summary>One tally for all terms that have the same name.</summary>
+    /// <summary>Combines the tallies whose terms have the same name into one.</summary>
     public static List<Tally> Merge(IEnumerable<Tally> tallies, Func<Term, Term> nameOf) =>
     [
         .. tallies.GroupBy(tally => nameOf(tally.Term), (name, same) =>

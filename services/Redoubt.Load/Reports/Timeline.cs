@@ -7,7 +7,7 @@ namespace Redoubt.Load.Reports;
 /// <summary>Finds the times without samples, and their reasons, from the minutes of the primaries or of one compute.</summary>
 internal sealed class Timeline
 {
-    /// <summary>A busy machine misses a sample now and then.</summary>
+    /// <summary>Fewer missed seconds within a run are no gap, because a busy machine misses a sample now and then.</summary>
     private const int ShortestGap = 3;
 
     /// <summary>The agent may hold the newest samples for this long before it sends them.</summary>
@@ -36,7 +36,7 @@ internal sealed class Timeline
         }
     }
 
-    /// <summary>The gaps of a range; all times are in Unix seconds.</summary>
+    /// <summary>Returns the gaps within a range, each with its reason. All times are in Unix seconds.</summary>
     public List<LoadGap> Gaps(long from, long to, long now)
     {
         List<LoadGap> gaps = [];
@@ -45,7 +45,7 @@ internal sealed class Timeline
         {
             if (next.Run != last.Run && last.Run is not null)
             {
-                // A run that began long before its first stored sample has lost some.
+                // If a run began long before its first stored sample, the time in between is a gap of its own, whose samples were lost.
                 long began = next.From - next.Run.Began < UnsentSeconds ? next.From : Math.Clamp(next.Run.Began, 0, next.From);
                 Note(last.At, began, Between(last.Run, last.End, next.Run, began - last.At));
                 Note(Math.Max(last.At, began), next.From, LoadGapReason.NotRecorded);
@@ -91,7 +91,7 @@ internal sealed class Timeline
 
     private static LoadGapReason Between(Run former, RunEnd end, Run next, long seconds) => end switch
     {
-        // A compute that comes back, as after a crash or a lost quorum, has handed over to nobody.
+        // The same compute has come back, as after a crash or a lost quorum, so no other has taken over.
         _ when former.Instance == next.Instance => After(end),
         RunEnd.None when next.IsPrimary && seconds <= LongestFailover => LoadGapReason.Failover,
         RunEnd.Stopped when seconds <= LongestSwitchover => LoadGapReason.Failover,

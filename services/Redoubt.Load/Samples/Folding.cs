@@ -7,8 +7,9 @@ internal static class Folding
 {
     /// <summary>Keeps the commonest terms of each kind, and the commonest rows of each second or minute.</summary>
     /// <param name="terms">How many statements are kept. Half as many waits, roles and applications are kept.</param>
-    /// <param name="rows">Rows that are kept in a second, or in a minute without seconds. The others keep only their wait.</param>
-    /// <param name="keepsSeconds">False adds up each minute's seconds.</param>
+    /// <param name="rows">How many rows are kept in each second, or in each minute without seconds. A row is one combination of wait,
+    /// statement, role and application. The other rows keep only their wait.</param>
+    /// <param name="keepsSeconds">If false, each minute's seconds are added up.</param>
     public static List<Minute> Fold(IReadOnlyList<Minute> minutes, int terms, int rows, bool keepsSeconds)
     {
         Dictionary<Term, long> waits = [], queries = [], users = [], applications = [];
@@ -26,6 +27,7 @@ internal static class Folding
             }
         }
 
+        // Each of these four functions maps a term to itself if it is kept, and otherwise to Term.Other.
         var (wait, query) = (Keep(waits, terms / 2), Keep(queries, terms));
         var (user, application) = (Keep(users, terms / 2), Keep(applications, terms / 2));
         return
@@ -37,6 +39,7 @@ internal static class Folding
                     minute.Activities.Select(a => new Activity(
                         keepsSeconds ? a.Second : 0, wait(a.Wait), query(a.Query), user(a.User), application(a.Application), a.Count)),
                     rows),
+                // Blockers get an eighth as many rows as activities, and the statements of a reading a quarter.
                 LockWaits = Trim(minute.LockWaits.Select(w => w with { Blocker = Rename(w.Blocker) }), rows / 8, keepsSeconds),
                 Readings = Trim(minute.Readings, rows / 4, keepsSeconds),
             }),
@@ -56,6 +59,9 @@ internal static class Folding
     private static void Add<T>(Dictionary<T, long> sums, T key, long count)
         where T : notnull => CollectionsMarshal.GetValueRefOrAddDefault(sums, key, out _) += count;
 
+    /// <summary>
+    /// Returns a function that keeps the terms with the largest weights, and maps all others to <see cref="Term.Other"/>.
+    /// </summary>
     private static Func<Term, Term> Keep(Dictionary<Term, long> weights, int most)
     {
         var kept = weights.OrderByDescending(w => w.Value).Take(most).Select(w => w.Key).ToHashSet();
@@ -66,6 +72,7 @@ internal static class Folding
                 return Term.Other;
             }
 
+            // Equal terms share one instance, which takes the query ID from any of them that has it.
             same.QueryId = same.QueryId == 0 ? term.QueryId : same.QueryId;
             return same;
         };
@@ -84,6 +91,7 @@ internal static class Folding
         return kept;
     }
 
+    /// <summary>Merges the activities that are equal except for their counts.</summary>
     private static List<Activity> Sum(IEnumerable<Activity> activities)
     {
         Dictionary<Activity, long> sums = [];
@@ -98,6 +106,10 @@ internal static class Folding
     private static List<Reading> Trim(IReadOnlyList<Reading> readings, int statements, bool keepsSeconds) =>
         [.. (keepsSeconds || readings.Count == 0 ? readings : [Reading.Sum(readings)]).Select(reading => reading.Trim(statements))];
 
+    /// <summary>
+    /// Keeps the largest lock waits whole. The others first lose their process IDs, which merges alike blockers, and those beyond twice as
+    /// many rows are then counted as <see cref="Blocker.Other"/>.
+    /// </summary>
     private static List<LockWait> Trim(IEnumerable<LockWait> waits, int rows, bool keepsSeconds) =>
     [
         .. waits.GroupBy(w => keepsSeconds ? w.First : 0).SelectMany(second =>

@@ -9,7 +9,7 @@ public sealed record Minute(Run Run, long Number)
     /// <summary>Bit i is set when second i was sampled.</summary>
     public ulong Sampled { get; init; }
 
-    /// <summary>False once the seconds are added up.</summary>
+    /// <summary>Whether the activities still have their seconds. It is false once they have been added up for an hour file.</summary>
     public bool HasSeconds { get; init; } = true;
 
     public SampleLimits Limits { get; init; }
@@ -31,7 +31,7 @@ public sealed record Minute(Run Run, long Number)
     public int Progress => (BitOperations.PopCount(Sampled) * (Limits.HasFlag(SampleLimits.Woke) ? 2 : 1))
         + BitOperations.PopCount((uint)Limits) + (End == RunEnd.None ? 0 : 1);
 
-    /// <summary>The fullest version of each minute, by time. Of equal versions, one with seconds is preferred.</summary>
+    /// <summary>Keeps the fullest version of each run's minute, sorted by time. Of equal versions, one with seconds is preferred.</summary>
     public static List<Minute> Merge(IEnumerable<Minute> versions) =>
     [
         .. versions.GroupBy(m => (m.Number, m.Run.Id))

@@ -2,7 +2,7 @@ namespace Redoubt.Load.Samples;
 
 /// <summary>How much PostgreSQL's counters have grown since the previous reading. Null means unknown, as after a reset.</summary>
 /// <param name="Second">The second of the minute in which it was taken.</param>
-/// <param name="Milliseconds">Since the reading before; 0 without one.</param>
+/// <param name="Milliseconds">The time since the previous reading; 0 if there was none.</param>
 /// <param name="Connections">Client backends at that time.</param>
 /// <param name="ConnectionLimit"><c>max_connections</c> without the reserved ones.</param>
 internal sealed record Reading(int Second, long Milliseconds, int Connections, int ConnectionLimit)
@@ -15,7 +15,7 @@ internal sealed record Reading(int Second, long Milliseconds, int Connections, i
 
     public long? CpuMs { get; init; }
 
-    /// <summary>What <see cref="Statements"/> covers.</summary>
+    /// <summary>Whether <see cref="Statements"/> has all statements that were called, some, or none, and why.</summary>
     public StatementCoverage Coverage { get; init; }
 
     /// <summary>The statements that were called, each once.</summary>
@@ -47,7 +47,7 @@ internal sealed record Reading(int Second, long Milliseconds, int Connections, i
         };
     }
 
-    /// <summary>Keeps the statements with the most execution time.</summary>
+    /// <summary>Keeps at most this many statements: those with the most execution time.</summary>
     public Reading Trim(int most) => Statements.Count <= most ? this
         : this with { Coverage = StatementCoverage.Some, Statements = [.. Statements.OrderByDescending(s => s.Microseconds).Take(most)] };
 }

@@ -10,7 +10,7 @@ public static class Literals
     public const int MaxLength = 1024;
 
     /// <summary>A statement on one line, with <c>?</c> for each literal and one entry for each list of them.</summary>
-    /// <param name="bytes">As <c>pg_stat_activity</c> shows it, one character for each byte.</param>
+    /// <param name="bytes">The statement as <c>pg_stat_activity</c> shows it, undecoded: each character stands for one byte.</param>
     /// <param name="encoding">The database's, as <see cref="ServerEncoding.Of"/> takes it.</param>
     public static string Remove(string bytes, uint encoding = ServerEncoding.Undeclared)
     {

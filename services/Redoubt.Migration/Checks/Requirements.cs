@@ -114,7 +114,7 @@ internal sealed class Requirements(
 
     private static bool IsBytewise(string locale) => locale is "C" or "POSIX" || locale.StartsWith("C.", StringComparison.Ordinal);
 
-    /// <summary>Asks the C library through a parameter that any user may set, for one statement.</summary>
+    /// <summary>Whether the server's C library has the locale. It sets <c>lc_time</c> for one statement, which any user may do.</summary>
     private static async Task<bool> HasLocaleAsync(NpgsqlConnection connection, string locale, CancellationToken cancellation)
     {
         try

@@ -73,7 +73,7 @@ internal static partial class ServerChecks
                 "List the standbys by name in synchronous_standby_names, and reload.");
         }
 
-        // A sender that has exported a snapshot, or lost its peer, lives on beside its successor for a while.
+        // One more WAL sender is needed: one that has exported a snapshot, or lost its peer, lives on beside its successor for a while.
         int senders = slots == 0 ? 0 : slots + 1;
         foreach (var lack in LowLimits(
             server, severity, ("max_replication_slots", "slots", slots), ("max_wal_senders", "senders", senders)))
@@ -83,7 +83,7 @@ internal static partial class ServerChecks
     }
 
     /// <summary>Checks that a server can apply changes: the target, or the source for reverse replication.</summary>
-    /// <param name="subscriptions">How many more it must run.</param>
+    /// <param name="subscriptions">How many more subscriptions the server must run.</param>
     public static IEnumerable<Obstacle> Subscriber(ServerFacts server, int subscriptions, Severity severity)
     {
         if (!server.Is("subscribes"))

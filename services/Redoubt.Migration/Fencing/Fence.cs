@@ -70,7 +70,7 @@ internal static class Fence
         await ForTablesAsync(old, $"SELECT {Trigger(admitsAdministrators)} {Unfenced}", cancellation);
     }
 
-    /// <summary>Adds the tables that were created behind a fence. One that has rows by then counts as written to.</summary>
+    /// <summary>Fences the tables that were created after the fence was raised. One that already has rows counts as written to.</summary>
     public static Task ExtendAsync(NpgsqlConnection old, CancellationToken cancellation) => ForTablesAsync(
         old,
         $"""

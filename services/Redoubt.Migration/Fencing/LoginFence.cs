@@ -12,13 +12,13 @@ internal static class LoginFence
 {
     public const string Parameter = "local_preload_libraries";
 
-    /// <summary>The element of <c>setconfig</c>.</summary>
+    /// <summary>The fence as it appears in <c>pg_db_role_setting.setconfig</c>.</summary>
     public const string Setting = $"{Parameter}={Library}";
 
-    /// <summary>The startup option with which a session gets in.</summary>
+    /// <summary>The startup option that overrides the setting, and so lets a session in.</summary>
     public const string Pass = $"-c {Parameter}=";
 
-    /// <summary>Tells the user how to get a session that can lift it.</summary>
+    /// <summary>A phrase that tells the user how to open a session that can lift the fence.</summary>
     public const string HowToConnect = $"with PGOPTIONS=\"{Pass} -c default_transaction_read_only=off\"";
 
     private const string Library = UserObjects.FenceLibrary;

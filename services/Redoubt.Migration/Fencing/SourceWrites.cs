@@ -4,7 +4,7 @@ using Redoubt.Postgres.Queries;
 
 namespace Redoubt.Migration.Fencing;
 
-/// <summary>Counts the rows written in a database, by its statistics. These show the writes that no slot shows.</summary>
+/// <summary>Counts the rows written in a database, by its statistics. These also show writes that no replication slot sees.</summary>
 internal static class SourceWrites
 {
     private const string Sum = $"""
@@ -14,11 +14,11 @@ internal static class SourceWrites
           OR relkind = 'r' AND {Scope.UserRelation}
         """;
 
-    /// <summary>In tables and large objects.</summary>
+    /// <summary>Counts the writes to tables and large objects.</summary>
     public static Task<long> CountAsync(NpgsqlConnection source, CancellationToken cancellation) =>
         source.ScalarAsync<long>(Sum, cancellation);
 
-    /// <summary>In large objects, which neither a trigger nor a replication worker touches.</summary>
+    /// <summary>Counts only the writes to large objects, which fire no trigger and which no replication worker makes.</summary>
     public static Task<long> CountLargeObjectsAsync(NpgsqlConnection source, CancellationToken cancellation) =>
         source.ScalarAsync<long>($"{Sum} AND false", cancellation);
 

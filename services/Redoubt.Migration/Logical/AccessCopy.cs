@@ -10,17 +10,22 @@ using static Redoubt.Orchestration.Imports.LogicalImport;
 
 namespace Redoubt.Migration.Logical;
 
-/// <summary>Copies the source's roles, settings, owners and privileges to the target, in either direction.</summary>
+/// <summary>
+/// Copies the source's roles, settings, owners and privileges to the target, in either direction. The carried facts are the versions of the
+/// source's <see cref="RoleFact"/>s as they were last copied; they show what has changed on the source since.
+/// </summary>
 internal sealed class AccessCopy(ImportRun run)
 {
     /// <summary>By slot: <see cref="Securable.Fingerprint"/> from before the last copy that has left no difference.</summary>
     private readonly ConcurrentDictionary<string, string[]> _privileges = [];
+
+    /// <summary>The fingerprint of the source's roles at the last successful copy; null while there is none.</summary>
     private string? _roles;
 
     private bool IsLocked => run.Record.Stage == Stage.Locked;
 
     /// <summary>Copies the roles, and the privileges in some databases.</summary>
-    /// <param name="databases">They have their whole schema on the target.</param>
+    /// <param name="databases">The databases whose privileges are copied. Their whole schema must be on the target.</param>
     /// <param name="isFinal">A cutover follows, so the roles that the cluster had before are changed too.</param>
     /// <param name="fresh">A database that was just created on the target, and gets all its settings.</param>
     /// <exception cref="CliException">Something cannot be carried over.</exception>
@@ -34,6 +39,7 @@ internal sealed class AccessCopy(ImportRun run)
         var carried = run.Carried() ?? await FirstCarriedAsync(source, target, names, cancellation);
         if (fresh is not null)
         {
+            // Forget the new database's carried facts, so that all its settings are copied again.
             carried = carried.Where(fact => !fact.Key.StartsWith(Skips.NameOf(fresh.Name, ""), StringComparison.Ordinal)).ToDictionary();
         }
 
@@ -45,6 +51,7 @@ internal sealed class AccessCopy(ImportRun run)
             Defers = !isFinal && record is { IsReversed: false, ClusterIsSource: false },
             IsReversed = record.IsReversed,
             IsFinal = isFinal,
+            // A held setting is one that the import itself has changed: the login fence, or a setting for the replication worker.
             IsHeld = fact => fact is { Role: "", Database: not "", Name: LoginFence.Parameter } ? IsLocked || record.IsReversed
                 : (fact.Role == source.UserName || fact.Role == target.UserName) && Holds.IsOfWorker(fact.Name)
                     && record.Databases.Exists(database => database.Name == fact.Database && database.Holds is not null),
@@ -53,6 +60,8 @@ internal sealed class AccessCopy(ImportRun run)
         _roles = null;
         var roles = new RoleCopy(source, target, policy, carried);
         await roles.BeginAsync(cancellation);
+
+        // Record the new roles before they are committed, so that a cancel can always drop them.
         if (policy.Created.Count != record.Roles?.Count)
         {
             record.Roles = [.. policy.Created];
@@ -74,6 +83,7 @@ internal sealed class AccessCopy(ImportRun run)
             await roles.DropAsync(cancellation);
         }
 
+        // Before a cutover, note the target's facts: the reverse replication begins with them as its carried facts.
         var back = isFinal && !record.IsReversed ? Versions((await FactsAsync(target, names, cancellation)).Values) : null;
         await run.SaveCarriedAsync(carried, back, cancellation);
         record.Warnings = record.Warnings.FindAll(warning => !warning.StartsWith(RoleCopy.HiddenPasswords, StringComparison.Ordinal));
@@ -89,10 +99,12 @@ internal sealed class AccessCopy(ImportRun run)
     public async Task<bool> HasPrivilegesAsync(DatabaseRecord database, NpgsqlConnection source, CancellationToken cancellation)
     {
         string[] now = (await source.TableAsync(Securable.Fingerprint, cancellation))[0];
+
+        // The first part covers the database's own privileges, which the lock changes, so it is ignored while the source is locked.
         return _privileges.TryGetValue(database.Slot, out string[]? then) && (IsLocked || then[0] == now[0]) && then[1] == now[1];
     }
 
-    /// <summary>Drops the roles that it has created, unless something else has come to need them.</summary>
+    /// <summary>Drops the roles that the import has created on the target, unless something else has come to need them.</summary>
     public async Task DropRolesAsync(CancellationToken cancellation)
     {
         await using var target = await run.Target.OpenAsync(null, cancellation);
@@ -158,11 +170,12 @@ internal sealed class AccessCopy(ImportRun run)
         var found = await CopyAsync(IsLocked || isFenced, isNested: false);
         if (isFenced)
         {
-            // Only CONNECT is left, so this transaction takes few locks.
+            // Only CONNECT is left to copy, so this transaction takes few locks.
             found = await OldServer.WithConnectAsync(run, database, target, () => CopyAsync(isLocked: false, isNested: true), cancellation);
         }
 
-        // On the way back, what such a role owns on both servers has been its own all along.
+        // Report what belongs to roles that have more rights on the target. On the way back that is skipped, because what such a role owns
+        // on both servers has been its own all along.
         found.AddRange(await PrivilegeCopy.LentAsync(source, run.Record.IsReversed ? [] : roles.Stronger, cancellation));
         if (found.TrueForAll(obstacle => obstacle.Severity == Severity.Warning))
         {

@@ -58,7 +58,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
             await unreplicated.CopyEarlyAsync(database, cancellation);
         }
 
-        // The steps above have written to the catalogs. With their versions known, the pause needs no digest.
+        // The steps above have written to the catalogs. Noting the catalogs' versions now saves reading their digests during the pause.
         await EachAsync(run.Source, (d, source) => run.SchemaChangeAsync(d, source, cancellation), cancellation);
         await EachAsync(run.Target, (d, target) => run.SchemaChangeAsync(d, target, cancellation, isTarget: true), cancellation);
         await CatchUpAsync(cancellation);
@@ -91,7 +91,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         await EachAsync(run.Source, (database, source) =>
             source.CommitAsync(database.SourceLock.Select(hold => hold.Apply).Prepend(ShortLockTimeout), cancellation), cancellation);
 
-        // A session that was logging in has read the old settings.
+        // A session that was logging in has read the old settings, so wait until it is visible and can be ended.
         await WithinAsync(token => Sessions.AwaitLoginsAsync(server, Names, token), cancellation);
         await WithinAsync(token => Sessions.EndAsync(server, Names, token), cancellation);
         await Parallel.ForEachAsync(Names, AtOnce, async (name, _) => await LoginFence.ProveAsync(run.Source, name, cancellation));
@@ -135,7 +135,7 @@ internal sealed class Cutover(ImportRun run, Comparison comparison, Unreplicated
         run.Message = "Unlocking the source.";
         await EachAsync(run.Source, async (database, source) =>
         {
-            // Sessions that have connected meanwhile would stay read-only.
+            // Sessions that have connected during the lock would stay read-only, so they are ended.
             bool wasLocked = (await Holds.ReadOnlyAsync(source, cancellation)).Release != database.SourceLock[0].Release;
             await source.CommitAsync(Holds.Release(database.SourceLock), cancellation);
             if (wasLocked)

@@ -29,7 +29,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()
         """;
 
-    /// <summary>What a new slot waits for. Every role sees these columns.</summary>
+    /// <summary>Describes the oldest open transaction, for which a new slot waits. It uses only columns that every role can see.</summary>
     private const string Blocker = """
         SELECT what FROM (
           SELECT format('the transaction of process %s (role %I, database %I)', pid, usename, datname), age(backend_xid)
@@ -38,7 +38,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         ) t (what, age) ORDER BY age DESC LIMIT 1
         """;
 
-    /// <summary>The dump for the slot whose rows this process has copied.</summary>
+    /// <summary>The dump that was taken with the rows of this slot, kept for building the indexes. A restart loses it.</summary>
     private (string Slot, SchemaDump Dump)? _indexes;
 
     /// <summary>Takes the database's name on the target. From then on the import may drop what has that name.</summary>
@@ -201,12 +201,12 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
         await ReplaceAsync(database, major => dump.CreateDatabase(database.Name, major), cancellation);
         await using (var target = await run.Target.OpenAsync(database.Name, cancellation))
         {
-            // The source may have a value of its own, which the cutover puts back.
+            // The target is read-only until the cutover, which gives it the source's own value of that parameter.
             var readOnly = await Holds.ReadOnlyAsync(source, cancellation);
             database.TargetLock = [readOnly];
             await target.RunAsync(readOnly.Apply, cancellation);
 
-            // Nobody else may read before the policies and privileges are there, which bring CONNECT back.
+            // Nobody else may read before the policies and privileges are there. Copying the privileges grants CONNECT again.
             await target.RunAsync($"REVOKE CONNECT ON DATABASE {Quote.Name(database.Name)} FROM PUBLIC", cancellation);
             await access.RunAsync([], isFinal: false, cancellation, fresh: database);
             await ServerDefaults.CarryAsync(run, defaults, target, cancellation);
@@ -218,7 +218,7 @@ internal sealed class DatabaseCopy(ImportRun run, Unreplicated unreplicated, Acc
             await Unreplicated.ReplaceAsync(source, target, TableCopy.OfExtensionButJobs, cancellation);
         }
 
-        // A foreign key can refer to an unlogged table only from another one, so they may stay empty until the cutover.
+        // Unlogged tables may stay empty until the cutover, because only another unlogged table can have a foreign key to one.
         run.Message = $"Copying the rows of database \"{database.Name}\".";
         run.Progress = new CopyProgress();
         var queue = new ConcurrentQueue<TableCopy>(tables);

@@ -13,8 +13,8 @@ internal sealed class DatabaseRecord
     public required string Prefix { get; set; }
 
     /// <summary>
-    /// The name of its slot, publication, subscription and role. Each copy of the rows gets a new one, so that no slot ever continues under
-    /// older rows.
+    /// The name of the database's slot, publication, subscription and role; empty before the first copy. Each copy of the rows gets a new
+    /// name, so that a slot is never used with the rows of another copy.
     /// </summary>
     public string Slot { get; set; } = "";
 
@@ -26,13 +26,13 @@ internal sealed class DatabaseRecord
     /// <summary>The statements that reset the <c>search_path</c> which functions were given for the copy.</summary>
     public List<string> Unpin { get; set; } = [];
 
-    /// <summary>What the target needs while it follows; null until that is known.</summary>
+    /// <summary>The temporary changes that the target needs while it follows the source; null until they are known.</summary>
     public List<Hold>? Holds { get; set; }
 
-    /// <summary>What keeps writers out of the target.</summary>
+    /// <summary>The temporary changes that keep writers out of the target.</summary>
     public List<Hold> TargetLock { get; set; } = [];
 
-    /// <summary>What keeps writers out of the source, from the cutover on.</summary>
+    /// <summary>The temporary changes that keep writers out of the source, from the cutover on.</summary>
     public List<Hold> SourceLock { get; set; } = [];
 
     /// <summary>The tables whose rows the cutover compares in its pause.</summary>
@@ -44,10 +44,10 @@ internal sealed class DatabaseRecord
     /// <summary><see cref="SourceWrites.CountUnreplicatedAsync"/> just before the marker.</summary>
     public long? UnreplicatedWrites { get; set; }
 
-    /// <summary>How many rows the old server had written after the cutover, by its statistics; null when that is not watched.</summary>
+    /// <summary>The old server's count of written rows at the last look after the cutover; null while it is not watched.</summary>
     public long? Writes { get; set; }
 
-    /// <summary><see cref="SourceWrites.FilesAsync"/> at that time.</summary>
+    /// <summary><see cref="SourceWrites.FilesAsync"/> at the same look.</summary>
     public long? Files { get; set; }
 
     /// <summary>True once the old server took a write after the cutover, to a large object or to a table that is not known.</summary>

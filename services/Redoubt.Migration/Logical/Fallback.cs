@@ -33,8 +33,8 @@ internal static class Fallback
     }
 
     /// <summary>
-    /// Ends the watch for late writes before the old server's large objects are replaced, which would count as such. Fails if the
-    /// replacement would erase a late write.
+    /// Ends the watch for late writes. It must end before the old server's large objects are replaced, because that would count as a late
+    /// write. Fails if the replacement would erase a real one.
     /// </summary>
     public static async Task EndWatchAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation)
     {
@@ -48,7 +48,7 @@ internal static class Fallback
         }
     }
 
-    /// <summary>For a cancel between the switch and the start of the reverse replication.</summary>
+    /// <summary>Warns of a cancel between the switch and the start of the reverse replication.</summary>
     public static void WarnNotStarted(ImportRun run) =>
         run.Record.Databases.ForEach(database => Warn(run, database, "the reverse replication was cancelled as it began"));
 

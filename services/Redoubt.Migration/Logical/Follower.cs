@@ -22,7 +22,7 @@ internal sealed class Follower(ImportRun run)
 
     private Dictionary<string, int> _workers = [];
 
-    /// <summary>By slot: its position when its worker first failed, and that time.</summary>
+    /// <summary>By slot: its position when its worker first failed, and the timestamp of that failure.</summary>
     private Dictionary<string, (string? Position, long At)> _stalledAt = [];
     private long _polledAt;
     private int _badPolls;
@@ -40,7 +40,7 @@ internal sealed class Follower(ImportRun run)
 
     private bool IsWanted => run.Record.Stage is Stage.Copying or Stage.Following;
 
-    /// <summary>How long its slot has not advanced since its worker failed, while both servers answered.</summary>
+    /// <summary>How long the database's slot has not advanced since its worker failed, while both servers answered.</summary>
     public TimeSpan StalledFor(DatabaseRecord database) =>
         _stalledAt.TryGetValue(database.Slot, out var stall) ? Stopwatch.GetElapsedTime(stall.At) : TimeSpan.Zero;
 
@@ -82,7 +82,7 @@ internal sealed class Follower(ImportRun run)
 
     private async Task PollAsync(NpgsqlConnection source, NpgsqlConnection target, bool isReversed, CancellationToken cancellation)
     {
-        // Taken first, so that each slot that is expected has been created before the source is asked.
+        // The record is read before the source is asked, so that every slot that is expected has already been created.
         var record = run.Record;
         var filled = record.Databases.FindAll(database => database.Copy >= Copy.Filled);
         var slots = await source.RowsAsync(

@@ -53,8 +53,8 @@ internal static class Holds
         """;
 
     /// <summary>
-    /// Everybody but this user loses CONNECT, and so does the owner. The import's replication roles keep it. The releases run in the order
-    /// of the access control list, so that a grantor has his grant option back before he grants again.
+    /// Selects the holds that revoke CONNECT from everybody but this user and the import's replication roles, even from the owner. The
+    /// releases run in the order of the access control list, so that a grantor has the grant option back before granting again.
     /// </summary>
     private const string Connect = $"""
         WITH acl AS (SELECT datname, datdba, a.* FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) WITH ORDINALITY a
@@ -73,7 +73,7 @@ internal static class Holds
         ORDER BY place DESC
         """;
 
-    /// <summary>The last is new in PostgreSQL 17.</summary>
+    /// <summary>The settings that a replication worker needs. The last one exists only from PostgreSQL 17 on.</summary>
     private static readonly string[] WorkerSettings = ["lock_timeout=0", "lc_monetary=C", "xmloption=content", "transaction_timeout=0"];
 
     /// <summary>
@@ -91,7 +91,7 @@ internal static class Holds
                 + $"THEN ALTER FUNCTION {row.GetString(0)} RESET search_path; END IF; END"))),
         cancellation, serversPath ?? "\"$user\", public")).ToDictionary();
 
-    /// <summary>What the worker of a subscription of this user needs of the schema, and does not have yet.</summary>
+    /// <summary>The holds on the schema that the worker of this user's subscription still needs.</summary>
     public static async Task<List<Hold>> OfSchemaAsync(NpgsqlConnection target, CancellationToken cancellation) =>
         [.. await ReadAsync(target, OfSchema, cancellation), .. (await PinsAsync(target, null, cancellation)).Values];
 
@@ -134,7 +134,7 @@ internal static class Holds
     public static Task<bool> IsReadOnlyAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ScalarAsync<bool>($"SELECT {Fence.IsReadOnly}", cancellation);
 
-    /// <summary>Leaves only administrators the choice to pass the <see cref="LoginFence"/>.</summary>
+    /// <summary>The holds that revoke CONNECT. With them, only administrators can choose to pass the <see cref="LoginFence"/>.</summary>
     public static Task<List<Hold>> OfConnectAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         ReadAsync(connection, Connect, cancellation);
 

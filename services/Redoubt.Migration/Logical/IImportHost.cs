@@ -27,14 +27,14 @@ public interface IImportHost
         IEnumerable<string> arguments, string? password, CancellationToken cancellation);
 
     /// <summary>
-    /// Gives work the connection string of a superuser on a throwaway server with the cluster's programs and libraries. With null it uses
-    /// a database of the cluster itself.
+    /// Runs <paramref name="work"/> with a superuser's connection string for a throwaway server that has the cluster's programs and
+    /// libraries. A host without such a server passes null, and the work then uses a database of the cluster itself.
     /// </summary>
     Task InScratchServerAsync(Func<string?, Task> work, CancellationToken cancellation) => work(null);
 
     /// <summary>Writes a file of the server's data directory that only the server can read; empty text clears it.</summary>
     void WritePrivateFile(string path, string text);
 
-    /// <summary>Is called several times a second; null: there is no order.</summary>
+    /// <summary>Receives the import's status, several times a second. Null means that there is no order.</summary>
     void Report(ImportReport? report);
 }

@@ -7,7 +7,7 @@ namespace Redoubt.Migration.Logical;
 /// <summary>Runs the workflow of one import for as long as it is ordered, and retries steps after transient errors.</summary>
 internal sealed class ImportDriver(ImportRun run, ImportSteps steps, Maintenance maintenance)
 {
-    /// <summary>After so many errors of its own in a row, a step of the copy fails the import.</summary>
+    /// <summary>A step of the copy fails the import after this many errors in a row. Outages and refused logins do not count.</summary>
     private const int MostAttempts = 3;
 
     /// <summary>A cutover survives the restart of a server, but does not wait with a locked source for one that is gone.</summary>

@@ -29,7 +29,7 @@ internal sealed partial class ImportRecord
 
     public List<DatabaseRecord> Databases { get; set; } = [];
 
-    /// <summary>The roles that it creates on the target; null until that is known.</summary>
+    /// <summary>The roles that the import has created on the target; null until that is known.</summary>
     public List<string>? Roles { get; set; }
 
     public bool HasRoles { get; set; }
@@ -73,7 +73,7 @@ internal sealed partial class ImportRecord
             ? JsonSerializer.Deserialize(json, Json.Default.ImportRecord) : null;
 
     /// <summary>
-    /// Waits for running saves. No cancel ends a commit that waits for storage, so an abandoned save can still take effect.
+    /// Waits for saves that are under way. A commit that waits for storage cannot be cancelled, so an abandoned save can still take effect.
     /// </summary>
     public static async Task AwaitWritersAsync(NpgsqlConnection cluster, CancellationToken cancellation)
     {

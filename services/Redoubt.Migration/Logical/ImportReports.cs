@@ -8,8 +8,8 @@ namespace Redoubt.Migration.Logical;
 internal static class ImportReports
 {
     /// <summary>
-    /// Returns null while a milestone is being saved: whoever sees the phase after it must learn of the milestone too. A cancel after the
-    /// cutover is answered only after a last check for late writes.
+    /// Builds the report, or returns null while it must wait. It waits while a milestone is being saved, because whoever sees the later
+    /// phase must learn of the milestone too. After a cutover, it also delays the answer to a cancel until a last check for late writes.
     /// </summary>
     public static ImportReport? Of(ImportRun run, ImportSteps steps, Follower follower, Maintenance maintenance)
     {
@@ -21,6 +21,7 @@ internal static class ImportReports
         return (run.Record.Milestone > recorded || awaitsLook) && run.Problem is null ? null : report;
     }
 
+    /// <param name="lack">What the target lacks of the source, as found by the maintenance; null if nothing.</param>
     private static ImportReport OfRecord(ImportRun run, ImportSteps steps, Follower follower, string? lack)
     {
         var (order, record) = (run.Order, run.Record);
@@ -33,7 +34,7 @@ internal static class ImportReports
         bool isCopying = view.Stage == Stage.Copying, hasBytes = view.Stage is not (Stage.None or Stage.Cancelling or Stage.Cancelled);
         long copied = isCopying ? Math.Min(record.BytesTotal, record.BytesCopied + run.Progress.Bytes) : record.BytesTotal;
 
-        // The source takes writes again before the user hears of a refusal.
+        // A refusal is withheld until the source is unlocked, so that it takes writes again before the user hears of it.
         bool isUndoing = view.Stage == Stage.Locked && run.Problem is null;
         return new ImportReport
         {
@@ -56,6 +57,7 @@ internal static class ImportReports
             LagBytes = watched?.LagBytes,
             SecondsLeft = isCopying ? run.Progress.SecondsFor(record.BytesTotal - copied) : watched?.SecondsLeft,
             PauseMs = record.PauseMs,
+            // A verification that is due has no result yet, unless it cannot run, in which case the report says why.
             Verification = !view.IsVerifyDue ? record.Verification
                 : !run.IsLoaded || (Failure(view, record) ?? Unverifiable(view.Stage)) is not { } problem ? null
                 : new ImportVerification { Request = order.VerifyRequest, Problem = problem },
@@ -81,6 +83,7 @@ internal static class ImportReports
     private static string? Failure(View view, ImportRecord record) => view.IsFailed && record.Failure is { } failure
         ? $"{failure.Reason} {(failure.Reason.EndsWith('.') ? "Repeat the start to resume." : "(repeat the start to resume).")}" : null;
 
+    /// <summary>The message of a phase in which no step runs.</summary>
     private static string? Resting(string phase) => phase switch
     {
         ImportPhases.Checked => "Nothing prevents the copy.",
@@ -92,6 +95,7 @@ internal static class ImportReports
         _ => null,
     };
 
+    /// <summary>The refusal of an order that can no longer have any effect; null for other orders.</summary>
     private static string? Pointless(ImportOrder order, View view) => view switch
     {
         { Goal: ImportGoal.Rollback, IsReversed: false, HasReverse: false } or { Goal: ImportGoal.Rollback, Stage: Stage.Cancelled } =>
@@ -109,8 +113,10 @@ internal static class ImportReports
         _ => null,
     };
 
+    /// <summary>The statements that clean up the other server by hand, in case the cluster is lost.</summary>
     private static IEnumerable<string> Leftovers(ImportRecord record, DatabaseRecord database)
     {
+        // The other server publishes in the forward direction of an import, and subscribes in that of an export.
         bool publishes = record.ClusterIsSource ? record.HasReverse : database.Slot.Length > 0 && record.Stage != Stage.Released;
         bool subscribes = record.ClusterIsSource ? database.Copy >= Copy.Indexed && record.Stage is not (Stage.Opened or Stage.Released)
             : record.HasReverse;

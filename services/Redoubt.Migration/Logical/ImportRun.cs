@@ -41,7 +41,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
     /// <summary>Why the given URI is invalid.</summary>
     public string? UriProblem { get; set; }
 
-    /// <summary>Its stage is <see cref="Stage.None"/> until the import begins.</summary>
+    /// <summary>The import's state. Its stage is <see cref="Stage.None"/> until the import begins.</summary>
     public ImportRecord Record { get; private set; } = New(order);
 
     /// <summary>The milestone that is durable. <see cref="Record"/> is ahead of it while it is being saved.</summary>
@@ -103,7 +103,7 @@ internal sealed class ImportRun(IImportHost host, ImportOrder order)
         return SaveAsync(cancellation);
     }
 
-    /// <summary>Records the schemas that belong together. Null keeps that side's.</summary>
+    /// <summary>Records the digests of the two schemas, which are known to match. A side that is null keeps its digest.</summary>
     public Task SaveDigestsAsync(DatabaseRecord database, CatalogDigest? source, CatalogDigest? target, CancellationToken cancellation)
     {
         Dictionary<string, string> digests = new(_digests);

@@ -12,13 +12,13 @@ public sealed class ImportRunner(IImportHost host)
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>By name: what the private files hold.</summary>
+    /// <summary>The content that was last written to each private file, by name.</summary>
     private readonly Dictionary<string, string> _files = [];
 
     /// <summary>How long a subscription may fail before its slot is dropped.</summary>
     public TimeSpan StallLimit { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>Whether PostgreSQL must keep running for it.</summary>
+    /// <summary>Whether an import is at work, so that PostgreSQL must keep running.</summary>
     public bool IsBusy { get; private set; }
 
     /// <summary>Ends only by the cancellation, at any point: another runner goes on from what the cluster has recorded.</summary>
@@ -129,10 +129,10 @@ public sealed class ImportRunner(IImportHost host)
     }
 
     /// <summary>
-    /// Writes the password and TLS files. In the subscription the password would be in the WAL, and so in every backup and branch. libpq
-    /// takes only a key that its own user owns.
+    /// Writes the password and the TLS files into the data directory. A password in the subscription itself would be in the WAL, and so in
+    /// every backup and branch. The TLS files are copied because libpq accepts only a key that its own user owns.
     /// </summary>
-    /// <returns>Whether one has changed, as a renewed certificate does.</returns>
+    /// <returns>Whether a file has changed, as a renewed certificate does.</returns>
     private bool WriteFiles(Conninfo? uri)
     {
         var wanted = (uri?.Files ?? []).ToDictionary(file => file.Parameter, file => Read(() => File.ReadAllText(file.Path)).Value ?? "");

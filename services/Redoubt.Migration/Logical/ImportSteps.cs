@@ -100,7 +100,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
     public void Fail(string reason) => _failure = new(
         reason, Request, (DateTimeOffset.UtcNow + (_copyTook < LongestHold ? _copyTook : LongestHold)).ToUnixTimeMilliseconds());
 
-    /// <summary>Makes a refused start be checked again, after the URI has changed.</summary>
+    /// <summary>Lets a refused start be checked again, after the URI has changed.</summary>
     public void ForgetCheck() => (_checked, _refusal) = (null, _run.Record.Stage == Stage.None ? null : _refusal);
 
     public async Task<View> ObserveAsync(CancellationToken cancellation)
@@ -158,7 +158,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             _ => throw new UnreachableException(),
         });
 
-        // Both hold only for the very next step.
+        // A preparation and a drain are valid only for the very next step.
         _prepared = step == Step.Prepare ? Request : null;
         _drained = step == Step.Drain ? Request : null;
         _run.Problem = null;
@@ -239,7 +239,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
         await _run.SaveAsync(Stage.Copying, cancellation);
     }
 
-    /// <summary>A database whose slot is gone is copied again.</summary>
+    /// <summary>Resumes a failed copy. A database whose slot is gone is copied again.</summary>
     private async Task ResumeAsync(CancellationToken cancellation)
     {
         _run.Message = "Resuming the copy.";
@@ -248,7 +248,7 @@ internal sealed class ImportSteps : IPlatform<View, Step>
             database.Copy = await Publisher.IsLostAsync(_run, database, cancellation) ? Copy.Claimed : database.Copy;
         }
 
-        // If the same rows fail again, their slot goes at once, so that the next attempt sees corrections on the source.
+        // With no copy time, a repeated failure drops the slot at once, so that the next attempt sees corrections on the source.
         _run.Record.Failure = null;
         _checkedAt = 0;
         _copyTook = TimeSpan.Zero;

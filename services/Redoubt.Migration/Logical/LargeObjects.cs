@@ -10,7 +10,7 @@ internal sealed class LargeObjects
     private const int ChunkBytes = 4 << 20;
     private const int ObjectsPerCommit = 100;
 
-    /// <summary>The statements that give an object its owner, privileges and comment.</summary>
+    /// <summary>SQL for the array of statements that give the large object <c>m</c> its owner, privileges and comment.</summary>
     private const string Properties = """
         ARRAY[format('ALTER LARGE OBJECT %s OWNER TO %s', m.oid, lomowner::regrole)]
         || CASE WHEN lomacl IS NOT NULL THEN format('REVOKE ALL ON LARGE OBJECT %s FROM %s', m.oid, lomowner::regrole) || ARRAY(
@@ -32,7 +32,7 @@ internal sealed class LargeObjects
          SELECT encode(sha256(string_agg(sha256(part), '' ORDER BY n)), 'hex') FROM parts)
         """;
 
-    /// <summary>The state in which each was copied.</summary>
+    /// <summary>By OID: the <see cref="Item.State"/> that each object had when it was copied.</summary>
     private readonly Dictionary<long, string> _copied = [];
 
     public async Task CopyAsync(NpgsqlConnection source, NpgsqlConnection target, CancellationToken cancellation)

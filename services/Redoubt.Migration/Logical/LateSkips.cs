@@ -17,11 +17,11 @@ internal static class LateSkips
         SELECT 'pg_class'::regclass::oid, prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1
         """;
 
-    /// <summary>The names of an order that were neither accepted nor declined.</summary>
+    /// <summary>The names in an order's skip list that are neither accepted nor declined yet.</summary>
     public static string[] NewAmong(IReadOnlyList<string>? names, ImportRecord record) =>
         [.. (names ?? []).Except(record.Skip ?? []).Except(record.DeclinedSkip ?? [])];
 
-    /// <summary>The names that cover a published table.</summary>
+    /// <summary>Those of the names that would leave out a table that is already published.</summary>
     public static async Task<List<string>> ReplicatedAsync(
         NpgsqlConnection source, DatabaseRecord database, string[] names, CancellationToken cancellation)
     {

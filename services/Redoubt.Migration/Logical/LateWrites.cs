@@ -7,7 +7,7 @@ internal static class LateWrites
 {
     private const int MostNamed = 100;
 
-    /// <summary>A write whose table is not known.</summary>
+    /// <summary>Records a write whose table is not known.</summary>
     public static void Add(ImportRun run, DatabaseRecord database)
     {
         database.HasLateWrite = true;
@@ -29,7 +29,7 @@ internal static class LateWrites
         }
     }
 
-    /// <summary>For a table that has the same rows on both servers.</summary>
+    /// <summary>Withdraws the record and the warning for a table that has turned out to have the same rows on both servers.</summary>
     public static void Remove(ImportRun run, DatabaseRecord database, string table)
     {
         database.LateTables = database.LateTables?.FindAll(other => other != table);

@@ -11,29 +11,36 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
     /// <summary>Large catalogs are read less often, so that they take about a fiftieth of the source's time.</summary>
     private const int RestPerWork = 50;
 
+    /// <summary>The old server is checked for late writes often, and seldom once the cutover is no longer recent.</summary>
     private static readonly TimeSpan Often = TimeSpan.FromSeconds(2), Seldom = TimeSpan.FromMinutes(1), Recent = TimeSpan.FromHours(1);
     private static readonly TimeSpan LookLimit = TimeSpan.FromSeconds(5);
 
     private long _lookedAt, _followedAt;
+
+    /// <summary>
+    /// The durations of the last two rounds of following the schema. The shorter one sets the pause before the next round.
+    /// </summary>
     private (TimeSpan Last, TimeSpan Before) _work;
 
     /// <summary>What the target lacks of the source, which would refuse a cutover.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>The request under which it has last looked for late writes.</summary>
+    /// <summary>The request under which the last check for late writes ran.</summary>
     public string? LookedFor { get; private set; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
         var (record, request) = (run.Record, ImportRun.RequestOf(run.Order));
         bool isLongOver = record.HasEnded && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(record.LockedAtMs) > Recent;
+
+        // Each request gets one check. After that, a cancel gets no more, and other goals get one in each interval.
         bool isDone = run.Order.Goal == ImportGoal.Cancel || Stopwatch.GetElapsedTime(_lookedAt) < (isLongOver ? Seldom : Often);
         if (LookedFor == request && isDone)
         {
             return;
         }
 
-        // The old server may be retired. While it follows, the follower names the error.
+        // Errors are ignored, because the old server may be retired. While it still follows, the follower reports them.
         foreach (var database in record.Databases.TakeWhile(_ => HasNoStep))
         {
             if (await ErrorOfAsync(() => LookAsync(database, cancellation), cancellation) is { } error && Failures.IsOutage(error))
@@ -55,6 +62,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
     /// <summary>Clears the warning, because a step may have removed its cause.</summary>
     public void Reset() => (Warning, _followedAt) = (null, 0);
 
+    /// <summary>Whether the workflow has nothing to do. Maintenance gives way as soon as it has.</summary>
     private bool HasNoStep => Plan(steps.ViewOf(run.Order)) is [];
 
     private static async Task<Exception?> ErrorOfAsync(Func<Task> work, CancellationToken cancellation)
@@ -71,6 +79,9 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         }
     }
 
+    /// <summary>
+    /// Watches the old server for late writes after a cutover. Before one, it checks whether the database's slot must go.
+    /// </summary>
     private async Task LookAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         if (run.Record is { Stage: Stage.Following, IsReversed: true })
@@ -79,7 +90,7 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
             await using var old = await run.Target.OpenAsync(database.Name, cancellation);
             await SaveIfAsync(await OldServer.LookAsync(run, database, old, follows: true, cancellation), cancellation);
 
-            // If the new server is lost, there is no rollback to bring them up to date.
+            // The sequences are copied continuously: if the new server is lost, no rollback will bring them up to date.
             await Unreplicated.CopySequencesAsync(source, old, cancellation);
         }
         else if (run.Record.Stage == Stage.Released && database.Writes is not null)
@@ -94,7 +105,10 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         }
     }
 
-    /// <summary>Drops a slot that nothing reads, so that it does not fill the source's disk.</summary>
+    /// <summary>
+    /// Drops a slot that nothing reads, so that it does not fill the source's disk: that of a failed copy once its time is up, or that of a
+    /// worker that has stalled too long. It also fails the import if the slot is lost.
+    /// </summary>
     private async Task ReleaseAsync(DatabaseRecord database, CancellationToken cancellation)
     {
         var record = run.Record;
@@ -121,7 +135,8 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
         return run.SaveAsync(cancellation);
     }
 
-    /// <returns>The first error. A schema that differs does not keep a revoked right from the target.</returns>
+    /// <summary>Follows schema changes, and copies the rights that have changed.</summary>
+    /// <returns>The first error. Rights are copied even after one, so that a revocation always reaches the target.</returns>
     private async Task<Exception?> FollowAsync(CancellationToken cancellation)
     {
         List<Exception?> errors = [];
@@ -134,6 +149,8 @@ internal sealed class Maintenance(ImportRun run, ImportSteps steps, Follower fol
                 await using var source = await run.Source.OpenAsync(database.Name, cancellation);
                 await using var target = await run.Target.OpenAsync(database.Name, cancellation);
                 changed.AddRange(await steps.Access.HasPrivilegesAsync(database, source, cancellation) ? [] : [database]);
+
+                // Roles belong to the whole server, so only the first database checks them.
                 hasRoles = errors.Count > 0 ? hasRoles : await steps.Access.HasRolesAsync(source, cancellation);
                 if (await steps.Comparison.FollowSchemaAsync(database, source, target, waits: false, cancellation))
                 {

@@ -94,8 +94,8 @@ internal sealed class NewTables(ImportRun run, DatabaseRecord database, NpgsqlCo
     }
 
     /// <summary>
-    /// The small tables that were written to on the old server, and now have the source's rows. A migration tool's list of versions is one:
-    /// the source's insert would stop the worker with a duplicate key.
+    /// Finds the small tables that were written to on the old server and now have the source's rows, because the same write ran on both
+    /// servers. An example is a migration tool's list of versions, where the source's insert would stop the worker with a duplicate key.
     /// </summary>
     private async Task<List<string>> RepeatedAsync(IEnumerable<string> tables, CancellationToken cancellation)
     {

@@ -11,15 +11,15 @@ namespace Redoubt.Migration.Logical;
 internal static class OldServer
 {
     /// <summary>
-    /// Lets <paramref name="copy"/> compare the privileges of a database that follows with CONNECT as it will be once the fence is lifted.
-    /// All of it is one transaction, so no other session sees CONNECT granted.
+    /// Runs <paramref name="copy"/> on a fenced database with its CONNECT privileges restored, so that it compares them as they will be
+    /// once the fence is lifted. CONNECT is then revoked again. All of that is one transaction, so no other session sees it granted.
     /// </summary>
     public static async Task<List<Obstacle>> WithConnectAsync(
         ImportRun run, DatabaseRecord database, NpgsqlConnection old, Func<Task<List<Obstacle>>> copy, CancellationToken cancellation)
     {
         await old.ExecuteAsync("BEGIN; SET LOCAL lock_timeout = '5s'", cancellation);
 
-        // A role may have been dropped or renamed since.
+        // A statement may fail, because its role may have been dropped or renamed since.
         foreach (string statement in Holds.Release(database.TargetLock.Where(Holds.IsOfConnect)))
         {
             await old.AttemptAsync([statement], cancellation);
@@ -40,7 +40,7 @@ internal static class OldServer
     /// <summary>Whether these holds keep clients from logging in. Release 0.4.0 has let them in again.</summary>
     public static bool RefusesLogins(List<Hold> holds) => holds.Exists(hold => Holds.IsOfConnect(hold) || LoginFence.IsRaisedBy(hold));
 
-    /// <summary>Tells how to put the database back as it was before the cutover; null while it is no old server.</summary>
+    /// <summary>The sentence that tells how to reopen the old server's database; null while there is no old server.</summary>
     public static string? HowToLift(ImportRecord record, DatabaseRecord database)
     {
         IEnumerable<string>? statements = record switch

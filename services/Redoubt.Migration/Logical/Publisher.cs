@@ -13,7 +13,7 @@ namespace Redoubt.Migration.Logical;
 /// <summary>Manages the publication, the slot and the login on the side that sends rows. Sessions must be in that database.</summary>
 internal static class Publisher
 {
-    /// <summary>One of <see cref="Endpoint.PrivateFile"/>.</summary>
+    /// <summary>The name of the password file, for <see cref="Endpoint.PrivateFile"/>.</summary>
     public const string PasswordFile = "pgpass";
 
     private const string Tables = $"SELECT c.oid::regclass::text FROM {Scope.Relations} WHERE {Scope.ReplicatedTable}";
@@ -35,7 +35,7 @@ internal static class Publisher
 
         await publisher.RunAsync($"CREATE PUBLICATION {name}", cancellation);
 
-        // It gives its locks up before an application's transaction could be chosen as the victim of a deadlock with it.
+        // The short timeout gives up the locks before an application's transaction could become the victim of a deadlock with them.
         await publisher.ExecuteAsync("SET lock_timeout = '300ms'", cancellation);
         foreach (var some in tables.Chunk(TablesAtOnce))
         {
@@ -52,7 +52,7 @@ internal static class Publisher
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
             {
-                // Waiting for one table holds no other, and makes autovacuum give way.
+                // Add the tables one at a time. Such a wait holds no other lock, and makes autovacuum give way.
                 await publisher.ExecuteAsync("SET lock_timeout = 0", cancellation);
                 foreach (string table in names)
                 {
@@ -67,7 +67,7 @@ internal static class Publisher
     public static Task<List<string>> KeylessAsync(NpgsqlConnection session, CancellationToken cancellation) =>
         session.TextsAsync($"{Tables} AND c.relreplident <> 'f' AND pg_get_replica_identity_index(c.oid) IS NULL", cancellation);
 
-    /// <summary>By name: the tables whose replica identity does not serve between these two.</summary>
+    /// <summary>The obstacle of each table whose replica identity does not work between these two servers, by the table's name.</summary>
     public static async Task<Dictionary<string, Obstacle>> UnfitAsync(
         NpgsqlConnection publisher, NpgsqlConnection subscriber, CancellationToken cancellation) => (
         from identity in await ReplicaIdentity.ReadAsync(publisher, cancellation)
@@ -83,7 +83,7 @@ internal static class Publisher
         publisher.ScalarAsync<bool>(
             "SELECT wal_status IS DISTINCT FROM 'lost' FROM pg_replication_slots WHERE slot_name = $1", cancellation, database.Slot);
 
-    /// <summary>Whether a database's rows are copied, and the source no longer has the changes since.</summary>
+    /// <summary>Whether a database's rows are copied, but its slot is lost, so that the changes since the copy are gone.</summary>
     public static async Task<bool> IsLostAsync(ImportRun run, DatabaseRecord database, CancellationToken cancellation) =>
         database.Copy >= LogicalImport.Copy.Filled
         && !await run.Source.Server.InSessionAsync(null, source => HasSlotAsync(source, database, cancellation), cancellation);

@@ -11,7 +11,7 @@ namespace Redoubt.Migration.Logical;
 /// <summary>Rehearses the copy without the rows to find obstacles, and discards the result (docs/decisions/0245).</summary>
 internal sealed class Rehearsal(ImportRun run)
 {
-    /// <summary>The obstacles with which no schema can be read, or no database created.</summary>
+    /// <summary>The codes of the obstacles that prevent a rehearsal, because no schema could be read or no database created.</summary>
     private static readonly string[] Preventing =
         ["version", "standby", "database", "connect-right", "read-right", "create-right", "not-empty", "collation"];
 
@@ -25,7 +25,7 @@ internal sealed class Rehearsal(ImportRun run)
             return [.. check.Obstacles];
         }
 
-        // Only the target of an export knows its version's syntax, its libraries and its user's rights.
+        // An export is rehearsed on its target, which alone knows its version's syntax, its libraries and its user's rights.
         await run.InScratchAsync(onTarget: run.Record.ClusterIsSource, async scratch =>
         {
             foreach (string database in check.Databases)
@@ -115,7 +115,7 @@ internal sealed class Rehearsal(ImportRun run)
         _found.AddRange(load.Found.Where(one => parts[one.Address].All(name => name == one.Obstacle.Subject)).Select(one => one.Obstacle));
     }
 
-    /// <summary>On the target itself, in a transaction that is rolled back.</summary>
+    /// <summary>Tries to copy the roles on the target itself, in a transaction that is rolled back.</summary>
     private async Task TryRolesAsync(string[] databases, CancellationToken cancellation)
     {
         run.Message = "Rehearsing the roles.";

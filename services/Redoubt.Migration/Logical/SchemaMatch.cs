@@ -83,7 +83,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
         List<string> suspects = [.. Differing(here, there)];
         string[] releases = [.. Holds.Release(database.Holds?.Where(Holds.IsOfSchema)), .. database.Unpin];
 
-        // A hold can drop a domain's constraint, and nothing else.
+        // An object that only one server has is a certain difference, unless it is a domain's constraint, which a hold can drop.
         string? certain = suspects.Find(name => here.ContainsKey(name) != there.ContainsKey(name) && !name.Contains("domain constraint"))
             ?? Comparisons.Changed(Uses(original), Uses(copy)).FirstOrDefault();
         if (certain is not null || suspects.Count + releases.Length == 0)
@@ -120,7 +120,7 @@ internal sealed partial class SchemaMatch(ImportRun run)
     [GeneratedRegex(@"\bpublication redoubt_|^comment on extension ")]
     private static partial Regex Incidental();
 
-    /// <summary>Only PostgreSQL 18 keeps it.</summary>
+    /// <summary>Matches the name of a <c>NOT NULL</c> constraint, which only PostgreSQL 18 keeps.</summary>
     [GeneratedRegex(""" CONSTRAINT (?:"[^"]*")+(?= NOT NULL)""")]
     private static partial Regex NotNullName();
 }

@@ -22,7 +22,7 @@ internal static partial class ServerDefaults
           'bytea_output', 'extra_float_digits', 'xmlbinary', 'xmloption', 'lc_monetary', 'lc_numeric', 'lc_time', 'lo_compat_privileges')
         """;
 
-    /// <summary>The session has a value of its own, which hides the server's.</summary>
+    /// <summary>SQL for whether the session has a value of its own, which hides the server's default.</summary>
     private const string IsHidden = "source IN ('user', 'database user', 'client')";
 
     private const string Shown = $"SELECT name, setting FROM {Known} AND NOT {IsHidden}";
@@ -35,7 +35,7 @@ internal static partial class ServerDefaults
           AND f.name <> '{VolumeParameter.Name}'
         """;
 
-    /// <summary>The hidden ones that <see cref="ReadAsync"/> did not find.</summary>
+    /// <summary>An obstacle for each hidden default that <see cref="ReadAsync"/> did not find.</summary>
     public static async Task<IEnumerable<Obstacle>> UnknownAsync(
         Endpoint source, string database, IEnumerable<string> found, CancellationToken cancellation)
     {
@@ -56,7 +56,7 @@ internal static partial class ServerDefaults
         return rows.DistinctBy(row => row.Name).ToDictionary();
     }
 
-    /// <summary>Sets those of the source for the target's database, where its server has others.</summary>
+    /// <summary>Sets the source's defaults on the target's database, where the target's server has other values.</summary>
     public static async Task CarryAsync(
         ImportRun run, Dictionary<string, string> ofSource, NpgsqlConnection target, CancellationToken cancellation)
     {

@@ -52,8 +52,8 @@ internal static class Sessions
     }
 
     /// <summary>
-    /// Waits for the logins that are under way. One holds a lock on its database from before it reads the settings until pg_stat_activity
-    /// shows it.
+    /// Waits for the logins that are under way. A login holds a lock on its database from before it reads the settings until
+    /// pg_stat_activity shows it.
     /// </summary>
     public static async Task AwaitLoginsAsync(NpgsqlConnection server, string[] databases, CancellationToken cancellation)
     {

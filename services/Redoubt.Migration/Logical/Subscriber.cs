@@ -14,7 +14,7 @@ internal static class Subscriber
     /// <summary>PostgreSQL starts a worker that has failed again after 5 s.</summary>
     public static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(17);
 
-    /// <summary>Creates it disabled, which proves that the publisher can be reached. Its slot need not exist yet.</summary>
+    /// <summary>Creates the subscription disabled, which proves that the publisher can be reached. Its slot need not exist yet.</summary>
     public static async Task CreateAsync(NpgsqlConnection subscriber, string name, string conninfo, CancellationToken cancellation)
     {
         await subscriber.RunAsync(

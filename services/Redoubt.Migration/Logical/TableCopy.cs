@@ -6,16 +6,16 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Logical;
 
 /// <summary>One table whose rows go from <c>COPY TO</c> into <c>COPY FROM</c>, as text in the source's encoding.</summary>
-/// <param name="Name">Qualified and quoted.</param>
-/// <param name="Columns">Those that are not generated, quoted; empty when there are none.</param>
-/// <param name="Bytes">Its size without indexes.</param>
-/// <param name="Rows">Estimated; not positive when that is unknown.</param>
+/// <param name="Name">The table's name, qualified and quoted.</param>
+/// <param name="Columns">The quoted names of the columns that are not generated; empty when there are none.</param>
+/// <param name="Bytes">The table's size without indexes.</param>
+/// <param name="Rows">The estimated number of rows; not positive when that is unknown.</param>
 /// <param name="Filter">
 /// For a table of an extension, the <c>WHERE</c> clause of the user's rows, which may be empty; otherwise null.
 /// </param>
 internal sealed record TableCopy(string Name, string Columns, long Bytes, double Rows, string? Filter)
 {
-    /// <summary>The configuration tables of extensions, of which <c>pg_dump</c> copies the user's rows.</summary>
+    /// <summary>The condition for the configuration tables of extensions, of which <c>pg_dump</c> copies the user's rows.</summary>
     public const string OfExtension = $"c.relkind = 'r' AND x.relid IS NOT NULL AND NOT {Scope.Skipped}";
 
     public const string OfExtensionButJobs = $"{OfExtension} AND n.nspname <> 'cron'";
@@ -39,7 +39,7 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
 
     /// <summary>Adds the source's rows, in the transactions that the two sessions are in.</summary>
     /// <param name="freeze">The target's transaction has truncated the table, so no later vacuum has to write its pages again.</param>
-    /// <param name="progress">Gets <see cref="Bytes"/> added in parts.</param>
+    /// <param name="progress">Receives the progress in steps that add up to <see cref="Bytes"/>.</param>
     public async Task RunAsync(
         NpgsqlConnection source, NpgsqlConnection target, bool freeze, CopyProgress? progress, CancellationToken cancellation)
     {
@@ -47,7 +47,7 @@ internal sealed record TableCopy(string Name, string Columns, long Bytes, double
         string encoding = $"ENCODING {Quote.Literal(source.PostgresParameters["server_encoding"])}";
         string rows = Filter is { Length: > 0 } ? $"(SELECT {Columns} FROM ONLY {Name} {Filter})" : table;
 
-        // Neither is disposed of after an error: that would read the rest of the table, or commit a part of it.
+        // Neither stream is disposed of after an error: that would read the rest of the table, or commit a part of it.
         var reader = await source.BeginTextExportAsync($"COPY {rows} TO STDOUT ({encoding})", cancellation);
         var writer = await target.BeginTextImportAsync($"COPY {table} FROM STDIN ({encoding}{(freeze ? ", FREEZE" : "")})", cancellation);
         Stream from = reader.BaseStream, to = writer.BaseStream;

@@ -10,7 +10,7 @@ namespace Redoubt.Migration.Physical;
 /// A base backup by PostgreSQL's low-level API, read through one superuser's session. While it runs, the source logs a full image with the
 /// first change of each page after a checkpoint. That image replaces a page that is copied torn, or newer than a record.
 /// </summary>
-/// <param name="session">The backup ends with it.</param>
+/// <param name="session">The session that runs the backup. If it ends, so does the backup.</param>
 public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
 {
     private const int ChunkBytes = 4 << 20;
@@ -25,15 +25,15 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
     /// <summary>Each database's folder in each tablespace.</summary>
     public List<DatabaseId> Databases { get; } = [];
 
-    /// <summary>The relation maps.</summary>
+    /// <summary>The relation maps (<c>pg_filenode.map</c>), with their contents.</summary>
     public List<(string Path, byte[] Contents)> SmallFiles { get; } = [];
 
     /// <summary>The files of SLRUs and relations; of an unlogged one only the init fork. WAL brings what they gain later.</summary>
     public List<(string Path, PageKey First, uint Blocks)> PageFiles { get; } = [];
 
     /// <summary>Begins the backup with a fast checkpoint, and lists the files.</summary>
-    /// <param name="slot">It keeps the WAL from the backup's start on.</param>
-    /// <returns>The counters where the WAL must begin.</returns>
+    /// <param name="slot">The replication slot that keeps the WAL from the backup's start on.</param>
+    /// <returns>The values of pg_control from which the replay of the WAL begins.</returns>
     /// <exception cref="WalFormatException">pg_control was being written.</exception>
     public async Task<ControlState> StartAsync(string slot, CancellationToken cancellation)
     {
@@ -68,7 +68,7 @@ public sealed class BaseBackup(NpgsqlConnection session, PgVersion version)
         var wanted = _chunk.AsMemory(0, (int)Math.Min(ChunkBytes, (long)(file.Blocks - from) * Size));
         int count = await ReadAsync(file.Path, (long)from * Size, wanted, cancellation) / Size;
 
-        // PostgreSQL itself takes a bad page of a free space map for an empty one.
+        // Free space maps are not verified, because PostgreSQL itself treats a bad page of one as empty.
         bool verifies = _hasChecksums && !file.First.IsSlru && file.First.Fork != Fork.FreeSpaceMap;
         for (int i = 0; verifies && i < count; i++)
         {

@@ -20,7 +20,7 @@ internal static class ClosedSource
           unnest(setconfig) setting WHERE split_part(setting, ' ', 1) = '{State}=' || $1 ORDER BY 1
         """;
 
-    /// <summary>Whether a warning is a <see cref="SourceClosure.Notice"/> whose statements undo all this.</summary>
+    /// <summary>Whether a warning is a <see cref="SourceClosure.Notice"/> whose statements also reset the setting.</summary>
     public static bool IsAnnouncedIn(string warning) => warning.Contains(State, StringComparison.Ordinal);
 
     /// <summary>Looks for writes, and returns the warnings. It does nothing once the user has reopened the source.</summary>

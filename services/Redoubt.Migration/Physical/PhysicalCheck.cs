@@ -9,7 +9,7 @@ public sealed class PhysicalCheck
 {
     private const string Logically = "import without --physical";
 
-    /// <summary>Import items end at 4 TiB (docs/decisions/0003); each file takes one too.</summary>
+    /// <summary>3.5 TiB. The positions of import items end at 4 TiB (docs/decisions/0003), and each file takes an item too.</summary>
     private const long MostBytes = 7L << 39;
 
     /// <summary>Each query returns a row when its finding applies. The row's text stands for <c>{0}</c>.</summary>
@@ -69,7 +69,7 @@ public sealed class PhysicalCheck
     /// <summary>Obstacles first, then warnings.</summary>
     public IReadOnlyList<ImportFinding> Findings => [.. _findings.OrderByDescending(finding => finding.Blocks)];
 
-    /// <summary>Those that admit connections; all are copied.</summary>
+    /// <summary>The databases that admit connections. All of them are copied.</summary>
     public IReadOnlyList<string> Databases { get; private set; } = [];
 
     public long Bytes { get; private set; }
@@ -165,7 +165,7 @@ public sealed class PhysicalCheck
             return;
         }
 
-        // Later, the import's own cutover may have closed them.
+        // Closed databases are an obstacle only before the start. Later, the import's own cutover may have closed them.
         _findings.AddRange(await UnloggedData.ClosedAsync(session, cancellation) is { } closed ? [closed] : []);
         if (!hasFreeSlot)
         {

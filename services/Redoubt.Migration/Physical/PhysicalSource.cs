@@ -12,7 +12,7 @@ public sealed class PhysicalSource
 {
     private readonly string _connectionString;
 
-    /// <param name="uri">Of a superuser. Its database is not used.</param>
+    /// <param name="uri">A superuser's URI. Its database is not used.</param>
     /// <param name="volume">The id of the volume that is filled.</param>
     public PhysicalSource(Conninfo uri, string volume)
     {
@@ -22,7 +22,7 @@ public sealed class PhysicalSource
         Server = new Server("source", _connectionString);
     }
 
-    /// <summary>The name of the slot, and of every session.</summary>
+    /// <summary>The name of the slot, and the application name of every session.</summary>
     public string Name { get; }
 
     public Server Server { get; }
@@ -80,7 +80,7 @@ public sealed class PhysicalSource
         return await session.ScalarAsync<string>(Create, cancellation, Name) is not null;
     }
 
-    /// <summary>Removes all that the import has on the source.</summary>
+    /// <summary>Ends the import's sessions and drops its slot, which is all that it has on the source.</summary>
     public async Task DropSlotAsync(CancellationToken cancellation)
     {
         await using var session = await OpenAsync(cancellation);

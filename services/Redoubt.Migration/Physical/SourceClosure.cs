@@ -13,7 +13,7 @@ namespace Redoubt.Migration.Physical;
 /// commit record, so the volume has every earlier commit, and its databases stay open. Until that commit, any failure reopens the source.
 /// </summary>
 /// <param name="Database">The database that stays open; it has no tables.</param>
-/// <param name="Reopen">The statements that undo it.</param>
+/// <param name="Reopen">The statements that reopen the source.</param>
 public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<string> Reopen)
 {
     private const string Mark = Scope.OwnSchema + ".cutover";
@@ -40,7 +40,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
         SELECT pg_replication_origin_advance(external_id, remote_lsn) FROM pg_replication_origin_status WHERE remote_lsn <> '0/0'
         """;
 
-    /// <summary>Tells the user how to undo it.</summary>
+    /// <summary>Tells the user how to reopen the source.</summary>
     public string Notice => "The source's databases are closed now. To reopen them, without what is written to the cluster, "
         + $"run this in its database \"{Database}\": {string.Join(' ', Reopen)}";
 
@@ -57,11 +57,11 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     }
 
     /// <summary>Closes the source. Logins wait from the call of <paramref name="paused"/> on.</summary>
-    /// <param name="source">Its WAL must be streaming.</param>
+    /// <param name="source">The source, whose WAL must be streaming to the volume.</param>
     /// <param name="paused">Called when the pause begins, before the unlogged tables are looked at for the last time.</param>
     /// <param name="prepare">
-    /// Gets the closure and a position before its commit. It returns once the volume has that position and will stop at the commit, with
-    /// a reason to refuse or null.
+    /// Gets the closure and an LSN before its commit. It returns once the volume has the WAL up to that LSN and will stop at the commit.
+    /// Its result is a reason to refuse the cutover, or null.
     /// </param>
     /// <returns>Why the source stays open; null when it is closed.</returns>
     /// <exception cref="NpgsqlException">It is unknown whether the source is closed.</exception>
@@ -135,7 +135,7 @@ public sealed record SourceClosure(uint Xid, string Database, IReadOnlyList<stri
     {
         var clock = Stopwatch.StartNew();
 
-        // The lock also keeps the next agent out, so only the source can end the transaction of one that has vanished.
+        // The lock also keeps the next agent out. If this agent vanishes, only the source's idle timeout can end the transaction.
         await session.ExecuteAsync(
             "SET lock_timeout = '200ms'; SET synchronous_commit = on; SET idle_in_transaction_session_timeout = '10s'", cancellation);
         while (!await TryLockAsync(session, cancellation))

@@ -20,9 +20,9 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
     public delegate bool RecordTaker(WalRecord record);
 
     /// <summary>The timeline that has the WAL after a position, and where that timeline ends.</summary>
-    /// <param name="history">The history file of the source's present timeline.</param>
-    /// <param name="timeline">On which the WAL before <paramref name="at"/> was written.</param>
-    /// <param name="at">End of the last record that was read.</param>
+    /// <param name="history">The history file of the source's present timeline, <paramref name="present"/>.</param>
+    /// <param name="timeline">The timeline on which the WAL before <paramref name="at"/> was written.</param>
+    /// <param name="at">The end of the last record that was read.</param>
     /// <param name="backupEnd">The copied pages can show any change before this position, also one whose record was not read yet.</param>
     /// <exception cref="ImportFailedException">That WAL is not in the source's history.</exception>
     public static (uint Timeline, Lsn? End) Continuation(string history, uint present, uint timeline, Lsn at, Lsn backupEnd = default)
@@ -43,8 +43,8 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
     /// <summary>Lets the source remove the WAL before a position.</summary>
     public void Confirm(Lsn durable) => _connection?.SetReplicationStatus(new NpgsqlLogSequenceNumber(durable.Value));
 
-    /// <summary>Reads until the taker declines a record.</summary>
-    /// <param name="control">The end of the WAL so far. The taker applies each record to it.</param>
+    /// <summary>Reads records until <paramref name="take"/> returns false.</summary>
+    /// <param name="control">The state at the end of the WAL so far. <paramref name="take"/> applies each record to it.</param>
     /// <param name="flush">Called before each wait for the source; it may block.</param>
     /// <exception cref="ImportFailedException">The source does not have the WAL that comes next.</exception>
     public async Task RunAsync(ControlState control, RecordTaker take, Action flush, CancellationToken cancellation)
@@ -62,7 +62,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
         }
     }
 
-    /// <summary>The volume can show any change before this position.</summary>
+    /// <summary>The LSN before which the volume may contain any change, from the WAL that was read or from the copied pages.</summary>
     private static Lsn Held(Lsn read, Lsn backupEnd) => read > backupEnd ? read : backupEnd;
 
     /// <returns>True when the timeline has ended.</returns>
@@ -96,7 +96,7 @@ public sealed class SourceWal(PhysicalSource source, PgVersion version, Lsn back
                 reader.Append(at, buffer.AsSpan(0, read));
             }
 
-            // Otherwise Npgsql 10.0 can wait for more of this message after an ERROR, and report a timeout in its place.
+            // Without this disposal, Npgsql 10.0 can wait for more of this message after an ERROR, and report a timeout in its place.
             await message.Data.DisposeAsync();
             while (reader.TryRead(out var record))
             {

@@ -41,7 +41,7 @@ internal sealed class TargetNeeds
         SELECT current_setting('default_toast_compression') = 'lz4' OR EXISTS (SELECT FROM pg_attribute WHERE attcompression = 'l')
         """;
 
-    /// <summary>By query: what its answer means.</summary>
+    /// <summary>By the query for the cluster: a function that turns its answer into a finding, or into null if the need is met.</summary>
     private readonly Dictionary<string, Func<string?, ImportFinding?>> _needs = [];
     private readonly List<(string Name, string Value)> _settings = [];
 
@@ -126,7 +126,7 @@ internal sealed class TargetNeeds
             size => size is not null ? null : new(true, problem, OtherImage));
     }
 
-    /// <summary>A row without a version asks only for the locale to exist.</summary>
+    /// <summary>Adds a need for each locale that the query selects. A row without a version asks only for the locale to exist.</summary>
     private async Task AddLocalesAsync(NpgsqlConnection session, string query, CancellationToken cancellation)
     {
         var rows = await session.RowsAsync(

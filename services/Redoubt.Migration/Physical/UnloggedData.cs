@@ -8,7 +8,7 @@ namespace Redoubt.Migration.Physical;
 /// <summary>Finds unlogged tables and sequences that hold something. Neither a base backup nor the WAL has their contents.</summary>
 internal sealed class UnloggedData : IAsyncDisposable
 {
-    /// <summary>The databases in which a session can be opened.</summary>
+    /// <summary>The databases in which a session can be opened. A connection limit of -2 marks an invalid database.</summary>
     public const string Databases = "SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
 
     private const string Relations = $"""
@@ -35,7 +35,7 @@ internal sealed class UnloggedData : IAsyncDisposable
         });
     }
 
-    /// <summary>The obstacle of the databases that cannot be looked into; null when there is none.</summary>
+    /// <summary>The obstacle for databases that allow no connections, and so cannot be checked; null when there are none.</summary>
     public static async Task<ImportFinding?> ClosedAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         const string Closed = "SELECT quote_ident(datname) FROM pg_database WHERE NOT datallowconn AND datname <> 'template0' ORDER BY 1";

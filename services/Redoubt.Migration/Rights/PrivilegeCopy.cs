@@ -10,14 +10,15 @@ namespace Redoubt.Migration.Rights;
 /// Makes the owners and privileges in a database those of the source. It compares the catalogs until no difference is left, because
 /// <c>GRANT</c> and <c>REVOKE</c> only warn when they do nothing, and one can undo another.
 /// </summary>
-/// <param name="source">In no transaction.</param>
-/// <param name="target">In no transaction, unless <see cref="IsNested"/>.</param>
+/// <param name="source">A session that is in no transaction.</param>
+/// <param name="target">A session that is in no transaction, unless <see cref="IsNested"/>.</param>
 internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection target, Skips skips)
 {
     private const int MostRounds = 12, ChangesPerCommit = 50;
 
     /// <summary>
-    /// Selects the objects through which others act with a role's rights: functions, and views of data that it may not read.
+    /// Selects the lenders of role $1: the objects through which other users act with that role's rights. They are its SECURITY DEFINER
+    /// functions, and its views of data that it may read only with more rights than it has on the source.
     /// </summary>
     private const string Lender = $"""
         WITH me AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = $1),
@@ -32,10 +33,12 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         WHERE NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (class, id, 'e')) ORDER BY 3
         """;
 
+    /// <summary>Selects all objects that run with their owner's rights: SECURITY DEFINER functions, and relations with rules.</summary>
     private const string ActingAsOwner = """
         SELECT tableoid, oid FROM pg_proc WHERE prosecdef UNION ALL SELECT tableoid, oid FROM pg_class WHERE relhasrules
         """;
 
+    /// <summary>The last error of each change, by its text.</summary>
     private readonly Dictionary<string, PostgresException> _errors = [];
     private readonly HashSet<(uint, uint)> _lenders = [], _actingAsOwner = [];
     private List<string> _superusers = [], _targetSuperusers = [];
@@ -49,13 +52,15 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
     /// <summary>The names of objects that a rehearsal could not create.</summary>
     public IReadOnlyList<string> Missing { get; init; } = [];
 
-    /// <summary>A cutover has revoked CONNECT on one side.</summary>
+    /// <summary>A cutover has revoked CONNECT on one side, so that privilege is not compared.</summary>
     public bool IsLocked { get; init; }
 
     /// <summary>The target is in the caller's transaction, and nothing is committed.</summary>
     public bool IsNested { get; init; }
 
-    /// <summary>The source's user has stood in for the superusers of the target, as the owner of what an export has brought.</summary>
+    /// <summary>
+    /// The source's user owns what an export has brought from the target's superusers. That difference of owners is accepted.
+    /// </summary>
     public bool HasStandIn { get; init; }
 
     /// <summary>An obstacle for each role whose greater rights on the target others would get through its objects.</summary>
@@ -101,11 +106,13 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             wanted.AddRange(isAbsent ? [] : [await SuccessorAsync(original, cancellation)]);
         }
 
-        // A new owner takes the old one's privileges over, so the owners come first.
+        // A new owner takes over the old owner's privileges, so the owners come first.
         List<Change> left = [];
         foreach (var compare in (Func<IEnumerable<Change>>[])[() => Owners(wanted, present), () => Privileges(wanted, present)])
         {
             List<Change> changes = [], before;
+
+            // Apply the differences until none is left, or until a round changes nothing.
             for (int round = 0; round <= MostRounds; round++)
             {
                 (before, changes) = (changes, [.. compare()]);
@@ -128,7 +135,10 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
     private async Task<Dictionary<string, Securable>> PresentAsync(CancellationToken cancellation) =>
         (await Securable.ListAsync(target, IsNested, cancellation)).ToDictionary(securable => securable.Name);
 
-    /// <summary>A new version can give a function more arguments, as for pg_stat_statements_reset. Its name must be unique.</summary>
+    /// <summary>
+    /// Finds the target's version of an installed function whose privileges were changed. A new version can give it more arguments, as for
+    /// pg_stat_statements_reset, so it is matched by name if that is unique on both servers.
+    /// </summary>
     private async Task<Securable> SuccessorAsync(Securable original, CancellationToken cancellation)
     {
         const string Named = """
@@ -141,6 +151,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
             ? original with { Identity = only } : original;
     }
 
+    /// <summary>The changes that give each object its owner on the source.</summary>
     private IEnumerable<Change> Owners(List<Securable> wanted, Dictionary<string, Securable> present)
     {
         foreach (var original in wanted.Where(original => original.IsOwned))
@@ -152,13 +163,15 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
                 continue;
             }
 
+            // A change without statements is a refusal: the object would lend its owner's greater rights on the target.
             if (_lenders.Contains(original.Address))
             {
                 yield return new($"owner of {original.Name}", []);
                 continue;
             }
 
-            // Only a superuser can name an owner who may not create objects there. The privileges take that away again.
+            // Only a superuser can name an owner who may not create objects in the schema, so other users grant CREATE first. The copy of
+            // the privileges revokes it again.
             string owner = Quote.Name(original.Owner), alter = $"ALTER {original.Kind} {(copy ?? original).Identity} OWNER TO {owner}";
             bool lends = !target.IsSuperuser() && original is { Schema: not "", Kind: not "SCHEMA" };
             yield return new($"owner of {original.Name}", lends ? [$"GRANT CREATE ON SCHEMA {original.Schema} TO {owner}", alter] : [alter])
@@ -172,8 +185,11 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         }
     }
 
+    /// <summary>The grants and revocations that give each object its privileges on the source. Revocations come first.</summary>
     private IEnumerable<Change> Privileges(List<Securable> wanted, Dictionary<string, Securable> present)
     {
+        // Installed objects, columns and default privileges are listed only if they have an access control list. One that only the target
+        // lists is compared with an empty list.
         var untouched = present.Values.Where(copy => !copy.IsOwned && !Foreign.Contains(copy.IsDefaults ? copy.Owner : ""));
         foreach (var original in wanted.UnionBy(untouched.Select(copy => copy with { Privileges = [] }), securable => securable.Name))
         {
@@ -200,6 +216,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
     /// <summary>True to grant, false to revoke, and null if both agree, or both have their own version's default.</summary>
     private static bool? Needed(Privilege privilege, Securable original, Securable? copy)
     {
+        // "Here" is the source, and "there" the target. A side that does not list the privilege has the other side's default.
         (bool IsHeld, bool IsDefault) there = default;
         bool isHere = original.Privileges.TryGetValue(privilege, out var here);
         bool isThere = copy?.Privileges.TryGetValue(privilege, out there) == true || copy?.IsInstalled == true;
@@ -207,6 +224,7 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         return wanted != held && (here.IsHeld != here.IsDefault || there.IsHeld != there.IsDefault) ? wanted : null;
     }
 
+    /// <summary>Whether a privilege is compared at all. MAINTAIN exists only from PostgreSQL 17 on.</summary>
     private bool Counts(Privilege privilege) => !Foreign.Contains(privilege.Grantee) && !(IsLocked && privilege.Type == "CONNECT")
         && !privilege.Grantee.StartsWith($"{Scope.OwnSchema}_", StringComparison.Ordinal)
         && (privilege.Type != "MAINTAIN" || Math.Min(source.PostgreSqlVersion.Major, target.PostgreSqlVersion.Major) >= 17);
@@ -217,6 +235,8 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         foreach (var some in changes.Chunk(ChangesPerCommit))
         {
             await target.ExecuteAsync($"{(IsNested ? "SAVEPOINT changes" : "BEGIN")}; SET LOCAL lock_timeout = '5s'", cancellation);
+
+            // Try the whole batch at once. If that fails, try each change alone, to learn which ones fail.
             foreach (var change in await target.AttemptAsync(some.SelectMany(c => c.Statements), cancellation) is null ? [] : some)
             {
                 if (await target.AttemptAsync(change.Statements, cancellation) is { } error)
@@ -229,10 +249,15 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
         }
     }
 
-    /// <summary>Null for an object that the target does not have. The comparison of the schemas is about that.</summary>
+    /// <summary>
+    /// The obstacle for a change that has not taken effect. Null if the target lacks the object, which the comparison of the schemas
+    /// reports.
+    /// </summary>
     private Obstacle? Describe(Change change)
     {
         var error = _errors.GetValueOrDefault(change.Text);
+
+        // These SQLSTATEs are those of an undefined schema, table, column, object or function. A missing role does not count.
         if (change.MayBeAbsent && error is { Routine: not "get_role_oid", SqlState: "3F000" or "42P01" or "42703" or "42704" or "42883" })
         {
             return null;
@@ -256,12 +281,15 @@ internal sealed class PrivilegeCopy(NpgsqlConnection source, NpgsqlConnection ta
     {
         public string Text => string.Join("; ", Statements);
 
+        /// <summary>The target may lack the object.</summary>
         public bool MayBeAbsent { get; init; }
 
-        /// <summary>It cannot be skipped, because the object would act with an administrator's rights.</summary>
+        /// <summary>The user cannot skip the change, because the object would act with an administrator's rights.</summary>
         public bool IsEssential { get; init; }
 
-        /// <summary>What to say if it fails, which then gives nobody a right; null: that is an obstacle.</summary>
+        /// <summary>
+        /// The warning to give if the change fails, for a failure that gives nobody a right. If it is null, a failure is an obstacle.
+        /// </summary>
         public string? Warning { get; init; }
     }
 }

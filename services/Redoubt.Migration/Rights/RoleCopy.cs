@@ -8,17 +8,21 @@ using static Redoubt.Migration.Rights.RoleFact;
 namespace Redoubt.Migration.Rights;
 
 /// <summary>
-/// Copies the changes of the source's roles since the last copy (docs/decisions/0246). A right, setting or limit that cannot be made the
-/// same is an obstacle. The sessions may be in any database.
+/// Copies the changes of the source's roles since the last copy (docs/decisions/0246). It compares three sets of <see cref="RoleFact"/>s:
+/// the wanted ones of the source, the present ones of the target, and the carried ones of the last copy. A right, setting or limit that
+/// cannot be made the same is an obstacle. The sessions may be in any database.
 /// </summary>
 /// <param name="carried">The version of each of the source's facts when it was last carried. It is brought up to date.</param>
 internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target, RolePolicy policy, Dictionary<string, string> carried)
 {
     public const string HiddenPasswords = "The source hides its passwords";
 
+    /// <summary>The OID of the superuser that initdb creates.</summary>
     private const string BootstrapSuperuser = "10";
 
-    /// <summary>The keys that the next run must look at again.</summary>
+    /// <summary>
+    /// The keys of the facts that are not settled. They are not recorded as carried, so the next run looks at them again.
+    /// </summary>
     private readonly HashSet<string> _open = [];
     private readonly HashSet<string> _renamed = [];
     private Dictionary<string, RoleFact> _wanted = [], _present = [];
@@ -33,10 +37,12 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     /// <summary>The roles that the target has, and the source has dropped.</summary>
     public IEnumerable<string> Dropped => Roles(_present).Where(role => !_wanted.ContainsKey(KeyOf(role)) && !Foreign.Contains(role));
 
-    /// <summary>The roles that row security and privileges bind on the source, and not on the target.</summary>
+    /// <summary>The roles that row security and privileges restrict on the source, but not on the target.</summary>
     public IEnumerable<string> Stronger => Roles(_wanted).Where(role => IsStronger(role) && !IsSkipped(role));
 
-    /// <summary>Leaves the target in a transaction, so that the caller can record the new roles before they exist.</summary>
+    /// <summary>
+    /// Creates and changes the roles. It leaves the target in a transaction, so that the caller can record the new roles before they exist.
+    /// </summary>
     public async Task BeginAsync(CancellationToken cancellation)
     {
         (_sourceShows, _targetShows) = (await SeesPasswordsAsync(source, cancellation), await SeesPasswordsAsync(target, cancellation));
@@ -55,7 +61,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             changed.AddRange(await CarryAsync(fact, cancellation) ? [fact] : []);
         }
 
-        // REVOKE only warns of another's grant, and a membership has no options before 16.
+        // Check the result. A REVOKE of another grantor's grant only warns, and a membership has no options before PostgreSQL 16.
         if (changed.Count > 0)
         {
             await ReadTargetAsync(cancellation);
@@ -67,6 +73,7 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             Refuse(fact, "would allow more on the target than on the source", "Revoke it on both servers.");
         }
 
+        // Refuse a role of the target's own that is a member of a role which the source now brings under the same name.
         foreach (var fact in _present.Values.Where(fact => fact.Kind == Membership && Foreign.Contains(fact.Role) && !IsKept(fact.Role)
             && IsNew(fact.Name) && !IsKept(fact.Name) && !IsLeftOut(fact) && !IsSkipped(fact.Name)))
         {
@@ -105,28 +112,40 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
 
     private bool IsSkipped(string role) => policy.Skips.Has(null, KeyOf(role));
 
+    /// <summary>Whether the source's role has never been carried.</summary>
     private bool IsNew(string role) => _wanted.ContainsKey(KeyOf(role)) && !carried.ContainsKey(KeyOf(role));
 
+    /// <summary>Whether the role may serve other databases of the target, and so is never changed.</summary>
     private bool IsShared(string role) => policy.IsShared && !policy.Created.Contains(role);
 
+    /// <summary>Whether changes to the role wait for the cutover.</summary>
     private bool Waits(string role) => policy.Defers && !policy.Created.Contains(role);
 
-    /// <summary>The target's administrators, without whom neither the import nor the server could go on.</summary>
+    /// <summary>
+    /// Whether the role is one of the target's administrators, without whom neither the import nor the server could go on. Such a role
+    /// keeps its rights.
+    /// </summary>
     private bool IsKept(string role) => role == target.UserName || _present.GetValueOrDefault(KeyOf(role))?.Value == BootstrapSuperuser
         || (!policy.IsReversed && !policy.Created.Contains(role) && Has(_present, role, "SUPERUSER"));
 
     private bool IsStronger(string role) => IsKept(role) && !Has(_wanted, role, "SUPERUSER")
         && (Has(_present, role, "SUPERUSER") || (Has(_present, role, "BYPASSRLS") && !Has(_wanted, role, "BYPASSRLS")));
 
-    /// <summary>A right that the role lacks on the target. A superuser's other rights add nothing to that one.</summary>
+    /// <summary>Whether the fact is a right that the role lacks on the target. For a superuser, no other right counts.</summary>
     private bool IsLacking(RoleFact fact) => Wanted(fact)?.Exceeds(Present(fact)) == true && !Has(_present, fact.Role, "SUPERUSER")
         && (fact.Name == "SUPERUSER" || !Has(_wanted, fact.Role, "SUPERUSER")) && !(fact.Kind == Membership && IsSkipped(fact.Name));
 
+    /// <summary>
+    /// Whether the fact is not copied: it is skipped, held by the import, a hidden password, or of a role that the target lacks.
+    /// </summary>
     private bool IsLeftOut(RoleFact fact) => policy.Skips.Has(fact.Database is "" ? null : fact.Database, fact.Subject)
         || IsSkipped(fact.Role) || policy.IsHeld(fact) || (fact.Kind == Password && !_sourceShows)
         || (fact.Role is not "" && !_present.ContainsKey(KeyOf(fact.Role)));
 
-    /// <summary>A role that is seen for the first time also loses the rights that only the target gives it.</summary>
+    /// <summary>
+    /// Whether the fact differs between the servers and must be carried: the source has changed it since the last copy, or its role is new
+    /// or renamed. A new role also loses the rights that only the target gives it.
+    /// </summary>
     private bool IsDue(RoleFact fact) => Wanted(fact)?.Value != Present(fact)?.Value
         && (Wanted(fact)?.Version != carried.GetValueOrDefault(fact.Key) || (IsNew(fact.Role) && (fact.IsRight || Wanted(fact) is not null))
             || _renamed.Contains(fact.Role));
@@ -137,12 +156,15 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
         _names = await NamesAsync(target, cancellation);
     }
 
+    /// <summary>
+    /// Creates the source's new roles on the target. One that has the OID of a dropped role was renamed, and is renamed too.
+    /// </summary>
     private async Task CreateAsync(CancellationToken cancellation)
     {
         var byOid = Dropped.ToLookup(role => carried[KeyOf(role)]);
         foreach (string role in Roles(_wanted).Where(role => !IsSkipped(role) && IsNew(role) && !_present.ContainsKey(KeyOf(role))))
         {
-            // Policies and user mappings follow a renamed role.
+            // A rename is better than a new role, because policies and user mappings follow it.
             var fact = _wanted[KeyOf(role)];
             string? before = byOid[fact.Value].FirstOrDefault();
             string rename = $"ALTER ROLE {Quote.Name(before ?? "")} RENAME TO {Quote.Name(role)}";
@@ -172,12 +194,14 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     private async Task<bool> CarryAsync(RoleFact fact, CancellationToken cancellation)
     {
         var (wanted, present) = (Wanted(fact), Present(fact));
+
+        // In a trial the databases do not exist yet, so a database's setting is tried on a role.
         if (policy.IsTrial && wanted is { Database: not "" })
         {
             wanted = wanted with { Database = "", Role = wanted.Role is "" ? target.UserName! : wanted.Role };
         }
 
-        // A grant cannot take an option away, unless it is a membership's from 16 on.
+        // A grant cannot take an option away, except that of a membership from PostgreSQL 16 on. Otherwise the right is revoked first.
         int major = target.PostgreSqlVersion.Major;
         bool takes = present?.Exceeds(wanted) == true, revokes = wanted is null || (takes && (fact.Kind != Membership || major < 16));
         List<string> statements = [.. revokes ? present!.Undo() : [], .. wanted?.Apply(major) ?? []];
@@ -208,6 +232,9 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
     {
         string role = fact.Role;
         bool isSuperuser = Has(_wanted, role, "SUPERUSER"), isFirst = IsNew(role) || (role is "" && !policy.IsReversed);
+
+        // The cases are, in order: a change that waits for the cutover, the target's administrators, a membership in a role that is
+        // stronger on the target, roles that other databases share, and a password that the role already had on the target.
         if (Waits(role))
         {
             _open.Add(fact.Key);
@@ -284,6 +311,9 @@ internal sealed class RoleCopy(NpgsqlConnection source, NpgsqlConnection target,
             : $"{HiddenPasswords}; set those of {string.Join(", ", unknown)} on the target with ALTER ROLE.");
     }
 
+    /// <summary>
+    /// Records the source's facts as carried, except the open ones. A dropped role stays recorded until it is dropped here too.
+    /// </summary>
     private void Remember()
     {
         _open.UnionWith(Roles(_wanted).Where(Waits).Select(KeyOf));

@@ -11,8 +11,8 @@ using static System.StringComparison;
 namespace Redoubt.Migration.Rights;
 
 /// <summary>One property of a role on a server, in a form that every PostgreSQL version shares.</summary>
-/// <param name="Role">Empty: all roles.</param>
-/// <param name="Database">Empty: the whole server.</param>
+/// <param name="Role">The role's name; empty for all roles.</param>
+/// <param name="Database">The database's name; empty for the whole server.</param>
 /// <param name="Name">Distinguishes it from the role's other facts of that kind.</param>
 /// <param name="Value">For a password, the verifier.</param>
 /// <param name="Detail">A membership's grantors, a clause in each line. For a password, what changes with it and is no secret.</param>
@@ -64,7 +64,7 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
           FROM roles r JOIN pg_authid a USING (oid)
         """;
 
-    /// <summary>As the user skips it, such as <c>setting work_mem of role web</c>.</summary>
+    /// <summary>The name by which the user skips the fact, such as <c>setting work_mem of role web</c>.</summary>
     public string Subject => this switch
     {
         { Kind: Exists } => KeyOf(Role),
@@ -72,10 +72,10 @@ internal sealed record RoleFact(string Kind, string Role, string Database, strin
         _ => $"{Kind}{(Name is "" ? "" : " ")}{Name} of {(Role is "" ? "all roles" : KeyOf(Role))}",
     };
 
-    /// <summary>The same for this fact on every server.</summary>
+    /// <summary>Identifies the fact, in the same way on every server.</summary>
     public string Key => Skips.NameOf(Database is "" ? null : Database, Subject);
 
-    /// <summary>Changes with the value. Every role can read it where it is recorded.</summary>
+    /// <summary>A short text that changes with the value. It reveals no secret, because every role can read the import's record.</summary>
     public string Version => Kind is Exists or Attribute ? Value
         : Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(Kind == Password ? Detail : Value)), 0, 8);
 

@@ -99,11 +99,11 @@ internal sealed record Securable(string Kind, string Identity, string Column, st
     /// <summary>Whether it is listed whenever it exists, and has an owner to carry over.</summary>
     public bool IsOwned => !IsInstalled && !IsDefaults && Column is "";
 
-    /// <summary>The same on every server, also in a rehearsal's database.</summary>
+    /// <summary>A name that is the same on every server, also in a rehearsal's database.</summary>
     public string Name => Kind == Database ? "the database"
         : Statements.Plain($"{Kind.ToLowerInvariant()} {Identity}{(Column is "" ? "" : ".")}{Column}");
 
-    /// <summary>All of a database. The session is in a transaction only if <paramref name="isNested"/>.</summary>
+    /// <summary>Lists all objects of a database. The session must be in a transaction exactly if <paramref name="isNested"/>.</summary>
     public static async Task<List<Securable>> ListAsync(NpgsqlConnection session, bool isNested, CancellationToken cancellation)
     {
         List<Securable> all = [];

@@ -5,8 +5,8 @@ using Redoubt.Control.Branches;
 namespace Redoubt.Migration.Schemas;
 
 /// <summary>The statements that <c>pg_dump</c> writes for one entry of its table of contents.</summary>
-/// <param name="Type">Such as <c>VIEW</c>, or <see cref="Setting"/>.</param>
-/// <param name="Schema">Unquoted.</param>
+/// <param name="Type">pg_dump's type of the entry, such as <c>VIEW</c>, or <see cref="Setting"/>.</param>
+/// <param name="Schema">The schema's name, unquoted.</param>
 /// <param name="Tag">pg_dump's name for it, unquoted.</param>
 internal sealed partial record DumpEntry(string Type, string Schema, string Tag)
 {
@@ -18,7 +18,7 @@ internal sealed partial record DumpEntry(string Type, string Schema, string Tag)
     /// <summary>The object that it creates or completes, in the dumped database; zeros when there is none.</summary>
     public (uint Class, uint Id) Address { get; set; }
 
-    /// <summary>As the user skips it, such as <c>view public.buyers</c>.</summary>
+    /// <summary>The name by which the user skips the entry, such as <c>view public.buyers</c>.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>The <c>search_path</c> under which it finds its operators; empty when it needs none.</summary>

@@ -9,8 +9,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Schemas;
 
 /// <summary>One database's schema by <c>pg_dump</c>, without what is skipped, and without privileges and settings.</summary>
-/// <param name="Tables">All that comes before the rows.</param>
-/// <param name="Indexes">Indexes, constraints, triggers and policies.</param>
+/// <param name="Tables">The entries that come before the rows (the pre-data section).</param>
+/// <param name="Indexes">The entries that come after the rows: indexes, constraints, triggers and policies.</param>
 internal sealed partial record SchemaDump(List<DumpEntry> Tables, List<DumpEntry> Indexes)
 {
     private const string Options =

@@ -8,7 +8,7 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Schemas;
 
 /// <summary>Loads a schema dump, in a rehearsal or for real. It goes on after a failed entry, so that one run reports them all.</summary>
-/// <param name="target">In the new database. Its settings are those of a restore afterwards.</param>
+/// <param name="target">A session in the new database. The dump's <c>SET</c> statements stay in effect in it afterwards.</param>
 internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection target)
 {
     private static readonly string[] AlreadyThere =
@@ -20,7 +20,7 @@ internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection targe
     /// <summary>What has failed, with the address of its object in the dumped database.</summary>
     public List<((uint Class, uint Id) Address, Obstacle Obstacle)> Found { get; } = [];
 
-    /// <summary>By the OID of a function: what is applied as soon as it exists.</summary>
+    /// <summary>By a function's OID: the hold that sets its <c>search_path</c>, which is applied as soon as the function exists.</summary>
     public Dictionary<uint, Hold> Pins { get; init; } = [];
 
     /// <summary>An earlier run may have created some of the objects. pg_dump names each, so one that exists is the same.</summary>
@@ -98,7 +98,7 @@ internal sealed partial class SchemaLoad(SchemaDump dump, NpgsqlConnection targe
             }
             catch (PostgresException e) when (e.IsRefusal())
             {
-                // The copy of the privileges compares the owners afterwards.
+                // A failed change of owner is ignored here, because the copy of the privileges compares the owners afterwards.
                 if (!SetsOwner(statement) && !(Resumes && AlreadyThere.Contains(e.SqlState)))
                 {
                     return e;

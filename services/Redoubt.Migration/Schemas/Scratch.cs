@@ -17,7 +17,7 @@ internal sealed class Scratch(Endpoint server, string? mark) : IAsyncDisposable
 
     public Endpoint Server => server;
 
-    /// <summary>Whether a database has the name of its original, which pg_cron asks for.</summary>
+    /// <summary>Whether each database gets the name of its original, which pg_cron requires.</summary>
     public bool KeepsNames => mark is null;
 
     /// <summary>Replaces the last database by an empty one for a dump, and opens it. The roles can do nothing.</summary>
@@ -44,7 +44,7 @@ internal sealed class Scratch(Endpoint server, string? mark) : IAsyncDisposable
         return scratch;
     }
 
-    /// <summary>Also removes what a killed run has left under the same mark.</summary>
+    /// <summary>Drops the database and the roles, including those that a killed run has left under the same mark.</summary>
     public async ValueTask DisposeAsync()
     {
         if (mark is not null)

@@ -18,7 +18,7 @@ internal sealed class Endpoint
     private readonly NpgsqlConnectionStringBuilder _settings;
 
     /// <param name="role"><c>source</c> or <c>target</c>.</param>
-    /// <param name="skips">What its sessions do not count as the user's.</param>
+    /// <param name="skips">The objects that the user leaves out, which the sessions do not count as the user's.</param>
     public Endpoint(string role, string connectionString, Conninfo? uri, Skips skips)
     {
         _settings = new(connectionString) { ApplicationName = uri?.ApplicationName(ApplicationName) ?? ApplicationName };
@@ -29,13 +29,13 @@ internal sealed class Endpoint
 
     public Server Server { get; }
 
-    /// <summary>Null for the cluster.</summary>
+    /// <summary>The other server's URI; null for the cluster.</summary>
     public Conninfo? Uri { get; }
 
     /// <summary>Where PostgreSQL's user has the password or a TLS file, relative to the data directory. No base backup has it.</summary>
     public static string PrivateFile(string name) => $"pg_stat_tmp/import.{name}";
 
-    /// <summary>What a WAL sender gets at its start, so that no timeout of a role or database ends it, and no fence.</summary>
+    /// <summary>The startup options of a WAL sender, so that neither a timeout of a role or database nor a fence stops it.</summary>
     public static string SenderOptions(int major) =>
         "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c role=none "
         + "-c default_transaction_read_only=off -c local_preload_libraries=" + Cents + (major >= 17 ? " -c transaction_timeout=0" : "");
@@ -55,7 +55,7 @@ internal sealed class Endpoint
         return await OpenWithAsync(database, SenderOptions(major).Replace(Cents, "", StringComparison.Ordinal), cancellation);
     }
 
-    /// <summary>A session that does not pass a fence.</summary>
+    /// <summary>Opens a session as an ordinary client would, without the option that passes a login fence.</summary>
     public Task<NpgsqlConnection> OpenAsClientAsync(string database, CancellationToken cancellation) =>
         OpenWithAsync(database, "-c role=none", cancellation);
 
@@ -63,7 +63,7 @@ internal sealed class Endpoint
     public Task<NpgsqlConnection> OpenBesideAsync(string database, CancellationToken cancellation) =>
         OpenAsync(database == "template1" ? "postgres" : "template1", cancellation);
 
-    /// <summary>Null when the database does not exist.</summary>
+    /// <summary>Opens a session, or returns null if the database does not exist or takes no connections.</summary>
     public async Task<NpgsqlConnection?> OpenIfThereAsync(string database, CancellationToken cancellation)
     {
         try

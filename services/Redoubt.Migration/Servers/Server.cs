@@ -9,14 +9,14 @@ namespace Redoubt.Migration.Servers;
 
 /// <summary>Connects to the source or the target of an import or export, and explains connection errors.</summary>
 /// <param name="role">What messages call it: <c>source</c> or <c>target</c>.</param>
-/// <param name="connectionString">Npgsql's. Its database is the one for questions about the whole server.</param>
+/// <param name="connectionString">An Npgsql connection string. Its database serves questions about the whole server.</param>
 public sealed class Server(string role, string connectionString)
 {
     /// <summary>
-    /// Startup options outrank the settings of a role or database. With these no timeout ends a long read, no policy hides a row, no
-    /// user's function stands in for a built-in one, and equal values have equal text on every server. Behind a Redoubt gateway, a
-    /// session that cannot move reads only on the primary, and waits for no pool. Other servers ignore that option. The last one
-    /// passes the fence of a cutover.
+    /// The startup options, which outrank the settings of a role or database. With them no timeout ends a long read, no policy hides a row,
+    /// no user's function stands in for a built-in one, and equal values have equal text on every server. <c>redoubt.session_moves=off</c>
+    /// makes a Redoubt gateway keep the session on the primary and out of its pools; other servers ignore it. The last option passes the
+    /// fence of a cutover.
     /// </summary>
     private const string Options = "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 "
         + "-c row_security=off -c search_path=pg_catalog,pg_temp -c default_transaction_read_only=off -c jit=off "
@@ -27,8 +27,8 @@ public sealed class Server(string role, string connectionString)
     private const string TransactionTimedOut = "25P04";
 
     /// <summary>
-    /// By address: whether the server knows transaction_timeout. A short one can end even the SET that lifts it, but servers before 17
-    /// refuse it as an option.
+    /// By address: whether the server knows transaction_timeout. It is best lifted by a startup option, because a short timeout can end
+    /// even the SET that lifts it. But servers before PostgreSQL 17 refuse that option.
     /// </summary>
     private static readonly ConcurrentDictionary<(string? Host, int Port), bool> KnowsTransactionTimeout = new();
 

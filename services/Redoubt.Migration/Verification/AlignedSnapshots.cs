@@ -1,8 +1,8 @@
 namespace Redoubt.Migration.Verification;
 
 /// <summary>
-/// Gives both sides a snapshot in which a table has had the same commits. The table's writers wait until the target has caught up, however
-/// large it is.
+/// Gives both sides a snapshot in which a table has had the same commits. It locks the table's writers out on the source, lets the target
+/// catch up, takes both snapshots, and releases the lock. So the writers' wait does not depend on the table's size.
 /// </summary>
 internal sealed class AlignedSnapshots(Side source, Side target, Func<CancellationToken, Task> catchUp, CancellationToken cancellation)
 {
@@ -21,7 +21,7 @@ internal sealed class AlignedSnapshots(Side source, Side target, Func<Cancellati
         await source.RunAsync($"{Begin}; SAVEPOINT unlocked; {Limits}", cancellation);
         await target.RunAsync(Begin, cancellation);
 
-        // A transaction's first query takes its snapshot, which outlasts the savepoint.
+        // A transaction's first query takes its snapshot. Rolling back to the savepoint then releases the lock, and keeps the snapshot.
         bool isAligned = await source.TryLockAsync(table, cancellation) && await TryCatchUpAsync();
         foreach (var side in isAligned ? [source, target] : Array.Empty<Side>())
         {

@@ -5,11 +5,11 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Migration.Verification;
 
 /// <summary>A table, and the statements that read its rows' hashes on either side, whatever the search path.</summary>
-/// <param name="Name">With its schema, quoted.</param>
-/// <param name="Columns">Quoted, in the order of their names. Virtual columns store nothing, and are left out.</param>
-/// <param name="Key">Empty when the table has none: a row's hash then identifies it, and equal rows are counted.</param>
-/// <param name="EstimatedRows">From the statistics, or from the size where that suggests more.</param>
-/// <param name="Encoding">In which the text of values is hashed.</param>
+/// <param name="Name">The table's quoted name, with its schema.</param>
+/// <param name="Columns">The quoted names of the columns, sorted. Virtual columns store nothing, and are left out.</param>
+/// <param name="Key">The key's columns. Without any, a row's hash identifies it, and equal rows are counted.</param>
+/// <param name="EstimatedRows">The rows by the statistics, or by the table's size at 400 bytes a row if that is more.</param>
+/// <param name="Encoding">The encoding in which the text of values is hashed.</param>
 internal sealed record ComparedTable(
     string Name, string[] Columns, IReadOnlyList<ComparedTable.KeyColumn> Key, long EstimatedRows, string Encoding)
 {
@@ -101,8 +101,8 @@ internal sealed record ComparedTable(
 
     private string Each(Func<KeyColumn, int, string> text, string separator = ", ") => string.Join(separator, Key.Select(text));
 
-    /// <param name="Name">Quoted.</param>
-    /// <param name="Type">Without domains and modifiers.</param>
+    /// <param name="Name">The column's quoted name.</param>
+    /// <param name="Type">The column's base type, without modifiers.</param>
     /// <param name="Equality">The operator that the key's index supports.</param>
     /// <param name="Collate">The index's <c>COLLATE</c> clause, or empty. It overrides the "C" of <c>convert_from</c>.</param>
     internal sealed record KeyColumn(string Name, string Type, string Equality, string Collate);

@@ -6,11 +6,11 @@ namespace Redoubt.Migration.Verification;
 /// Compares every replicated row while the source takes writes. It needs only the right to read. Sequences, large objects, unlogged
 /// tables and materialized views are copied at the cutover, and are not compared.
 /// </summary>
-/// <param name="target">Subscribes, and has finished the first copy of all tables.</param>
-/// <param name="catchUp">Ends when a database of the target shows all that the source had committed before the call.</param>
+/// <param name="target">The subscriber, which must have finished the first copy of all tables.</param>
+/// <param name="catchUp">Waits until a database of the target shows all that the source had committed before the call.</param>
 public sealed class RowVerifier(Server source, Server target, Func<string, CancellationToken, Task> catchUp)
 {
-    /// <summary>How many differences are named.</summary>
+    /// <summary>The result names at most this many differences.</summary>
     public const int Limit = 100;
 
     /// <summary>Called after each table with the numbers of tables and rows that are done.</summary>
@@ -86,7 +86,7 @@ public sealed class RowVerifier(Server source, Server target, Func<string, Cance
             return await comparison.RunAsync(limit);
         }
 
-        // Writers wait for an alignment, so a table that is equal without one gets none. Those of Only are known to need it.
+        // Writers wait for an alignment, so a plain comparison is tried first. The tables in Only are known to need the alignment.
         return Only is null && await comparison.IsEqualAsync() ? [] : await snapshots.TryRunAsync(table, () => comparison.RunAsync(limit));
     }
 }

@@ -7,7 +7,7 @@ namespace Redoubt.Migration.Verification;
 
 /// <summary>
 /// The session in which one side's rows are read. Outside <see cref="AlignedSnapshots"/>, each statement is a transaction of its own, so
-/// nothing is locked or kept from VACUUM while the comparison waits. None sorts, so none writes a temporary file.
+/// nothing is locked or kept from VACUUM while the comparison waits. No statement sorts, so none writes a temporary file.
 /// </summary>
 internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncDisposable
 {
@@ -18,8 +18,8 @@ internal sealed class Side(Server server, NpgsqlConnection connection) : IAsyncD
         + "SET work_mem = '32MB'; SET default_transaction_read_only = on";
 
     /// <summary>
-    /// The planner inlines the functions of a table's indexes, and fails on a body that relies on the application's search path. Selects
-    /// a path that begins with their schemas, or null when no index calls a function of a user.
+    /// Selects a search path that begins with the schemas of the users' functions that indexes call, or null if there are none. The planner
+    /// inlines those functions, and fails on a body that relies on the application's search path.
     /// </summary>
     private const string PathOfIndexes = $"""
         WITH called AS (

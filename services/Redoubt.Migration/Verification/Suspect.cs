@@ -53,8 +53,8 @@ internal sealed class Suspect(byte[][] key)
         _versions.Clear();
     }
 
-    /// <summary>The rows with one key, at one instant.</summary>
-    /// <param name="Writers">The sum of their xmins, which tells a row that was changed and changed back.</param>
+    /// <summary>The rows with one key at one instant: their number, and the sum of their hashes.</summary>
+    /// <param name="Writers">The sum of their xmins, which reveals a row that was changed and changed back.</param>
     internal readonly record struct Sample(long Count, long Sum, long Writers)
     {
         public Sample With(long hash, long xmin = 0) => new(Count + 1, unchecked(Sum + hash), Writers + xmin);

@@ -14,7 +14,7 @@ namespace Redoubt.Migration.Verification;
 internal sealed class TableComparison(
     ComparedTable table, Side source, Side target, Func<Task> catchUp, int batchRows, CancellationToken cancellation)
 {
-    /// <summary>A bucket takes 24 bytes, so these take 48 MiB.</summary>
+    /// <summary>A bucket takes 24 bytes, so the maximum number of buckets takes 48 MiB.</summary>
     private const int MostBuckets = 1 << 21, RowsInBucket = 4;
 
     /// <summary>A row that is deleted and inserted again leaves no trace between two reads, so one quiet round proves nothing.</summary>
@@ -56,7 +56,7 @@ internal sealed class TableComparison(
         return !any || await CountsAgreeAsync() ? [] : [("", DifferenceKind.RowCount)];
     }
 
-    /// <summary>For each bucket, its rows on both sides; 0 where they are equal. A bulk write gets time to arrive.</summary>
+    /// <summary>For each bucket, the number of its rows on both sides together, or 0 if the sides are equal there.</summary>
     private async Task<long[]> UnequalBucketsAsync()
     {
         long[] unequal = await ScanAsync();

@@ -13,7 +13,7 @@ namespace Redoubt.Orchestration.Branches;
 /// </summary>
 /// <param name="address">URL of its status port.</param>
 /// <param name="sign">Signs with the cluster's CA; null: TLS is off.</param>
-/// <param name="first">The routes that it shall have.</param>
+/// <param name="first">The routes to send, until <see cref="Want"/> replaces them.</param>
 internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[], byte[]>? sign, RouteSet first)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(25), LongestPause = TimeSpan.FromSeconds(1);
@@ -35,7 +35,7 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
 
     public IReadOnlySet<string> Wanted => _wanted;
 
-    /// <summary>What the gateway has; null: that is not known.</summary>
+    /// <summary>The routes that the gateway is known to have, or null if they are unknown.</summary>
     public RouteSet? InForce => _inForce;
 
     /// <summary>Why the last request has failed; null: it has not.</summary>

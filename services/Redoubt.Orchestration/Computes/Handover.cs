@@ -33,7 +33,7 @@ internal static class Handover
     private static bool IsPrepared(ComputeReport? report) => report is { State: ProcessStates.Ready, Promotion: PromotionStates.Prepared };
 
     /// <param name="HasSuccessor">A replica can take over. Without one, a new primary starts.</param>
-    /// <param name="Successor">What that replica says, or the recorded primary; null: it does not answer.</param>
+    /// <param name="Successor">The report of that replica, or of the recorded primary. Null if it does not answer.</param>
     /// <param name="IsRecorded">The cluster's record names the new primary.</param>
     /// <param name="StopsFirst">The old primary must end unfenced: it has sessions to save, or a port to give up.</param>
     /// <param name="CanPrepare">False for an agent that takes no orders.</param>

@@ -8,10 +8,10 @@ namespace Redoubt.Orchestration.Imports;
 /// </summary>
 internal static class LogicalImport
 {
-    /// <summary>What is recorded. <see cref="Switched"/> is the point of no return.</summary>
+    /// <summary>The recorded progress of the import. <see cref="Switched"/> is the point of no return.</summary>
     public enum Stage { None, Copying, Following, Locked, Switched, Opened, Released, Cancelling, Cancelled }
 
-    /// <summary>What is recorded of one database. Only a claimed one may be dropped on the target.</summary>
+    /// <summary>The recorded progress of one database. The import may drop a database on the target only after claiming it.</summary>
     public enum Copy { New, Claimed, Filled, Indexed, Subscribed }
 
     /// <summary>A step that fails or is killed is repeated from its start.</summary>
@@ -22,7 +22,7 @@ internal static class LogicalImport
         RecordCancel, ClearTarget, ClearSource, RecordCancelled, Abandon, RecordSkips, Resume,
     }
 
-    /// <summary>No step means that it follows the source, or has ended.</summary>
+    /// <summary>Returns the next steps. There are none while the target only follows the source, or when the import has ended.</summary>
     public static Step[] Plan(View view) => view switch
     {
         // The other server has not gone back with the data: a repeated step would lock its clients out, or drop what they have written.
@@ -66,7 +66,7 @@ internal static class LogicalImport
         _ => [],
     };
 
-    /// <summary>How far a record has come. No step lowers it.</summary>
+    /// <summary>Maps the recorded state to a milestone. No step leads to an earlier milestone.</summary>
     public static ImportMilestone MilestoneOf(Stage stage, bool isReversed, bool hasReverse) => stage switch
     {
         Stage.None => ImportMilestone.None,
@@ -112,10 +112,10 @@ internal static class LogicalImport
         /// <summary>The target has all that the locked source has.</summary>
         public bool IsDrained { get; init; }
 
-        /// <summary>The record is from before <see cref="ImportOrder.Reached"/>.</summary>
+        /// <summary>The recorded state is earlier than <see cref="ImportOrder.Reached"/>, as after a restore.</summary>
         public bool IsRewound { get; init; }
 
-        /// <summary>The replication that such a record names is removed. A kill loses this too.</summary>
+        /// <summary>The replication named in a rewound record has been removed. This flag does not survive a kill either.</summary>
         public bool IsAbandoned { get; init; }
 
         public bool WantsSwitch => !IsRefused && Goal == (IsReversed ? ImportGoal.Rollback : ImportGoal.Cutover);

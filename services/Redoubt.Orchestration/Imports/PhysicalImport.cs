@@ -3,9 +3,9 @@ using Redoubt.Control.Imports;
 namespace Redoubt.Orchestration.Imports;
 
 /// <summary>
-/// The workflow of a physical import: it fills a new volume from a base backup and the source's WAL (docs/decisions/0197). The point of no
-/// return is the commit that closes the source. It is recorded in the source, so every connection looks for it first, and a closed source
-/// overrules any order. An empty plan lets PostgreSQL start.
+/// The workflow of a physical import, which fills a new volume from a base backup and the source's WAL (docs/decisions/0197). The point of
+/// no return is the commit that closes the source. That commit is stored in the source, so every new connection checks for it first. Once
+/// the source is closed, the import finishes even if the user cancels it.
 /// </summary>
 internal static class PhysicalImport
 {
@@ -55,7 +55,7 @@ internal static class PhysicalImport
         /// <summary>The volume has every record before the commit that closed the source.</summary>
         public bool HasAllWal { get; init; }
 
-        /// <summary>It cannot go on, as when the source has removed WAL that the volume lacks.</summary>
+        /// <summary>The import cannot continue, for example because the source has removed WAL that the volume lacks.</summary>
         public bool IsFailed { get; init; }
 
         public bool IsSlotDropped { get; init; }

@@ -5,9 +5,9 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Kept;
 
 /// <summary>What the archive would lack for good if a volume were deleted now.</summary>
-/// <param name="Reason">As a clause.</param>
+/// <param name="Reason">Why the archive is incomplete, as a clause for a message.</param>
 /// <param name="IsStalled">Archiving fails, so that waiting alone may not help.</param>
-/// <param name="Progress">Changes while something is uploaded.</param>
+/// <param name="Progress">The archive's size in bytes, as the copies report it. Growth shows that an upload advances.</param>
 internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progress)
 {
     /// <summary>Storage retries a failing store every ten seconds at least.</summary>
@@ -15,7 +15,7 @@ internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progre
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Waits for as long as the archive advances.</summary>
-    /// <returns>What it still lacks; null: nothing.</returns>
+    /// <returns>The remaining backlog, or null if the archive has everything.</returns>
     public static async Task<ArchiveBacklog?> AwaitAsync(Func<Task<ArchiveBacklog?>> observe, CancellationToken cancellation)
     {
         var stalled = Stopwatch.StartNew();
@@ -39,8 +39,8 @@ internal sealed record ArchiveBacklog(string Reason, bool IsStalled, long Progre
         return null;
     }
 
-    /// <param name="copies">All of a volume that has an archive and no writer, by index.</param>
-    /// <param name="last">Its last state, if that is known.</param>
+    /// <param name="copies">All copies, by index. The volume must have an archive and no writer.</param>
+    /// <param name="last">The LSN of the volume's last state, if it is known.</param>
     /// <param name="awaitsDisks">The volume has had a database, and its disks may come back. Empty ones then prove nothing.</param>
     /// <returns>Null: the copies prove that nothing would be lost.</returns>
     public static ArchiveBacklog? Of(IReadOnlyList<InventoryCopy> copies, int writeQuorum, Lsn? last = null, bool awaitsDisks = false)

@@ -17,7 +17,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     /// <summary>Every copy has read all its data since its start, or does not scrub.</summary>
     public bool IsScrubbed => copies.All(copy => copy.Answers && copy.Segments.All(segment => segment.IsScrubbed != false));
 
-    /// <summary>Enough copies serve it to rebuild the others.</summary>
+    /// <summary>A write quorum of the copies is intact, which is enough to rebuild the others.</summary>
     public bool HasQuorum => copies.Count(copy => copy.IsIntact) >= writeQuorum;
 
     public IReadOnlyList<string> Lost => [.. snapshots.Where(snapshot => IsLost(snapshot.Id)).Select(snapshot => snapshot.Name)];
@@ -33,7 +33,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
     /// <summary>The fewest holders of any snapshot and shard.</summary>
     public int Holders => snapshots.Select(snapshot => HoldersOf(snapshot.Id)).Append(_inventory.Root.Holders).Min();
 
-    /// <summary>What it lacks, as a clause; null: nothing.</summary>
+    /// <summary>What the volume lacks, as a clause for a message, or null if it lacks nothing.</summary>
     public string? Shortage
     {
         get
@@ -49,7 +49,7 @@ internal sealed class KeptHealth(IReadOnlyList<InventoryCopy> copies, int writeQ
         }
     }
 
-    /// <summary>The copies that can serve a snapshot now, of the shard that has fewest.</summary>
+    /// <summary>Counts the copies that can serve a snapshot now, in the shard that has the fewest.</summary>
     public int HoldersOf(string id) => _inventory.Find(id)?.Holders ?? 0;
 
     private bool IsLost(string id) => copies.All(copy => copy.Answers && copy.Segments.All(s => s.State != SegmentStates.Failed))

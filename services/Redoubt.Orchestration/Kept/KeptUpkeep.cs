@@ -6,7 +6,7 @@ namespace Redoubt.Orchestration.Kept;
 /// </summary>
 internal static class KeptUpkeep
 {
-    /// <summary>Between two scrubs of a volume that nothing else starts.</summary>
+    /// <summary>The time between two scrubs of a volume whose storage has no other reason to run.</summary>
     public static readonly TimeSpan ScrubInterval = TimeSpan.FromDays(7);
 
     /// <summary><see cref="Stop"/> also records the disks as checked. No volume is deleted before <see cref="RecordArchived"/>.</summary>
@@ -32,10 +32,10 @@ internal static class KeptUpkeep
 
         public bool HasSnapshots { get; init; } = true;
 
-        /// <summary>It is recorded that no archive waits for its WAL.</summary>
+        /// <summary>The record says that none of the volume's WAL remains to be archived.</summary>
         public bool IsArchived { get; init; }
 
-        /// <summary>Its copies say so now, or the cluster has no archive.</summary>
+        /// <summary>The copies report now that all WAL is archived, or the cluster has no archive.</summary>
         public bool HasArchivedAll { get; init; }
 
         /// <summary>Its disks are as they were when it was last seen whole.</summary>

@@ -15,10 +15,10 @@ internal sealed class SnapshotProof(StorageClient storage, string volume, string
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30), RetryInterval = TimeSpan.FromMilliseconds(200);
     private readonly Stopwatch _stalled = new();
 
-    /// <summary>The key of the last page that was read of the group.</summary>
+    /// <summary>The key of the last page read from the current group. A retry continues after it, on any copy.</summary>
     private ByteString _after = ByteString.Empty;
 
-    /// <returns>Why it cannot be read, as a clause; null: every page was read.</returns>
+    /// <returns>Why the snapshot cannot be read, as a clause, or null if every page was read.</returns>
     public async Task<string?> ReadAsync(int groups, CancellationToken cancellation)
     {
         for (uint group = 0; group < groups; group++)
@@ -69,7 +69,7 @@ internal sealed class SnapshotProof(StorageClient storage, string volume, string
         using var rows = copy.GetBase(new() { Segment = segment, Pin = pin }, cancellationToken: silence.Token);
         while (!(await NextAsync(rows.ResponseStream)).Last)
         {
-            // Storage has verified what it sends.
+            // The rows are discarded. Receiving them is the proof, because storage verifies what it sends.
         }
 
         using var pages = copy.FetchPinnedPages(new() { Segment = segment, Pin = pin, After = _after }, cancellationToken: silence.Token);

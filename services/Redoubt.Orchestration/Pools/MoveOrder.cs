@@ -1,11 +1,11 @@
 namespace Redoubt.Orchestration.Pools;
 
 /// <summary>Decides which moves of a pool start now, and where to, without I/O.</summary>
-/// <param name="nodes">Those that may get copies.</param>
+/// <param name="nodes">The nodes that may receive copies.</param>
 /// <param name="overcommit">As for <see cref="Placement"/>.</param>
 internal sealed class MoveOrder(IReadOnlyList<PoolMember> nodes, int overcommit)
 {
-    /// <summary>More would share the node's disk, so the weakest volume would be repaired later.</summary>
+    /// <summary>The limit of concurrent moves onto a node. More would share its disk and delay the weakest volume's repair.</summary>
     public const int MovesPerTarget = 2;
 
     /// <summary>The weakest volumes first, one move a volume, and <see cref="MovesPerTarget"/> onto a node.</summary>

@@ -27,7 +27,7 @@ internal sealed class NodeLoad
     /// <summary>Bytes that are left when the counted moves have ended; negative under overcommit.</summary>
     public long Room { get; private set; }
 
-    /// <summary>How many of its copies have index 0.</summary>
+    /// <summary>The number of the node's copies with index 0, which is the copy that archives its volume.</summary>
     public int Archivers { get; private set; }
 
     public static long Promise(TenantStatus tenant) => (long)Math.Max(tenant.QuotaBytes, tenant.UsedBytes);
@@ -48,6 +48,6 @@ internal sealed class NodeLoad
         Archivers += !isKnown && index == 0 ? 1 : 0;
     }
 
-    /// <summary>The promise stays, because the move may fail.</summary>
+    /// <summary>Adds the space of a copy that is moving away to <see cref="Room"/>. Its promise stays, because the move may fail.</summary>
     public void Leave(string volume) => Room += _promises.TryGetValue(volume, out long promise) ? Weight(promise) : 0;
 }

@@ -6,8 +6,8 @@ namespace Redoubt.Orchestration.Pools;
 /// </summary>
 internal static class NodeRoll
 {
-    /// <param name="nodes">All of the pool, in the order in which they should restart.</param>
-    /// <param name="volumes">Those whose copies shall run, parked ones too. A stopped cluster has nothing to lose.</param>
+    /// <param name="nodes">All nodes of the pool, in the order in which they should restart.</param>
+    /// <param name="volumes">The volumes whose copies should run, parked ones too. A stopped cluster has nothing to lose.</param>
     public static Step Next(IReadOnlyList<Node> nodes, IReadOnlyCollection<Volume> volumes)
     {
         var outdated = nodes.Where(node => node.IsOutdated).ToList();
@@ -22,7 +22,7 @@ internal static class NodeRoll
             return new Step(null, $"{starting.Name} to start");
         }
 
-        // It serves nothing, and the restart may be its cure.
+        // An outdated node that is down serves nothing, and the restart may repair it.
         if (outdated.Find(node => !node.IsUp) is { } down)
         {
             return new Step(down.Name, null);
@@ -54,8 +54,8 @@ internal static class NodeRoll
     /// <param name="IsUp">False from then until the new process answers. An outdated node that is not up restarts unchecked.</param>
     internal sealed record Node(string Name, bool IsOutdated, bool IsUp);
 
-    /// <param name="Name">Its cluster's, for the message.</param>
-    /// <param name="Copies">All that it should have; during a move, both places.</param>
+    /// <param name="Name">The name of the volume's cluster, for the message.</param>
+    /// <param name="Copies">All copies that the volume should have. A copy that is moving is listed in both places.</param>
     /// <param name="IsMoving">Three copies tolerate no failure in the joint phase of a move.</param>
     internal sealed record Volume(string Name, IReadOnlyList<Copy> Copies, bool IsMoving = false);
 
@@ -63,7 +63,7 @@ internal static class NodeRoll
     /// <param name="IsComplete">Reported by its node's present process, for all groups and branches.</param>
     internal sealed record Copy(int Index, string? Node, bool IsComplete);
 
-    /// <summary>Both are null when no node is outdated.</summary>
+    /// <summary>The node to restart now, or the reason to wait. Both are null when no node is outdated.</summary>
     /// <param name="WaitsFor">Completes "Waiting for".</param>
     internal sealed record Step(string? Restart, string? WaitsFor);
 }

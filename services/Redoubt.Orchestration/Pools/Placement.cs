@@ -5,13 +5,13 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Orchestration.Pools;
 
 /// <summary>Decides which node of a pool gets a copy, without I/O (docs/decisions/0279).</summary>
-/// <param name="nodes">Those that may get copies. Their tenants are read once; <see cref="Count"/> adds later ones.</param>
+/// <param name="nodes">The nodes that may receive copies. Their tenants are read once; <see cref="Count"/> adds later ones.</param>
 /// <param name="overcommit">The quotas on a node may add up to so many times its disk.</param>
 internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
 {
     private readonly Dictionary<string, NodeLoad> _loads = nodes.ToDictionary(node => node.Name, node => new NodeLoad(node));
 
-    /// <summary>The zone for copy 0 of a new volume. That copy archives, so each zone gets as many.</summary>
+    /// <summary>Chooses the zone for copy 0 of a new volume. Copy 0 archives, so the zone with the fewest such copies gets it.</summary>
     public string? FirstZone(string volume) => _loads.Values.GroupBy(load => load.Node.Zone)
         .OrderBy(zone => zone.Sum(load => load.Archivers)).ThenBy(zone => Lot(volume, zone.Key)).FirstOrDefault()?.Key;
 
@@ -37,7 +37,7 @@ internal sealed class Placement(IReadOnlyList<PoolMember> nodes, int overcommit)
     /// <summary>Bytes that a move's source has left; 0 if it gets no copies.</summary>
     public long RoomAtSource(WantedMove move) => SourceOf(move)?.Room ?? 0;
 
-    /// <summary>Has later choices count a copy that its node may not list yet. A new copy is a move without a source.</summary>
+    /// <summary>Makes later choices count a copy that its node may not list yet. A new copy is a move without a source.</summary>
     public void Count(GrantedMove granted)
     {
         _loads.GetValueOrDefault(granted.To)?.Add(granted.Move.Volume, granted.Move.Copy, Promise(granted.Move));

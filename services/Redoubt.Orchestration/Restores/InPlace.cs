@@ -13,8 +13,8 @@ internal static class InPlace
     public enum Step { Prove, Record, StopComputes, KeepPresent, Switch }
 
     /// <summary>
-    /// Why a cluster cannot get another volume now; null: it can. Branches would stay with the old one, and the other server of an
-    /// unfinished import or export would not go back with it. A peer could not fence a volume that it does not know.
+    /// Returns why a cluster cannot get another volume now, or null if it can. Branches would stay with the old volume. The other server of
+    /// an unfinished import or export would not be rolled back with the cluster. A peer could not fence a volume that it does not know.
     /// </summary>
     public static Obstacle? Against(bool isStandby, bool hasDatabase, bool isCopying, bool hasBranches, bool hasImport, bool hasPeer) =>
         isStandby switch
@@ -40,11 +40,11 @@ internal static class InPlace
     {
         { IsSwitched: true } => [],
 
-        // A record can outlive its target, so whoever takes the restore up again proves that anew.
+        // The recovery target may have been deleted since it was recorded, so a process that resumes the restore proves it again.
         { IsProven: false, IsKept: false } => [Step.Prove],
         { IsRecorded: false } => [Step.Record],
 
-        // What a compute still commits must be kept, so its end is waited for, on a lost node too.
+        // The saved state must include every commit, so the restore waits for all computes to end, even on a lost node.
         { HasComputes: true } => [Step.StopComputes],
         { IsKept: false } => [Step.KeepPresent],
         _ => [Step.Switch],

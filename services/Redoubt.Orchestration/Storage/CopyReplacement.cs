@@ -17,7 +17,7 @@ internal static class CopyReplacement
         { Stage: Stage.None } => [],
         { Stage: Stage.Wanted, Others.Count: 0 } => [Step.Refuse],
 
-        // A copy that does not serve takes nothing with it that a write quorum lacks.
+        // The old disk must go first. If it serves, all other copies must be complete; if not, a write quorum of them is enough.
         { Stage: Stage.Wanted, HasRoomBeside: false }
             when view.Others.Count(c => c.IsComplete) < (view.Holder.Serves ? view.Others.Count : view.WriteQuorum) => [Step.AwaitCopies],
         { Stage: Stage.Wanted, HasRoomBeside: false, ArePagesSafe: false } => [Step.AwaitCopies],

@@ -2,14 +2,14 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Orchestration.Storage;
 
-/// <summary>The largest loss that a volume survives now, by where its intact copies are and what they hold.</summary>
+/// <summary>The largest loss (a copy, a node or a zone) that a volume survives now, given its intact copies and their data.</summary>
 /// <param name="Survives">One of <see cref="Losses"/>.</param>
 /// <param name="Limit">What the next larger loss would do, as a clause; null: it survives that of a zone.</param>
 internal sealed record FaultTolerance(string Survives, string? Limit)
 {
     private static readonly string[] Ascending = [Losses.Nothing, Losses.Copy, Losses.Node, Losses.Zone];
 
-    /// <summary>The first of those that survive the least.</summary>
+    /// <summary>Returns the weakest tolerance; among equals, the first.</summary>
     public static FaultTolerance Least(IEnumerable<FaultTolerance> all) => all.MinBy(one => Array.IndexOf(Ascending, one.Survives))!;
 
     /// <param name="copies">All, by index.</param>

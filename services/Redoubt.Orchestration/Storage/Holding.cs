@@ -14,7 +14,7 @@ namespace Redoubt.Orchestration.Storage;
 internal sealed record Holding(
     string Kind, string Id, string Name, IReadOnlyList<int[]> Current, IReadOnlyList<int[]> Possible, IReadOnlyList<string> Lacking)
 {
-    /// <summary>Every copy answers, and some of its pages are on none.</summary>
+    /// <summary>Every copy answers, and some pages of this holding are on none of them.</summary>
     public bool IsLost { get; init; }
 
     /// <summary>Storage tries to repair it from an archive when it is lost.</summary>
@@ -23,7 +23,7 @@ internal sealed record Holding(
     /// <summary>Why a branch, or its ancestor, does not get its pages from the archive. It blocks no restart, which may cure it.</summary>
     public string? Stall { get; init; }
 
-    /// <summary>The current holders of the shard that has fewest. It can be read when this is above 0.</summary>
+    /// <summary>The number of current holders in the shard that has the fewest. The holding is readable when this is above 0.</summary>
     public int Holders => Current.Min(holders => holders.Length);
 
     public string Title => Kind switch

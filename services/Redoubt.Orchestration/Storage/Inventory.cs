@@ -7,8 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Orchestration.Storage;
 
 /// <summary>
-/// Lists everything in one volume that holds data, and by shard the copies that have it (docs/decisions/0227). The status, the alerts and
-/// all code that gives up a disk or a volume consult it. No I/O.
+/// Lists the holdings of one volume (its present state, snapshots, branches and unarchived WAL) and, by shard, the copies that have each
+/// (docs/decisions/0227). The status, the alerts and all code that gives up a disk or a volume consult it. It does no I/O.
 /// </summary>
 internal sealed class Inventory
 {
@@ -73,7 +73,7 @@ internal sealed class Inventory
         _ => $"{Incomplete[0].Message}; {Incomplete.Count - 1} more are incomplete or lost",
     };
 
-    /// <param name="nodes">Those of the copies; null on one machine.</param>
+    /// <param name="nodes">The node of each copy, by index. Null when all copies run on one machine.</param>
     /// <param name="isCutOff">Whether the primary's WAL does not reach the copy with an index.</param>
     public FaultTolerance Tolerance(IReadOnlyList<string?>? nodes, Predicate<int> isCutOff) => FaultTolerance.Of(
         [.. _copies.Select((copy, i) => new FaultTolerance.Place(copy.Name, nodes?[i], copy.Zone, copy.IsIntact && !isCutOff(i)))],
@@ -82,14 +82,17 @@ internal sealed class Inventory
     /// <summary>A snapshot by its id, or a branch by its volume id; null: too few copies know it.</summary>
     public Holding? Find(string id) => Others.FirstOrDefault(holding => holding.Id.Length > 0 && holding.Id == id);
 
-    /// <summary>True while a copy has yet to get a branch or a snapshot that can be had.</summary>
-    /// <remarks>Its own count also has the branches that are temporary, or are being created.</remarks>
+    /// <summary>True while a copy has yet to get a branch or a snapshot that is not lost.</summary>
+    /// <remarks>The copy's own report is consulted too, because it covers branches that are temporary or being created.</remarks>
     public bool Lacks(int copy) =>
         Incomplete.Any(h => h is { IsLost: false, Kind: not HoldingKinds.Wal } && h.Lacking.Contains(_copies[copy].Name))
         || (_copies[copy].HasIncompleteBranches && !Incomplete.Any(h => h.IsLost));
 
-    /// <summary>True when a copy's disk can go, and all that it may have keeps so many current holders in each shard.</summary>
-    /// <remarks>The caller sees to the write quorum, which is enough for the present state of a volume of full copies.</remarks>
+    /// <summary>
+    /// True when a copy's disk can be given up: everything that it may hold has at least <paramref name="others"/> current holders on other
+    /// copies, in each shard.
+    /// </summary>
+    /// <remarks>The caller must check the write quorum. With full copies, that check covers the volume's present state.</remarks>
     public bool CanSpare(int copy, int others = PageLayouts.Holders - 1) =>
         Pages?.CanSpare(copy, others) != false && Needing(copy, others) is null;
 
@@ -107,6 +110,8 @@ internal sealed class Inventory
             // A copy that does not answer, or that has a new disk, may have had more.
             List<Lsn> ends = [.. _copies.Where(copy => copy.IsIntact).SelectMany(copy => copy.Segments).Where(s => s.Group == group.Key)
                 .Select(s => Lsn.Parse(s.Scl ?? "0/0")).Order()];
+
+            // A write quorum cannot have WAL beyond ends[rank]. With six copies and a quorum of four, that is the third lowest end.
             int rank = _copies.Count - _writeQuorum;
             return group.Any(s => s.Archive is { IsWriter: true, LagMs: 0, Window.To: not null } archive
                 && ((rank < ends.Count && Lsn.Parse(archive.End ?? "0/0") >= ends[rank]) || Lsn.Parse(archive.At ?? "0/0") >= last));
@@ -115,7 +120,7 @@ internal sealed class Inventory
     /// <summary>How much of the wanted history window a write quorum, and two holders of each shard, can pin.</summary>
     public WindowSummary History(TimeSpan window) => Summarize(window, report => report?.History);
 
-    /// <summary>The same for a cluster without a window; null while too few copies report their earliest point.</summary>
+    /// <summary>How far back a cluster without a history window can pin. Null while too few copies report their earliest point.</summary>
     public HistoryStatus? Reach() => Summarize(TimeSpan.Zero, report => report?.Reach).Status is { FromLsn: not null } found
         ? new HistoryStatus { Window = HistorySpec.Off, FromLsn = found.FromLsn, FromTime = found.FromTime }
         : null;

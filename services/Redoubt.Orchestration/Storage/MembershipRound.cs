@@ -12,7 +12,7 @@ namespace Redoubt.Orchestration.Storage;
 /// </summary>
 internal sealed class MembershipRound(ConfigurationIssuer issuer, StorageClient client, TimeProvider time)
 {
-    /// <summary>A joint configuration tolerates one failure less, so a new one is followed closely for so many steps.</summary>
+    /// <summary>The most steps in one pass. A new joint configuration is polled quickly, because it tolerates one failure less.</summary>
     private const int JointSteps = 20;
 
     private static readonly TimeSpan JointPoll = TimeSpan.FromMilliseconds(50);
@@ -43,7 +43,7 @@ internal sealed class MembershipRound(ConfigurationIssuer issuer, StorageClient 
 
     internal IEnumerable<StorageTarget> TargetsOf(CopyEndpoints copy, int index)
     {
-        // The issuer takes a disk that it is not told of for lost, so the second one is listed even while it is silent.
+        // The issuer treats an unlisted disk as lost, so a moving copy lists its second disk even if that has no running process.
         if (copy is { Successor: not null, Holder: { } leaving })
         {
             yield return TargetAt(leaving, index) with { IsLeaving = true };

@@ -21,7 +21,7 @@ internal sealed class PagePlacement
 
     public bool AllAnswer => _copies.All(c => c.Segment is not null);
 
-    /// <summary>The fewest holders of any shard that serve it. Those that are being restored count: their source has the pages.</summary>
+    /// <summary>The lowest number of serving copies in any shard. A copy that is being restored counts: its source has the pages.</summary>
     public int FewestServing => Shards.Min(shard => _copies.Count(c => c.Serves(shard)));
 
     /// <summary>Which shard of a divided volume has fewer than three holders, and what follows from it; null: none.</summary>
@@ -47,7 +47,7 @@ internal sealed class PagePlacement
 
     private bool AssignsOneShard => _holders[0].SequenceEqual(_holders[1]);
 
-    /// <summary>Null: the configuration is a step between two layouts.</summary>
+    /// <summary>The layout that the newest configuration assigns, or null if that configuration is a step between two layouts.</summary>
     private PageLayout? Assigned => _holders switch
     {
         _ when _holders.All(h => h.Count == _copies.Count) => PageLayout.Full,
@@ -56,7 +56,7 @@ internal sealed class PagePlacement
         _ => _holders[0].Intersect(_holders[1]).Any() ? null : PageLayout.TwoShards,
     };
 
-    /// <summary>The strongest layout whose copies all have their pages, as far as they are heard.</summary>
+    /// <summary>The most redundant layout whose copies all have their pages, as far as their reports tell.</summary>
     private PageLayout InForce => this switch
     {
         { IsDivided: false } => PageLayout.Full,
@@ -82,7 +82,7 @@ internal sealed class PagePlacement
     /// <summary>True when a segment only copies pages for a change of the layout, and no shard lacks a holder.</summary>
     public bool IsChanging(SegmentReport? segment) => segment?.Shards is { IsCopying: true } && Shortage is null;
 
-    /// <param name="wanted">By the spec.</param>
+    /// <param name="wanted">The layout that the spec asks for.</param>
     /// <param name="hold">What keeps the issuer from beginning a change; null: nothing.</param>
     /// <returns>Null: every copy holds every page, as wanted.</returns>
     public PageLayoutStatus? Describe(PageLayout wanted, string? hold = null)

@@ -19,25 +19,25 @@ internal static class MajorUpgrade
     /// <summary>What a pause takes beside the agent's stages: the drain, two snapshots, and the starts of storage and PostgreSQL.</summary>
     private static readonly TimeSpan Overhead = TimeSpan.FromSeconds(3), ShortestDeadline = TimeSpan.FromMinutes(2);
 
-    /// <summary>What a platform has recorded.</summary>
+    /// <summary>The phase that the platform (the operator or the supervisor) has recorded.</summary>
     public enum Phase
     {
-        /// <summary>Nothing, or the outcome of the last attempt.</summary>
+        /// <summary>No upgrade is under way. The record may hold the outcome of the last attempt.</summary>
         Idle,
 
-        /// <summary>The ids of the rehearsal's branch. The cluster serves.</summary>
+        /// <summary>The ids of the rehearsal's branch are recorded. The cluster serves.</summary>
         Rehearsing,
 
-        /// <summary>The rehearsal's report. The cluster serves.</summary>
+        /// <summary>The rehearsal's report is recorded. The cluster serves.</summary>
         Rehearsed,
 
-        /// <summary>The ids of the second branch and of the new volume. The cluster serves.</summary>
+        /// <summary>The ids of the second branch and of the new volume are recorded. The cluster serves.</summary>
         Preparing,
 
-        /// <summary>The deadline. No compute of the old version starts.</summary>
+        /// <summary>The deadline of the pause is recorded. No compute of the old version starts.</summary>
         Pausing,
 
-        /// <summary>Why the attempt ends. The old version serves again.</summary>
+        /// <summary>The reason for giving up is recorded. The old version serves again.</summary>
         Abandoning,
     }
 
@@ -60,7 +60,7 @@ internal static class MajorUpgrade
         StopJob,
         DeleteBranch,
 
-        /// <summary>Tells the user what <see cref="Unaccepted"/> gives. A command ends here, and a spec waits.</summary>
+        /// <summary>Shows the user the <see cref="Unaccepted"/> findings. A command then exits; the operator waits for consent.</summary>
         AskConsent,
 
         /// <summary>Records <see cref="Phase.Preparing"/>.</summary>
@@ -69,7 +69,7 @@ internal static class MajorUpgrade
         /// <summary>Records <see cref="Phase.Pausing"/>.</summary>
         BeginPause,
 
-        /// <summary>The primary drains the gateways first.</summary>
+        /// <summary>Stops all computes. The primary drains the gateways first.</summary>
         StopComputes,
 
         /// <summary>Takes the snapshot that a rollback restores.</summary>
@@ -103,7 +103,7 @@ internal static class MajorUpgrade
         { Phase: Phase.Preparing, Report.Stage: UpgradeStages.Waiting } => [Step.BeginPause],
         { Phase: not Phase.Pausing } => [Step.Wait],
 
-        // What a compute still commits must be kept, so its end is waited for, on a lost node too.
+        // The snapshot must include every commit, so the upgrade waits for all computes to end, even on a lost node.
         { HasComputes: true } => [Step.StopComputes],
         { IsKept: false } => [Step.KeepPresent],
         { HasBranch: false } => [Step.CreateBranch],
@@ -137,7 +137,7 @@ internal static class MajorUpgrade
     public static TimeSpan ExpectedPause(UpgradeReport rehearsal) =>
         Overhead + TimeSpan.FromMilliseconds(rehearsal.StagesMs?.Values.Sum() ?? 0);
 
-    /// <summary>How long after <see cref="Step.BeginPause"/> the old version serves again.</summary>
+    /// <summary>How long a pause may last before it is abandoned: three times the expected pause, and two minutes at least.</summary>
     public static TimeSpan Deadline(TimeSpan expected) => 3 * expected > ShortestDeadline ? 3 * expected : ShortestDeadline;
 
     /// <summary>The finding for a pause that is longer than the gateways hold clients; null: there is none.</summary>
@@ -169,12 +169,12 @@ internal static class MajorUpgrade
         /// <summary>That agent's report; null until it answers.</summary>
         public UpgradeReport? Report { get; init; }
 
-        /// <summary>Storage has the recorded branch. While it is to be deleted: storage may have it.</summary>
+        /// <summary>Storage has the recorded branch. In the phases that delete the branch, true means that storage may have it.</summary>
         public bool HasBranch { get; init; }
 
         public bool HasComputes { get; init; }
 
-        /// <summary>The snapshot of this attempt exists.</summary>
+        /// <summary>The rollback snapshot of this attempt exists. See <see cref="Step.KeepPresent"/>.</summary>
         public bool IsKept { get; init; }
 
         public bool HasBranchSnapshot { get; init; }

@@ -6,7 +6,7 @@ namespace Redoubt.Orchestration.Upgrades;
 /// <summary>The findings, names and limits of a <see cref="MajorUpgrade"/> that are the same on every platform.</summary>
 internal static class UpgradeTerms
 {
-    /// <summary>The size limit of a temporary branch, which rebuilt indexes must not hit.</summary>
+    /// <summary>The size limit of a temporary branch: 1 PiB, so that rebuilding indexes never reaches it.</summary>
     public const ulong BranchBytes = 1UL << 50;
 
     private const string HoldSetting = "REDOUBT_GATEWAY_WAIT_TIMEOUT_MS";
@@ -19,7 +19,7 @@ internal static class UpgradeTerms
     /// <summary>The name of the snapshot that a rollback from that version restores.</summary>
     public static string SnapshotBefore(int version) => string.Create(CultureInfo.InvariantCulture, $"before-{version}");
 
-    /// <summary>The wanted name, with a number if it is taken.</summary>
+    /// <summary>Returns the wanted name if it is free, and otherwise the first free one of name-2, name-3, and so on.</summary>
     public static string FreeName(string wanted, IEnumerable<string> taken)
     {
         HashSet<string> names = [.. taken];

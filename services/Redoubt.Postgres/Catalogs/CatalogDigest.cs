@@ -15,7 +15,7 @@ internal sealed class CatalogDigest
         _entries = lines.Select(line => line.Split(' ', 4)).ToDictionary(f => f[3], f => new Entry(f[0], f[1], f[2]));
 
     /// <summary>Reads the catalogs in one statement, which locks no table and writes nothing.</summary>
-    /// <param name="connection">Its search path is <c>pg_catalog</c>. It may be in a transaction with an imported snapshot.</param>
+    /// <param name="connection">Its search path must be <c>pg_catalog</c>. It may be in a transaction with an imported snapshot.</param>
     public static async Task<CatalogDigest> ReadAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         new(await connection.TextsAsync(DigestQuery.Text, cancellation));
 

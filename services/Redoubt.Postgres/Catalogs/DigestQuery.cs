@@ -1,13 +1,13 @@
 namespace Redoubt.Postgres.Catalogs;
 
 /// <summary>
-/// The statement behind <see cref="CatalogDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables.
-/// What VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects. Roles, owners,
-/// privileges and settings are carried over, so they do not count either.
+/// The statement behind <see cref="CatalogDigest"/>. It hashes catalog rows, because the functions that print definitions lock tables. What
+/// VACUUM, ANALYZE, TRUNCATE, REINDEX and REFRESH change is left out, and so are temporary objects. Roles, owners, privileges and settings
+/// do not count either, because an import carries them over separately.
 /// </summary>
 internal static class DigestQuery
 {
-    /// <summary>FirstNormalObjectId (access/transam.h).</summary>
+    /// <summary>The condition that the row <c>x</c> was created after initdb. 16384 is FirstNormalObjectId (access/transam.h).</summary>
     private const string Created = "x.oid >= 16384";
 
     /// <summary>Before PostgreSQL 17 an expression keeps its place in its statement, which REINDEX CONCURRENTLY erases.</summary>

@@ -10,7 +10,7 @@ namespace Redoubt.Postgres.Libpq;
 /// </summary>
 public sealed class Conninfo
 {
-    /// <summary>Npgsql's limit, in seconds.</summary>
+    /// <summary>The longest connection timeout that Npgsql accepts, in seconds.</summary>
     private const int LongestTimeout = 1024;
 
     private readonly Dictionary<string, string> _values;
@@ -38,10 +38,10 @@ public sealed class Conninfo
 
     public string? Password => this["password"];
 
-    /// <summary>Where the first connection goes; it does not choose what is copied.</summary>
+    /// <summary>The database of the first connection. It does not choose which databases are copied.</summary>
     public string Database => _values["dbname"];
 
-    /// <summary>The named files that exist here. libpq does without the others.</summary>
+    /// <summary>The TLS files that the string names and that exist on this machine. libpq ignores those that do not.</summary>
     public IEnumerable<(string Parameter, string Path)> Files =>
         from name in FileParameters where FileOf(name) is not null select (name, FileOf(name)!);
 
@@ -56,7 +56,7 @@ public sealed class Conninfo
 
     public string? this[string parameter] => _values.GetValueOrDefault(parameter);
 
-    /// <summary>Reads a connection string, with white space around it or not. No variable or file adds to it.</summary>
+    /// <summary>Parses a connection string, ignoring white space around it. No environment variable or file adds defaults to it.</summary>
     /// <exception cref="FormatException">It is malformed or unsupported. The message is one sentence, and quotes no value.</exception>
     public static Conninfo Parse(string text) => new(Read(text));
 
@@ -113,7 +113,7 @@ public sealed class Conninfo
         }.ConnectionString;
     }
 
-    /// <summary>A URI with the password and all parameters.</summary>
+    /// <summary>A URI with all parameters, including the password, which <see cref="Parse"/> reads back. It must not be shown.</summary>
     public string ToText() =>
         $"postgresql:///?{string.Join('&', _values.OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => $"{v.Key}={Escape(v.Value)}"))}";
 

@@ -10,8 +10,8 @@ namespace Redoubt.Postgres.Libpq;
 internal static partial class ConninfoArgument
 {
     /// <summary>
-    /// The connection string with all that psql would add. Its password is removed from this process's arguments, which every user of the
-    /// machine can read.
+    /// Returns the connection string with all defaults that psql would add. The argument <c>-</c> reads it from standard input. If it has a
+    /// password, it is overwritten in this process's arguments, which every user of the machine can read.
     /// </summary>
     /// <exception cref="FormatException">It is malformed or unsupported. The message quotes no value.</exception>
     public static string Read(string argument) => Read(argument, Environment.GetEnvironmentVariable);

@@ -32,7 +32,7 @@ internal sealed record ConninfoParameter(string Name, string? Variable, string? 
         new("requirepeer", "PGREQUIREPEER", null), new("gsslib", "PGGSSLIB", null),
         new("min_protocol_version", "PGMINPROTOCOLVERSION", null), new("max_protocol_version", "PGMAXPROTOCOLVERSION", null),
 
-        // The commands resolve these two. A pod has neither file.
+        // The command line resolves these two before it passes the string on. A pod has neither file, so they are refused there.
         new("service", "PGSERVICE", null), new("passfile", "PGPASSFILE", null),
     ];
 

@@ -7,7 +7,7 @@ internal static partial class ConninfoSyntax
 {
     public const string Form = "write it as postgresql://user:password@host:5432/database, and percent-encode special characters";
 
-    /// <summary>The parameters that a connection string names. An empty value hides a default.</summary>
+    /// <summary>Returns the parameters that a connection string names. An empty value is kept, because it overrides a default.</summary>
     public static Dictionary<string, string> Read(string text)
     {
         Dictionary<string, string> values = [];

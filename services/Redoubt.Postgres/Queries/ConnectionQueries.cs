@@ -12,7 +12,7 @@ internal static class ConnectionQueries
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>The first column of the first row; the default without a row or for NULL.</summary>
+    /// <summary>The first column of the first row. If there is no row, or the value is NULL, it returns the type's default.</summary>
     public static async Task<T?> ScalarAsync<T>(
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments)
     {
@@ -40,7 +40,7 @@ internal static class ConnectionQueries
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) =>
         connection.RowsAsync(sql, row => row.GetString(0), cancellation, arguments);
 
-    /// <summary>The rows of a statement whose columns are all text. Null reads as empty.</summary>
+    /// <summary>The rows of a query whose columns are all text. NULL becomes an empty string.</summary>
     public static Task<List<string[]>> TableAsync(
         this NpgsqlConnection connection, string sql, CancellationToken cancellation, params object[] arguments) => connection.RowsAsync(
         sql, row => Enumerable.Range(0, row.FieldCount).Select(i => row.GetValue(i) as string ?? "").ToArray(), cancellation, arguments);

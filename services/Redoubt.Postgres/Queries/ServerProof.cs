@@ -7,13 +7,13 @@ internal static class ServerProof
 {
     public const string AuthoritiesFile = "ca.crt";
 
-    /// <summary>Requires TLS, and a certificate of the CA in a folder.</summary>
-    /// <remarks>
-    /// A user's own certificate comes without a CA, and may have only the names that clients use. The server must then show by SCRAM that
-    /// it has the role's verifier. Channel binding ties that to this TLS connection, so it cannot be relayed.
-    /// </remarks>
-    /// <param name="settings">Their host must be set.</param>
-    /// <param name="folder">May have <see cref="AuthoritiesFile"/>; null: the cluster runs without TLS or passwords.</param>
+    /// <summary>Changes the settings to require TLS, and a server certificate that the CA in a folder has signed.</summary>
+    /// <remarks>If the user has supplied the server's certificate, there may be no CA, and the certificate may have only the names that
+    /// clients use. The server must then prove with SCRAM that it has the role's verifier. Channel binding ties that proof to this TLS
+    /// connection, so that it cannot be relayed.</remarks>
+    /// <param name="settings">Connection settings whose host is already set.</param>
+    /// <param name="folder">The folder that may have <see cref="AuthoritiesFile"/>. Null means that the cluster runs without TLS or
+    /// passwords, and leaves the settings alone.</param>
     public static NpgsqlConnectionStringBuilder RequireProof(this NpgsqlConnectionStringBuilder settings, string? folder)
     {
         if (folder is null)
@@ -38,7 +38,7 @@ internal static class ServerProof
         return settings;
     }
 
-    /// <summary>The variables with which libpq asks for the same proof.</summary>
+    /// <summary>The environment variables that make a libpq program, such as pg_dump, require the same proof as these settings.</summary>
     public static IEnumerable<(string Name, string Value)> ProofVariables(this NpgsqlConnectionStringBuilder settings) => settings switch
     {
         { RootCertificate: { } file } =>

@@ -59,7 +59,7 @@ internal sealed partial record ScramVerifier(int Iterations, string Salt, byte[]
     /// <summary>Whether a client key belongs to this verifier, in constant time.</summary>
     public bool Accepts(byte[] clientKey) => CryptographicOperations.FixedTimeEquals(SHA256.HashData(clientKey), StoredKey);
 
-    /// <summary>XOR with the client signature: it turns a client key into a proof, and a proof into the client key.</summary>
+    /// <summary>XORs a value with the ClientSignature of an exchange. That turns a ClientKey into the ClientProof, and back.</summary>
     public byte[] Mask(byte[] keyOrProof, string authMessage)
     {
         byte[] result = HMACSHA256.HashData(StoredKey, Encoding.Latin1.GetBytes(authMessage));
@@ -71,7 +71,7 @@ internal sealed partial record ScramVerifier(int Iterations, string Salt, byte[]
         return result;
     }
 
-    /// <summary>The server-final-message.</summary>
+    /// <summary>The server-final-message, whose ServerSignature proves to the client that the server has the verifier.</summary>
     public byte[] Sign(string authMessage) =>
         Encoding.Latin1.GetBytes("v=" + Convert.ToBase64String(HMACSHA256.HashData(ServerKey, Encoding.Latin1.GetBytes(authMessage))));
 

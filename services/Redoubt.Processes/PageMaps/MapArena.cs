@@ -4,17 +4,17 @@ namespace Redoubt.Processes.PageMaps;
 /// <param name="entriesAt">The offset of entry 0.</param>
 internal sealed unsafe class MapArena(string path, byte* memory, long entriesAt)
 {
-    /// <summary>Entries that get their memory at once.</summary>
+    /// <summary>How many entries are backed with memory in one step.</summary>
     public const int BackedAtOnce = 2048;
 
     private const int CapacityAt = 12, LockAt = 64, FreeAt = 68, TopAt = 72, BackedAt = 76;
 
-    /// <summary>Entries from this one on were never used.</summary>
+    /// <summary>The index of the first entry that has never been used.</summary>
     public uint Top => Volatile.Read(ref Word(TopAt));
 
     public ref MapEntry this[uint index] => ref ((MapEntry*)(memory + entriesAt))[index];
 
-    /// <summary>For a new file, whose first <see cref="BackedAtOnce"/> entries have their memory.</summary>
+    /// <summary>Sets up the allocator of a new file, whose first <see cref="BackedAtOnce"/> entries must already be backed.</summary>
     public void Initialize(uint capacity)
     {
         Word(CapacityAt) = capacity;

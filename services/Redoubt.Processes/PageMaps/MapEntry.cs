@@ -13,7 +13,7 @@ public struct MapEntry
     /// <summary>A <see cref="Number"/>; any lower one is a chunk's.</summary>
     public const uint OfFile = 0xFFFFFFFD, OfExtra = 0xFFFFFFFE, OfNothing = 0xFFFFFFFF;
 
-    /// <summary>Where an extra entry's contents begin.</summary>
+    /// <summary>The byte offset at which an extra entry's contents begin.</summary>
     internal const int ContentsAt = 8;
 
     [FieldOffset(0)] internal uint _next;
@@ -38,7 +38,7 @@ public struct MapEntry
 
     public readonly bool HasExtra => _extra != 0;
 
-    /// <summary>A bit for each page whose sum is above the given one.</summary>
+    /// <summary>A mask with a bit for each page whose <see cref="PageSum"/> is greater than the given one.</summary>
     public readonly ushort PagesAbove(uint sum)
     {
         int pages = 0;

@@ -31,10 +31,10 @@ public unsafe ref struct MapHold : IDisposable
 
     public readonly bool Exists => _index != 0;
 
-    /// <summary>All zeros if it does not exist; it must not be changed then.</summary>
+    /// <summary>The key's entry. If it does not exist, this is the shared entry of all zeros, which must not be changed.</summary>
     public readonly ref MapEntry Entry => ref _map.Entries[_index];
 
-    /// <summary>While this stays the same, no page of the chunk has become absent.</summary>
+    /// <summary>The bucket's change counter. While it stays the same, no page of the chunk has become absent.</summary>
     public readonly uint Changes => _bucket->_changes;
 
     /// <summary>Whether the chunk's extra entries have a B-tree page's cycle ID: <c>CYCLE_RUN</c> of map.h.</summary>
@@ -57,7 +57,7 @@ public unsafe ref struct MapHold : IDisposable
         }
     }
 
-    /// <summary>Makes the entry if there is none.</summary>
+    /// <summary>Returns the key's entry, and creates it if there is none.</summary>
     /// <exception cref="IOException">Shared memory is full.</exception>
     public ref MapEntry Create()
     {
@@ -93,7 +93,7 @@ public unsafe ref struct MapHold : IDisposable
         _bucket->_changes++;
     }
 
-    /// <summary>Forgets a chunk's command IDs.</summary>
+    /// <summary>Frees the entry's extra entries, which for a chunk hold its command IDs.</summary>
     public readonly void RemoveExtras()
     {
         uint extra = Entry._extra;

@@ -7,7 +7,7 @@ public static class MappedPages
 {
     extension(PageMap map)
     {
-        /// <summary>Reads a page as pgshim would. False if it is absent, damaged, or being written.</summary>
+        /// <summary>Reads a page as pgshim would. Returns false if the page is absent, damaged, or being written.</summary>
         public bool TryRead(SafeFileHandle handle, FileId file, long block, Span<byte> page)
         {
             uint sum = map.SumOf(file, block);
@@ -36,7 +36,7 @@ public static class MappedPages
             }
         }
 
-        /// <summary>Removes a file and its pages. No PostgreSQL may run.</summary>
+        /// <summary>Removes a file and its pages from the map. PostgreSQL must not be running.</summary>
         public void Forget(string name)
         {
             var file = FileId.Of(name);

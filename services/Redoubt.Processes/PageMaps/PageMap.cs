@@ -19,7 +19,7 @@ public sealed unsafe class PageMap : IDisposable
     private const int BucketsAt = 8, SerialAt = 80, DirtyAt = 128, WritesAt = 136, DroppedAt = 144, DamagedAt = 152, LostAt = 160;
     private const int HeaderLength = 192;
 
-    /// <summary>Enough for 16 TiB of pages. Only the entries in use take memory.</summary>
+    /// <summary>The most entries, which is enough for 16 TiB of pages. Only the entries in use take memory.</summary>
     private const uint Capacity = 1 << 27;
 
     private readonly MappedFile _file;
@@ -35,31 +35,31 @@ public sealed unsafe class PageMap : IDisposable
         Entries = new MapArena(path, _memory, LengthFor(buckets, 0));
     }
 
-    /// <summary>The path of its shared memory.</summary>
+    /// <summary>The path of the map's file in shared memory.</summary>
     public string Location { get; }
 
     /// <summary>Bytes of pages that were written, and that the disk may not have yet.</summary>
     public long Dirty => Counter(DirtyAt);
 
-    /// <summary>Pages that PostgreSQL has written, kept or not.</summary>
+    /// <summary>How many pages PostgreSQL has written, whether or not the cache has kept them.</summary>
     public long Writes => Counter(WritesAt);
 
-    /// <summary>Written pages that were not kept.</summary>
+    /// <summary>How many written pages the cache has not kept.</summary>
     public long Dropped => Counter(DroppedAt);
 
-    /// <summary>Pages that have failed their checksums, and were fetched again.</summary>
+    /// <summary>How many pages have failed their checksums and were fetched again.</summary>
     public long Damaged => Counter(DamagedAt);
 
-    /// <summary>Reads that have failed because only the cache had the damaged page.</summary>
+    /// <summary>How many reads have failed because the page was damaged and only the cache had it.</summary>
     public long Lost => Counter(LostAt);
 
     internal MapArena Entries { get; }
 
-    /// <summary>Where a running compute with this absolute data folder has its map.</summary>
+    /// <summary>The path of the map of a running compute. <paramref name="dataDir"/> must be absolute.</summary>
     public static string PathOf(string dataDir) => Path.Combine(SharedMemory.FolderOfCompute(dataDir), "pgshim.map");
 
     /// <summary>Makes a map in which no page is local, with buckets for a cache of that many bytes.</summary>
-    /// <exception cref="IOException">There is no room.</exception>
+    /// <exception cref="IOException">Shared memory is full.</exception>
     public static PageMap Create(string path, long cacheBytes, OsAccount owner)
     {
         uint buckets = BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(cacheBytes / ChunkLength / 2, 1 << 12, 1 << 18));
@@ -71,7 +71,7 @@ public sealed unsafe class PageMap : IDisposable
         return map;
     }
 
-    /// <exception cref="IOException">There is none, or it is another release's.</exception>
+    /// <exception cref="IOException">The map does not exist, or has the format of another release.</exception>
     public static PageMap Open(string path)
     {
         Span<uint> header = stackalloc uint[3];
@@ -125,7 +125,7 @@ public sealed unsafe class PageMap : IDisposable
         return hold.Entry.HasExtra ? Encoding.UTF8.GetString(name[..name.IndexOf((byte)0)]) : null;
     }
 
-    /// <summary>Enters a file, or changes its length. While PostgreSQL runs, the caller holds the file's lock.</summary>
+    /// <summary>Adds a file to the map, or changes its length. While PostgreSQL runs, the caller must hold the file's lock.</summary>
     /// <exception cref="IOException">Shared memory is full.</exception>
     public void SetLength(string name, long length)
     {

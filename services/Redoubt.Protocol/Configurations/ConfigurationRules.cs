@@ -5,14 +5,14 @@ namespace Redoubt.Protocol.Configurations;
 /// <summary>Compares, copies and validates a <see cref="VolumeConfiguration"/>. One that was issued is never changed in place.</summary>
 public static class ConfigurationRules
 {
-    /// <summary>The id that a disk of release 33c64ee or older has if it is the first one of its copy.</summary>
+    /// <summary>The id of a copy's original disk in a volume of release 33c64ee or older.</summary>
     public static string FirstDisk(int copy) => $"first-{copy}";
 
     /// <summary>True when a configuration has a higher generation than another; null is older than all.</summary>
     public static bool IsNewerThan(this VolumeConfiguration? configuration, VolumeConfiguration? other) =>
         (configuration?.Generation ?? 0) > (other?.Generation ?? 0);
 
-    /// <summary>The newest configuration that any of the copies has; null: none has one.</summary>
+    /// <summary>The newest configuration that any of the copies has; null if none has one.</summary>
     public static VolumeConfiguration? Newest(IEnumerable<SegmentState> states) =>
         states.Select(s => s.Configuration).MaxBy(c => c?.Generation ?? 0);
 
@@ -40,7 +40,7 @@ public static class ConfigurationRules
         return $"configuration {configuration.Generation}{kind}: {string.Join(", ", configuration.Next.Count == 0 ? members : changes)}";
     }
 
-    /// <summary>Checks a configuration that comes from outside.</summary>
+    /// <summary>Checks a configuration that comes from outside, and throws an <see cref="ArgumentException"/> if it is invalid.</summary>
     public static void Validate(this VolumeConfiguration configuration, VolumeShape shape)
     {
         string? fault = configuration switch

@@ -16,7 +16,7 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
     /// <summary>The format for every other volume. Release 0.2.0 reads it.</summary>
     private const int FormatWithoutRestore = 1;
 
-    /// <summary>How far the members' disks have come; null: nothing is known.</summary>
+    /// <summary>The last known version of each member's disk (see <see cref="Sightings"/>); null if none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<StoredSighting>? Seen { get; init; }
 
@@ -30,8 +30,8 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
         return JsonSerializer.Serialize(record, IssuerRecordJson.Default.IssuerRecord);
     }
 
-    /// <returns>Null when there is none, or it is another volume's.</returns>
-    /// <exception cref="InvalidDataException">It is damaged, or of a newer format.</exception>
+    /// <returns>Null if there is no record, or if it belongs to another volume.</returns>
+    /// <exception cref="InvalidDataException">The record is damaged, or of a newer format.</exception>
     public static VolumeConfiguration? Decode(string volume, string? text)
     {
         if (text is null)

@@ -4,8 +4,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>
-/// The issuer's steps towards a <see cref="PageLayout"/>, without I/O (docs/decisions/0176): first one copy after the other is assigned
-/// what it lacks, and then all are assigned no more than they need.
+/// Computes the issuer's steps towards a <see cref="PageLayout"/>, without I/O (docs/decisions/0176). First the copies are additionally
+/// assigned the pages that they lack, one copy at a time. Then all give up the pages that they no longer need.
 /// </summary>
 /// <param name="record">The issuer's record, with six members and no next set.</param>
 internal sealed class LayoutChange(VolumeConfiguration record, PageLayout layout)

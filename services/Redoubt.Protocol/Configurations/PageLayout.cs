@@ -39,11 +39,11 @@ public static class PageLayouts
         _ => "3 page copies in 2 shards",
     };
 
-    /// <summary>What a member should hold.</summary>
+    /// <summary>The partitions that a member should hold.</summary>
     public static Partitions Assigned(this ConfigurationMember member) =>
         member.Role == MemberRole.Full ? Partitions.All : new Partitions(member.Partitions);
 
-    /// <summary>What a copy should hold; everything while there is no configuration.</summary>
+    /// <summary>The partitions that a copy should hold; all of them while there is no configuration.</summary>
     public static Partitions AssignedTo(this VolumeConfiguration? configuration, int copy) =>
         configuration is null ? Partitions.All : configuration.Members[copy].Assigned();
 
@@ -51,10 +51,10 @@ public static class PageLayouts
     public static bool IsDivided(this VolumeConfiguration? configuration) =>
         configuration is not null && configuration.Members.Any(m => m.Role != MemberRole.Full);
 
-    /// <summary>What a copy's page store does hold.</summary>
+    /// <summary>The partitions that a copy's page store really holds.</summary>
     public static Partitions Pages(this SegmentState state) => Partitions.AllBut(state.AbsentPartitions);
 
-    /// <summary>A copy of the member that should hold other partitions.</summary>
+    /// <summary>Returns a clone of the member with other partitions assigned.</summary>
     public static ConfigurationMember With(this ConfigurationMember member, Partitions partitions)
     {
         var copy = member.Clone();

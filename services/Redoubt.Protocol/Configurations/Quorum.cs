@@ -8,7 +8,7 @@ namespace Redoubt.Protocol.Configurations;
 /// Counts every quorum of one protection group (docs/decisions/0115): by disk id, under one generation, and in both sets while the
 /// configuration has a next one. Immutable.
 /// </summary>
-/// <param name="configuration">The newest one that the caller knows; null: none, and nothing counts.</param>
+/// <param name="configuration">The newest configuration that the caller knows. With null, no vote counts.</param>
 public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape, int group)
 {
     /// <summary>The configuration's generation; 0 if there is none.</summary>
@@ -38,7 +38,7 @@ public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape
         return member < 0 && next < 0 ? default : new Seat(Generation, Math.Max(member, next), member >= 0, next >= 0);
     }
 
-    /// <summary>How many of the votes count, in the set that has fewer. A disk counts once.</summary>
+    /// <summary>Counts the votes in each of the two sets, and returns the smaller count. A disk counts only once.</summary>
     public int Count(IEnumerable<Vote?> votes)
     {
         uint members = 0, next = 0;

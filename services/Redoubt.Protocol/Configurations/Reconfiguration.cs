@@ -3,19 +3,25 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Protocol.Configurations;
 
 /// <summary>
-/// Decides the next configuration from the issuer's record and one round of answers (docs/decisions/0115). It does no I/O and keeps nothing
-/// between rounds, so an issuer that was killed continues from any step.
+/// Decides the next configuration from the issuer's record and one round of answers (docs/decisions/0115). A member's disk is replaced in
+/// two steps: a joint configuration names the old and the next set, and a later one only the next set. The new disk is a learner until it
+/// has caught up. This class does no I/O and keeps nothing between rounds, so an issuer that was killed can continue from any step.
 /// </summary>
-/// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
+/// <param name="answers">Every process that was asked, with its answer; the answer is null if it is silent.</param>
 public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
 {
-    /// <summary>A learner that lacks more log (bytes) is still copying. The joint phase lasts until it has fetched the rest.</summary>
+    /// <summary>
+    /// A learner that lacks more bytes of log than this is still copying. With less, the joint phase may begin, and lasts until it has
+    /// fetched the rest.
+    /// </summary>
     private const ulong MaxBehindBytes = 16 << 20;
 
-    /// <summary>What a learner of release 0.4.0 lists as the member of its own copy.</summary>
+    /// <summary>The placeholder that a learner of release 0.4.0 lists as the member of its own copy.</summary>
     private const string NoDisk = "none";
 
-    /// <summary>Which copies shall hold which pages; null: as they do. Only a volume of six copies and one group can be divided.</summary>
+    /// <summary>
+    /// Which copies shall hold which pages; null to change nothing. Only a volume of six copies and one group can be divided.
+    /// </summary>
     public PageLayout? Layout { get; init; }
 
     private IEnumerable<int> Groups => Enumerable.Range(0, shape.Groups);
@@ -26,14 +32,16 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
 
     private bool AllAnswer => Copies.All(copy => Wanted(copy) is not null);
 
-    /// <summary>What to store next; null: nothing.</summary>
+    /// <summary>The configuration to store next; null if none is due.</summary>
     /// <param name="record">The issuer's record; null: there is none.</param>
-    /// <param name="mayCreate">The volume has never had a database, so empty disks are a new volume and not a lost one.</param>
+    /// <param name="mayCreate">Whether the volume has never had a database, so that empty disks are a new volume and not a lost
+    /// one.</param>
     public VolumeConfiguration? Next(VolumeConfiguration? record, bool mayCreate)
     {
         if (ConfigurationRules.Newest(Segments) is { } heard && heard.IsNewerThan(record))
         {
-            // The record was lost or restored from a backup. A minority of the copies may be as outdated as the record.
+            // The copies know a newer configuration, so the record was lost or restored from a backup. That configuration is adopted only
+            // if all copies or a write quorum confirm it, because a minority may be as outdated as the record.
             return AllAnswer || Groups.All(g => IsMet(heard, g, QuorumKind.Write)) ? heard.WithoutAddresses() : null;
         }
 
@@ -42,11 +50,13 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
             return Adopt();
         }
 
+        // A new volume gets all its disks as members. So does one that was never opened, and has lost too many of its disks since.
         if (mayCreate && IsBlank() && (record is null || !Groups.All(g => NamedDisks(record, g) >= Needed(QuorumKind.Blocking))))
         {
             return Issue(record, Copies.Select(copy => MemberOf(Wanted(copy)!, record)));
         }
 
+        // Otherwise the first of these that is due: a step in replacing a disk, a restore from older disks, a step of the page layout.
         return record is null ? null
             : (record.Next.Count == 0 ? Begin(record) : Finish(record)) ?? new Restoration(shape, answers).Next(record) ?? Divide(record);
     }
@@ -54,7 +64,10 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     /// <summary>False while the record does not assign pages as <see cref="Layout"/> wants.</summary>
     public bool HasLayout(VolumeConfiguration? record) => record is null || ChangeOf(record) is not { IsIssued: false };
 
-    /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
+    /// <summary>
+    /// Whether a copy's wanted process is its member, no change is under way, and a write quorum has stored that. The copy's other disks
+    /// may then be erased.
+    /// </summary>
     public bool IsMember(VolumeConfiguration? record, int copy) => record is { Next.Count: 0 }
         && Wanted(copy) is { } wanted && Has(wanted, record.Members[copy]) && Groups.All(g => IsMet(record, g, QuorumKind.Write));
 
@@ -62,6 +75,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     public VolumeConfiguration Locate(VolumeConfiguration record) =>
         record.WithAddresses(member => answers.FirstOrDefault(a => a.State is { } state && Has(state, member)).Target?.Address ?? "");
 
+    /// <summary>Whether a process has exactly a member's disks.</summary>
     private static bool Has(ProcessState process, ConfigurationMember member) =>
         member.Disks.SequenceEqual(process.Segments.Select(s => s.Disk));
 
@@ -71,21 +85,24 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         new ConfigurationMember { Copy = process.Index, Disks = { process.Segments.Select(s => s.Disk) }, Zone = process.Zone }
             .With(record.AssignedTo((int)process.Index));
 
+    /// <summary>A configuration of the next generation with these members.</summary>
     private static VolumeConfiguration Issue(VolumeConfiguration? record, IEnumerable<ConfigurationMember> members) =>
         new() { Generation = (record?.Generation ?? 0) + 1, Restored = record?.Restored ?? 0, Members = { members } };
 
     private LayoutChange? ChangeOf(VolumeConfiguration record) =>
         Layout is { } layout && shape is { Copies: 6, Groups: 1 } ? new LayoutChange(record, layout) : null;
 
+    /// <summary>The next step towards the wanted page layout. It is taken only while all members answer and none is moving.</summary>
     private VolumeConfiguration? Divide(VolumeConfiguration record) =>
         ChangeOf(record) is { } change && Copies.All(copy => IsMember(record, copy) && !HasLeaving(copy))
         && change.Next([.. Copies.Select(copy => Wanted(copy)!)]) is { } members ? Issue(record, members) : null;
 
+    /// <summary>Whether the volume was never opened: all copies answer, none has granted an epoch, and they agree on the SCL.</summary>
     private bool IsBlank() => AllAnswer && Segments.All(s => s.Epoch == 0) && Groups.All(g => Of(g).DistinctBy(s => s.Scl).Count() == 1);
 
     /// <summary>
-    /// Generation 1 of a volume of an older release: the disks that its rules had made members. Before a disk counted there, a blocking
-    /// set of the others had stored its id, so any write quorum knows it.
+    /// Builds generation 1 for a volume of an older release, from the disks that were members by that release's rules. There a disk counted
+    /// only after a blocking set of the others had stored its id, so any write quorum knows each member.
     /// </summary>
     private VolumeConfiguration? Adopt()
     {
@@ -102,6 +119,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         }));
     }
 
+    /// <summary>The latest disk that any segment of an older release lists for a copy.</summary>
     private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members)
         .Where(m => m.Copy == copy && m.Id != NoDisk)
         .OrderBy(m => m.Epoch).ThenBy(m => m.Id, StringComparer.Ordinal).LastOrDefault();
@@ -122,14 +140,18 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         return zoned.SequenceEqual(record.Members) && !WantsNewer(record) ? null : Issue(record, zoned);
     }
 
-    /// <summary>A member has lost a branch's folder. Its earlier votes there count for as long as the generation lasts.</summary>
+    /// <summary>
+    /// Whether a member asks for a new generation, because it has lost a branch's folder. Its earlier votes in that branch would count for
+    /// as long as the current generation lasts.
+    /// </summary>
     private bool WantsNewer(VolumeConfiguration record) => Segments.Any(
         s => s.WantedGeneration > record.Generation && record.Members.Any(m => m.Disks[(int)s.Segment.Group] == s.Disk));
 
     /// <summary>
-    /// Callers reach one process for each copy, so a member that moves loses its vote for the joint phase: its successor copies first,
-    /// and the others must be able to commit alone. A lost disk has no vote to lose. Its successor learns at once what it has to catch
-    /// up with, and can then finish even if another member fails during the rebuild.
+    /// Whether a joint configuration may begin for a copy's learner. If the old member still runs (a move), it loses its vote during the
+    /// joint phase, because callers reach only one process for each copy. So the learner must have copied the data first, and the other
+    /// members must form a write quorum. If the old disk is lost, there is no vote to lose, and a blocking set is enough. The learner then
+    /// finds out at once what it must catch up with, and can finish even if another member fails during the rebuild.
     /// </summary>
     private bool IsReady(VolumeConfiguration record, int copy)
     {
@@ -145,16 +167,21 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     {
         int copy = Copies.FirstOrDefault(c => !record.Members[c].Equals(record.Next[c]));
         var learner = Wanted(copy);
+
+        // The learner has been replaced by yet another disk, so the change is abandoned.
         if (learner is not null && !Has(learner, record.Next[copy]))
         {
             return Issue(record, record.Members);
         }
 
+        // The learner votes, and the old generation can no longer form a quorum, so the change is complete.
         if (learner is not null && Groups.All(g => learner.Segments[g].Vote?.Generation == record.Generation && IsFenced(record, g)))
         {
             return Issue(record, record.Next);
         }
 
+        // Otherwise the change is abandoned only if it does harm. A move does once it is stuck, or the others cannot commit alone. The
+        // replacement of a lost disk does if it is stuck and keeps another copy's change waiting.
         bool isStuck = learner is null || HasFailed(learner);
         bool isInTheWay = HasLeaving(copy)
             ? isStuck || !Groups.All(g => OthersMeet(record, g, copy, QuorumKind.Write, orOlder: true))
@@ -174,6 +201,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
             : Wanted(copy) is not null && !HasLeaving(copy);
     });
 
+    /// <summary>Whether a learner has the member's pages, and nearly all the log that the voting copies have.</summary>
     private bool HasCopied(ProcessState learner, ConfigurationMember member) => Groups.All(g =>
     {
         var own = learner.Segments[g];
@@ -181,8 +209,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
             && Of(g).Where(s => s.Joined).All(s => s.Scl <= own.Scl + MaxBehindBytes && s.LogStart <= own.Scl);
     });
 
-    /// <param name="copy">Its member is left out.</param>
-    /// <param name="orOlder">Members count that have not stored this generation yet.</param>
+    /// <param name="copy">The copy whose member is left out of the count.</param>
+    /// <param name="orOlder">Whether members count that have not stored this generation yet.</param>
     private bool OthersMeet(VolumeConfiguration record, int group, int copy, QuorumKind kind, bool orOlder = false)
     {
         var quorum = new Quorum(record, shape, group);
@@ -200,7 +228,11 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
 
     private IEnumerable<SegmentState> Of(int group) => Segments.Where(s => s.Segment.Group == group);
 
+    /// <summary>
+    /// The state of the process that shall be a copy's member, which is the one that is not leaving; null if it is silent.
+    /// </summary>
     private ProcessState? Wanted(int copy) => answers.FirstOrDefault(a => a.Target.Copy == copy && !a.Target.IsLeaving).State;
 
+    /// <summary>Whether a copy is moving, so that it also has an old process that is leaving.</summary>
     private bool HasLeaving(int copy) => answers.Any(a => a.Target.Copy == copy && a.Target.IsLeaving);
 }

@@ -6,7 +6,7 @@ namespace Redoubt.Protocol.Configurations;
 /// Restores a volume when so many disks are older copies that no blocking set of members is left to rebuild them from
 /// (docs/decisions/0156). The former members become the members. Every copy must answer, so that nothing newer is left out.
 /// </summary>
-/// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
+/// <param name="answers">Every process that was asked, with its answer; the answer is null if it is silent.</param>
 internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
 {
     /// <summary>The configuration that restores the volume; null: none is needed, or none is possible now.</summary>

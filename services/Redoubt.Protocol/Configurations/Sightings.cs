@@ -5,7 +5,7 @@ namespace Redoubt.Protocol.Configurations;
 /// <summary>Detects a disk restored from an older copy, as opposed to one that has crashed or lags (docs/decisions/0155).</summary>
 public static class Sightings
 {
-    /// <summary>What a state shows of its disk; null: it has no history.</summary>
+    /// <summary>The sighting that a state amounts to; null if the state has no disk history.</summary>
     public static Sighting? Of(SegmentState state) => state.History is { Runs: [.., var run] } history
         ? new Sighting { Group = state.Segment.Group, Disk = state.Disk, Run = run.Id, Version = history.Version }
         : null;

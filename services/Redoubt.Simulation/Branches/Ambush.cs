@@ -4,8 +4,8 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// A fault that lets one step of a branch's creation reach only a minority. The first copy that stores the step is cut off for longer than
-/// the reapers wait, and the process that has the request dies.
+/// A fault that lets one step of a branch's creation reach only a minority. The first copy that stores the step is cut off from the
+/// network, possibly for longer than the reapers wait, and the process that handles the request crashes.
 /// </summary>
 internal sealed class Ambush(World world, CatalogClient client)
 {
@@ -22,7 +22,7 @@ internal sealed class Ambush(World world, CatalogClient client)
 
     public void Disarm() => _armed.Clear();
 
-    /// <summary>Waits for a step of a request, and often for one of the ballot that settles it too.</summary>
+    /// <summary>Arms the fault for one of the two steps of a request, and in half of the cases for the ballot too.</summary>
     public void Arm(string volume)
     {
         _armed.Add((volume, Steps[world.Random.Next(2)]));

@@ -7,15 +7,15 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// Checks the branches after the faults, in this order: all copies catch up without a compute, every branch opens with all its commits and
-/// equals the model on every copy, deleted ones leave nothing, and all close.
+/// Checks the branches after the faults have ended. In this order, all copies must catch up without a compute, every branch must open with
+/// all its commits and equal the model on every copy, deleted branches must leave nothing behind, and all branches must close.
 /// </summary>
 internal sealed class BranchEnding(BranchTree tree)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private readonly World _world = tree.World;
 
-    /// <summary>What it waits for; null: all holds.</summary>
+    /// <summary>What the check is still waiting for; null once every condition holds.</summary>
     public string? WhatIsLeft { get; private set; } = "requests to the catalog have not ended";
 
     private IReadOnlyList<StorageNode> Nodes => _world.Processes.Configured;
@@ -46,7 +46,7 @@ internal sealed class BranchEnding(BranchTree tree)
         }
     }
 
-    /// <summary>Why the copies do not all count and have all commits of all branches; null: they do.</summary>
+    /// <summary>Describes a copy that does not count in quorums yet, or lacks a commit of a branch; null if there is none.</summary>
     public string? WhatLags()
     {
         foreach (var node in Nodes)
@@ -74,7 +74,7 @@ internal sealed class BranchEnding(BranchTree tree)
 
     private void KillWriters() => tree.All.SelectMany(b => b.Writers).Where(w => !w.IsDead).ToList().ForEach(w => w.Die());
 
-    /// <summary>Also decides every request whose outcome is open.</summary>
+    /// <summary>Lists the branches until every request without an answer is decided.</summary>
     private async Task ListAsync()
     {
         WhatIsLeft = "the branches are not listed, or a request stays undecided";
@@ -96,7 +96,7 @@ internal sealed class BranchEnding(BranchTree tree)
     /// <summary>A writer recovers the branch, and then tells the copies what is durable.</summary>
     private string? WhatDiffers(ModelBranch branch)
     {
-        // The request of a dead writer may still fence one.
+        // A late request of a dead writer may still fence the new writer, which is then replaced.
         var writer = branch.Writers is [.., { IsDead: false } last] ? last : tree.StartWriter(branch);
         if (writer.Serves)
         {
@@ -143,7 +143,7 @@ internal sealed class BranchEnding(BranchTree tree)
         return host.Activity is { Length: > 0 } activity ? $"storage-{node.Index} does not close its branches: {activity}" : null;
     }
 
-    /// <summary>A closed parent's pins are read from its files.</summary>
+    /// <summary>Whether the branch's parent still has a pin for it. A closed parent's pins are read from its files.</summary>
     private bool HasPin(StorageNode node, ModelBranch branch) => Enumerable.Range(0, _world.Shape.Groups).Any(group =>
         (node.CopiesOf(branch.Parent).ElementAtOrDefault(group)?.Ledger.Pins.All
             ?? SegmentFile.Read(node.Disk!, $"{BranchDisk.Folder}/{branch.Parent}/group-{group}")?.Pins ?? [])

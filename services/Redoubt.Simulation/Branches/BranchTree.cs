@@ -28,7 +28,7 @@ internal sealed partial class BranchTree(World world, Truth root)
 
     public Truth Root => root;
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Every branch whose creation was answered, deleted ones included; oldest first.</summary>
     public IReadOnlyList<ModelBranch> All => _branches;
 
     public IReadOnlyList<Creation> Open => _open;
@@ -39,7 +39,7 @@ internal sealed partial class BranchTree(World world, Truth root)
 
     public PointCheck Points { get; } = new(world);
 
-    /// <summary>Requests that create a branch and are under way.</summary>
+    /// <summary>The number of creation requests that are under way.</summary>
     public int Creating { get; private set; }
 
     public int Made => _branches.Count;
@@ -59,7 +59,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         Ambush.Look();
         foreach (var branch in _branches)
         {
-            // What closed copies hold does not change.
+            // A closed copy does not change, so a branch that is closed everywhere needs no new check.
             if (!IsOpenAnywhere(branch.Volume))
             {
                 continue;
@@ -80,17 +80,17 @@ internal sealed partial class BranchTree(World world, Truth root)
         world.Processes, new DurabilityWatch(world.Shape, world.Processes, world.Issuer, branch.Truth, branch.Volume), branch.Truth,
         branch.Volume);
 
-    /// <summary>True when clients rely on a branch's data: it is live, or a live one reads through it.</summary>
+    /// <summary>Whether clients rely on a branch's data: it is live, or a live branch reads through it.</summary>
     public bool IsNeeded(ModelBranch branch) =>
         branch.Fate == BranchFate.Live || _branches.Exists(child => child.Parent == branch.Volume && IsNeeded(child));
 
     /// <summary>Creates a branch, with retries under one volume id.</summary>
-    /// <param name="parent">Null: the root.</param>
+    /// <param name="parent">The parent branch, or null for the root.</param>
     /// <param name="replaces">The branch to reset; null: none.</param>
-    /// <param name="past">The snapshot to begin at, or without a name an LSN that is durable; null: now.</param>
+    /// <param name="past">The snapshot to begin at, or with an empty name a durable LSN. Null begins at the present.</param>
     /// <param name="attempts">The number of attempts after which the client gives up.</param>
-    /// <param name="isAmbushed">One of its steps reaches only a minority.</param>
-    /// <returns>Null: it was refused, or nobody knows.</returns>
+    /// <param name="isAmbushed">An <see cref="Ambush"/> lets one step of the request reach only a minority.</param>
+    /// <returns>Null if the request was refused, or if its outcome is unknown.</returns>
     public async Task<ModelBranch?> CreateAsync(
         ModelBranch? parent, ModelBranch? replaces = null, (string Name, ulong At)? past = null, int attempts = 10, bool isAmbushed = false)
     {
@@ -133,7 +133,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         return Conclude(creation, made);
     }
 
-    /// <summary>Creates a branch at the point that the refusal of an earlier one recommends.</summary>
+    /// <summary>Asks for a branch at a point that is too old, and then creates one at the earliest point that the refusal names.</summary>
     public async Task<ModelBranch?> CreateAtEarliestAsync(ModelBranch? parent, ModelBranch? replaces = null)
     {
         var early = NewRequest(parent, null);
@@ -164,10 +164,10 @@ internal sealed partial class BranchTree(World world, Truth root)
     }
 
     /// <summary>
-    /// Lists the branches: all live ones with their parents and LSNs, none that was deleted or refused, and exactly one for each name
-    /// that nobody has asked to delete.
+    /// Lists the branches, and checks the answer against the model. It must have all live branches with their parents and LSNs, none that
+    /// was deleted or refused, and exactly one for each name that nobody has asked to delete.
     /// </summary>
-    /// <param name="settles">The requests whose outcome is open are decided, as the supervisor has it done.</param>
+    /// <param name="settles">The catalog is also asked to decide the requests whose outcome is open, as the supervisor does.</param>
     /// <returns>False: there was no answer.</returns>
     public async Task<bool> ListAsync(bool settles = true)
     {
@@ -222,7 +222,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         return writer;
     }
 
-    /// <summary>A process's background work for its branches, and what the supervisor makes of its status.</summary>
+    /// <summary>Runs a process's background work for its branches, and reacts to its status as the supervisor would.</summary>
     public void KeepHouse(StorageNode node, bool flush, bool trim, bool mark)
     {
         if (node.Branches is not { } host || node.Disk!.IsDead)
@@ -254,7 +254,7 @@ internal sealed partial class BranchTree(World world, Truth root)
         }
         catch (Exception e) when (e is CrashException or IOException)
         {
-            // It is restarted, or tries again when its disk has room.
+            // A crashed process is restarted, and one with a full disk tries again when there is room.
         }
     }
 

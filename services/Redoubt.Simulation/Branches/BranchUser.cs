@@ -4,20 +4,20 @@ using Redoubt.Simulation.Volume;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>Grows and prunes a random tree of branches, runs and kills their computes, and damages their folders.</summary>
-/// <param name="mayDamage">Whether a disk can be spared.</param>
+/// <param name="mayDamage">Tells whether the volume can spare a process's disk now.</param>
 /// <param name="everyMs">The longest pause between two actions.</param>
 internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<StorageNode, bool> mayDamage, int everyMs)
 {
     private const int MostLive = 5;
 
-    /// <summary>Two, so that a deletion or a reset can race with a creation.</summary>
+    /// <summary>The limit on concurrent requests. Two let a deletion or a reset race with a creation.</summary>
     private const int MostRequests = 2;
     private readonly World _world = tree.World;
     private readonly Random _random = tree.World.Random;
     private readonly List<Task> _requests = [];
     private BranchEnding? _ending;
 
-    /// <summary>What is not yet as it must be after the faults; null: nothing.</summary>
+    /// <summary>What still has to happen after the faults; null once the final checks have passed.</summary>
     public string? WhatIsLeft => _ending is null ? "branches are in use" : _ending.WhatIsLeft;
 
     public void Start() => _world.Time.After(TimeSpan.FromMilliseconds(_random.Next(everyMs)), () =>
@@ -84,7 +84,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
 
     private int Attempts() => _random.Next(4) == 0 ? 1 : 10;
 
-    /// <summary>Often a branch whose reset is under way or open, if there is one.</summary>
+    /// <summary>In half of the calls, a branch whose reset is under way or undecided, if there is one; otherwise null.</summary>
     private ModelBranch? Racing() => _random.Next(2) == 0 ? tree.All.FirstOrDefault(b => b is { OpenResets: > 0, IsGone: false }) : null;
 
     /// <summary>At the earliest point, at an edge of a copy's WAL, at a snapshot, or now.</summary>
@@ -148,7 +148,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
             return;
         }
 
-        // An open branch loses its folder only with its process.
+        // An open branch can lose its folder only together with its process, which is therefore restarted.
         bool restarts = node.CopiesOf(volume).Count > 0;
         if (restarts)
         {

@@ -16,10 +16,10 @@ internal sealed class CatalogClient(World world)
     /// <summary>The process that got the last request.</summary>
     public StorageNode? LastAsked { get; private set; }
 
-    /// <summary>Asks one process after another, until one answers or refuses for good.</summary>
+    /// <summary>Sends the request to random processes, until one answers or refuses it for good.</summary>
     /// <param name="attempts">The number of attempts after which the client gives up.</param>
-    /// <param name="deadline">The limit for one attempt; null: none.</param>
-    /// <returns>The answer, or the sentence of a final refusal. With neither, the outcome is open.</returns>
+    /// <param name="deadline">The time limit of one attempt, or null.</param>
+    /// <returns>The answer, or the sentence of a final refusal. If both are null, the outcome is unknown.</returns>
     public async Task<(T? Answer, string? Refusal)> AskAsync<T>(
         Func<RootBranches, CancellationToken, Task<T>> ask, int attempts, TimeSpan? deadline = null)
         where T : class
@@ -43,7 +43,7 @@ internal sealed class CatalogClient(World world)
                     return (null, e.Status.Detail);
                 }
 
-                // The process works on until it hears that the call has ended.
+                // After a timeout, the process works on until it hears that the call has ended, so the pause also covers that message.
                 pauseMs += e.StatusCode == StatusCode.DeadlineExceeded ? world.Network.LongestDelayMs : 0;
             }
 

@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>
-/// Checks what copies report of a volume's past, where branches, snapshots and point-in-time replicas begin. The position in each group,
-/// the counters and the pages must be the model's, unless the copy refuses.
+/// Checks what copies report about a volume's past, where branches, snapshots and point-in-time replicas begin. Unless a copy refuses, its
+/// position in the group, its counters (the <see cref="ControlState"/> at that LSN) and its pages must equal the model's.
 /// </summary>
 internal sealed class PointCheck(World world)
 {
@@ -33,7 +33,7 @@ internal sealed class PointCheck(World world)
         }
         catch (Exception e) when (e is SegmentNotReadyException or EpochRefusedException or CrashException)
         {
-            // Another copy would be asked.
+            // A copy may refuse. A real client would then ask another one.
         }
     }
 

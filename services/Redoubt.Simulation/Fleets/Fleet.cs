@@ -11,7 +11,7 @@ internal sealed class Fleet
     public const long GiB = 1L << 30;
     private const long DiskBytes = 4096 * GiB, LargestBytes = 200 * GiB;
 
-    /// <summary>The standard deviation of the logarithm of the sizes, whose median is 1 GiB.</summary>
+    /// <summary>The sizes of volumes are log-normal with a median of 1 GiB. This is the standard deviation of their logarithm.</summary>
     private const double Deviation = 1.5;
     private static readonly string[] Zones = ["a", "b", "c"];
 
@@ -48,7 +48,7 @@ internal sealed class Fleet
 
     public IEnumerable<WantedMove> Repairs => _lost.SelectMany(node => _nodes[node].Status.Tenants).Select(tenant => MoveOf(tenant, false));
 
-    /// <summary>The moves that would balance the pool: in each zone, more than can start at once.</summary>
+    /// <summary>The moves that would even out the pool: up to 100 in each zone, which is more than can start at once.</summary>
     public IEnumerable<WantedMove> Evening => Members.GroupBy(node => node.Zone)
         .SelectMany(zone => new Placement([.. zone], overcommit: 1).WorthMoving().Take(100)).Select(tenant => MoveOf(tenant, true));
 
@@ -64,7 +64,7 @@ internal sealed class Fleet
         }
     }
 
-    /// <summary>The copy is on its new node, and no longer on the old one.</summary>
+    /// <summary>Completes a move: the copy is added to its new node, and removed from the old one.</summary>
     public void Finish(GrantedMove granted)
     {
         var (move, volume) = (granted.Move, Volumes[granted.Move.Volume]);
@@ -85,7 +85,7 @@ internal sealed class Fleet
         _nodes[granted.To].Status.Tenants.Add(tenant);
     }
 
-    /// <summary>The least and the most that a node has of something, as parts of its zone's mean.</summary>
+    /// <summary>The least and the most that any node has of an amount, as a ratio to the mean of its zone.</summary>
     public (double Least, double Most) Spread(Func<TenantStatus, double> amount)
     {
         var parts = Members.GroupBy(node => node.Zone, node => node.Status.Tenants.Sum(amount))

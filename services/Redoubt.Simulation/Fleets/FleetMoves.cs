@@ -5,13 +5,13 @@ namespace Redoubt.Simulation.Fleets;
 /// <summary>Carries out what <see cref="MoveOrder"/> grants. A move reads from a random other copy, and shares both nodes' rates.</summary>
 internal static class FleetMoves
 {
-    /// <summary>What a node sends, and what it receives: about what <c>bench repair</c> measures.</summary>
+    /// <summary>The bandwidth of a node in each direction: about what <c>bench repair</c> measures.</summary>
     private const double BytesPerSecond = 150e6;
 
     /// <summary>The time between two plans. A move also takes this long before it copies.</summary>
     private const int RoundSeconds = 5;
 
-    /// <summary>Runs until none is under way, and none starts.</summary>
+    /// <summary>Runs until no move is under way and no new one starts.</summary>
     /// <returns>The moves, in the order of their ends.</returns>
     public static List<Transfer> Run(Fleet fleet, Func<IEnumerable<WantedMove>> wanted, Random random)
     {
@@ -46,8 +46,8 @@ internal static class FleetMoves
         return done;
     }
 
-    /// <param name="Peer">The node that it reads from.</param>
-    /// <param name="CopiesFrom">Seconds since the beginning.</param>
+    /// <param name="Peer">The node that the move reads from.</param>
+    /// <param name="CopiesFrom">The second of the simulation at which the move begins to copy.</param>
     internal sealed record Transfer(GrantedMove Granted, string Peer, int CopiesFrom)
     {
         public double Copied { get; set; }

@@ -2,10 +2,10 @@ using Redoubt.Storage.Rocks;
 
 namespace Redoubt.Simulation.Machine;
 
-/// <summary>An ordered map in place of RocksDB. A flush writes all of it to one file of the simulated disk.</summary>
+/// <summary>An ordered map that stands in for RocksDB. A flush writes the whole map to one file of the simulated disk.</summary>
 internal sealed class MemoryRows : IRowStore
 {
-    /// <summary>Longer values are empty in a walk, as those in RocksDB's blob files are.</summary>
+    /// <summary><see cref="NewWalk"/> shows longer values as empty, as RocksDB's walk does for the values in blob files.</summary>
     private const int BlobBytes = 200;
 
     private const int BatchHeaderLength = 12;

@@ -14,7 +14,7 @@ internal sealed class PoolPlanner(PoolMachine[] machines, List<Schedule> volumes
 {
     private readonly List<(GrantedMove Granted, Task Ended)> _moves = [];
 
-    /// <summary>What the pool waited for at the last plan; null: nothing is left to do.</summary>
+    /// <summary>What the pool waited for at the last plan; null if nothing was left to do.</summary>
     public string? WaitsFor { get; private set; }
 
     /// <summary>A node's processes, including successors and copies that have left and are not deleted yet.</summary>
@@ -35,7 +35,7 @@ internal sealed class PoolPlanner(PoolMachine[] machines, List<Schedule> volumes
         _moves.RemoveAll(move => move.Ended.IsCompletedSuccessfully);
         var wanted = volumes.SelectMany(v => v.Nodes.Where(copy => At(copy.Address).IsDraining).Select(copy => MoveOf(v, copy))).ToList();
 
-        // A drained node serves again, so that copies return to it.
+        // A node that has been drained is put back into service, so that copies can return to it.
         foreach (var machine in machines.Where(m => m.IsDraining && TenantsOf(m) is [] && !wanted.Exists(move => move.From == m.Address)))
         {
             (machine.IsDraining, machine.IsLost) = (false, false);

@@ -5,15 +5,15 @@ using Redoubt.Simulation.Machine;
 namespace Redoubt.Simulation.Pools;
 
 /// <summary>
-/// Simulates a pool from a seed: the schedules of several volumes on one clock, each with its own truth and faults. Further faults hit all
-/// tenants of a node, while nodes are drained and restarted. A node keeps its address, so a caller may find there a copy that has returned,
-/// or another copy of its volume.
+/// Simulates a pool from a seed: the schedules of several volumes on one clock, each with its own model and faults. Further faults hit all
+/// tenants of a node, while nodes are drained and restarted. A node keeps its address, so a caller may find a copy there that has returned,
+/// or another copy of the same volume.
 /// </summary>
 internal sealed class PoolSchedule
 {
     private const int VolumeCount = 3;
 
-    /// <summary>On average, a copy parks after so many events.</summary>
+    /// <summary>On average, some process parks its copies (closes their log files) once in this many events.</summary>
     private const int EventsPerParking = 200;
 
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(60);
@@ -46,7 +46,7 @@ internal sealed class PoolSchedule
 
     private bool AreFaultsOver => _time.Now >= Profile.Pools.Faults;
 
-    /// <returns>What promise was broken; null: none.</returns>
+    /// <returns>The first promise that was broken, or null.</returns>
     public string? Run()
     {
         Volumes.ForEach(volume => volume.BeginFaults());
@@ -103,7 +103,7 @@ internal sealed class PoolSchedule
         {
             int any = _random.Next(_machines.Length);
 
-            // Often in the first zone, which is the largest: its copies then move several times.
+            // Half of the faults hit the first zone, which is the largest, so that its copies move several times.
             Inject(_machines[_random.Next(2) == 0 ? any : any - (any % PoolMachine.Zones)]);
             _planner.Plan();
             NextFault(everyMs);

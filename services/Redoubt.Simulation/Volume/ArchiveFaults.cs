@@ -9,7 +9,7 @@ internal sealed class ArchiveFaults(SimulatedStore store, SimulatedTime time, Ra
 
     public Probes Probes { get; private set; } = new();
 
-    /// <summary>Copies deny that they write the archive, so that all of them do.</summary>
+    /// <summary>While this is true, each copy denies to its peers that it writes the archive, so all of them write it at once.</summary>
     public bool HidesWriters => _hidesWriters && !areFaultsOver();
 
     public void Begin(StorageNode[] nodes, Probes probes)

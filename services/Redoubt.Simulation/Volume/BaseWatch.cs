@@ -10,7 +10,7 @@ namespace Redoubt.Simulation.Volume;
 /// </summary>
 internal sealed class BaseWatch(string volume, SimulatedTime time, TimeSpan retention, Action<Goal, bool> reach, Action<string> violated)
 {
-    /// <summary>Has all that was ever stored.</summary>
+    /// <summary>A store with every object that was ever written, from which manifests can be read even after a delete.</summary>
     private readonly IObjectStore _ever = new SimulatedStore(time, new Random(0)).Open();
     private readonly List<(BaseManifest Manifest, HashSet<string> Names, TimeSpan When)> _published = [];
     private readonly HashSet<string> _deleted = [];

@@ -10,24 +10,24 @@ internal sealed class BranchDisk(DiskImage image)
 
     private readonly Dictionary<(string Volume, int Group), (ulong Scl, ulong TruncationEpoch)> _held = [];
 
-    /// <summary>It is new, or has lost something, and is not known to be whole in all branches again.</summary>
+    /// <summary>The disk is new or has lost something, and is not yet known to be whole again in all branches.</summary>
     public bool IsDamaged { get; set; }
 
-    /// <summary>Branches in whose WAL a bit has flipped, until a scrub finds all of it good.</summary>
+    /// <summary>The branches in whose WAL a bit has flipped. A branch stays here until a scrub finds all of its WAL good.</summary>
     public SortedSet<string> Rotten { get; } = new(StringComparer.Ordinal);
 
     public int FoldersLost { get; private set; }
 
-    /// <summary>What a group held when it was last open.</summary>
+    /// <summary>The segment complete LSN and the truncation epoch that a branch's group had when it was last open.</summary>
     public (ulong Scl, ulong TruncationEpoch) Held(string volume, int group) => _held.GetValueOrDefault((volume, group));
 
-    /// <summary>A group closes.</summary>
+    /// <summary>Records those two values for a group that closes.</summary>
     public void Note(string volume, int group, ulong scl, ulong truncationEpoch) => _held[(volume, group)] = (scl, truncationEpoch);
 
     /// <summary>True when a branch has any folder.</summary>
     public bool Has(string volume) => image.Folders.Any(f => f.StartsWith($"{Folder}/{volume}/", StringComparison.Ordinal));
 
-    /// <summary>Somebody removes the folder of one group of a closed branch.</summary>
+    /// <summary>Removes the folder of one group of a closed branch, as a careless administrator might.</summary>
     public void Lose(string volume, int group)
     {
         image.Remove($"{Folder}/{volume}/group-{group}");
@@ -37,7 +37,7 @@ internal sealed class BranchDisk(DiskImage image)
     }
 
     /// <summary>Remembers what the branches hold, and where they are rotten.</summary>
-    /// <returns>Brings that back after <see cref="Wiped"/>, as putting the disk back does.</returns>
+    /// <returns>An action that restores this knowledge after <see cref="Wiped"/>, for a disk that is put back.</returns>
     public Action Save()
     {
         var (held, rotten) = (_held.ToList(), Rotten.ToList());
@@ -48,7 +48,7 @@ internal sealed class BranchDisk(DiskImage image)
         };
     }
 
-    /// <summary>The whole disk is lost.</summary>
+    /// <summary>Forgets everything, because the whole disk is lost.</summary>
     public void Wiped(bool hasBranches)
     {
         _held.Clear();

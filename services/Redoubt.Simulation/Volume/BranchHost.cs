@@ -28,7 +28,7 @@ internal sealed class BranchHost
     private readonly StorageNodes _processes;
     private readonly MakeCopy _make;
 
-    /// <summary>Parents before their children.</summary>
+    /// <summary>The open branches, with parents before their children.</summary>
     private readonly List<OpenBranch> _open = [];
     private readonly Dictionary<string, OpenBranch> _byVolume = [];
 
@@ -58,13 +58,13 @@ internal sealed class BranchHost
 
     public int OpenCount => _open.Count;
 
-    /// <summary>Which branches are open or wanted, and why, for people.</summary>
+    /// <summary>A description of which branches are open or wanted, and why; empty if there are none.</summary>
     public string Activity => string.Join("; ", _open.SelectMany(b => b.Groups)
         .Select(g => $"{g.Ledger.Status.Summary()} needs {g.Ledger.Status.Need()}, has work: {g.Ledger.Status.HasWork}, "
             + $"a writer: {g.Ledger.Appends.HasWriter}")
         .Concat(Members.Wanted.Select(volume => $"{volume} is wanted")));
 
-    /// <summary>It opens no branch by itself.</summary>
+    /// <summary>While this is set, the host opens no branch in the background.</summary>
     public bool IsPaused { get; set; }
 
     private SimulatedDisk Disk => _node.Disk!;
@@ -79,7 +79,7 @@ internal sealed class BranchHost
     /// <summary>The groups of a branch; null while it is closed.</summary>
     public IReadOnlyList<GroupCopy>? CopiesOf(string volume) => Find(volume)?.Groups;
 
-    /// <summary>Serves a call, for which the branch is learned and opened.</summary>
+    /// <summary>Serves a call on a branch. It learns the branch from the catalog and opens it, and keeps it open during the work.</summary>
     public async Task<T> UseAsync<T>(
         string volume, bool isCompute, Func<IReadOnlyList<GroupCopy>, Task<T>> work, CancellationToken cancellation)
     {
@@ -147,7 +147,7 @@ internal sealed class BranchHost
     }
 
     /// <summary>Opens a branch that the catalog has.</summary>
-    /// <returns>False: this copy cannot seed it now.</returns>
+    /// <returns>False if the branch is unknown, or this copy cannot seed it now.</returns>
     public bool TryOpen(string volume)
     {
         try
@@ -160,10 +160,10 @@ internal sealed class BranchHost
         }
     }
 
-    /// <summary>As at an orderly stop.</summary>
+    /// <summary>Closes all branches, as an orderly stop does.</summary>
     public void CloseAll() => Enumerable.Reverse(_open).ToList().ForEach(Close);
 
-    /// <summary>The process is about to die.</summary>
+    /// <summary>Records on the <see cref="BranchDisk"/> what the open branches hold, before the process dies.</summary>
     public void NoteHoldings() => _open.ForEach(Note);
 
     private OpenBranch? Find(string volume) => _byVolume.GetValueOrDefault(volume);
@@ -254,7 +254,7 @@ internal sealed class BranchHost
         }
     }
 
-    /// <summary>A read of an open branch prompts its parent as seeding does.</summary>
+    /// <summary>Prompts the parent if it cannot serve the open branch yet, as a read of the branch would.</summary>
     private void RequireParent(string volume, int group)
     {
         var parent = _node.CopiesOf(Find(volume)!.Parent)[group];

@@ -15,7 +15,7 @@ internal static class Cells
     private const int FirstOffset = 64;
     private const int Length = 16;
 
-    /// <summary>The record's main data, for the checks: cell and value.</summary>
+    /// <summary>The length of the record's main data for the checks: one byte for the cell, and eight for the value.</summary>
     private const int TrailerLength = 9;
 
     private const byte HasData = 0x20;      // BKPBLOCK_HAS_DATA
@@ -39,7 +39,7 @@ internal static class Cells
     {
         for (uint relation = 16384; ; relation++)
         {
-            // With one group, the two pages are in different shards.
+            // With one group, the search is for a relation whose two pages are in different shards.
             var first = new PageKey(new RelFileLocator(1663, 5, relation), Fork.Main, 0);
             var second = first with { Block = router.Groups == 1 ? GroupRouter.StripeBlocks : 1 };
             var shard = Partitions.Shards[0];
@@ -58,7 +58,7 @@ internal static class Cells
         return end == 0 ? null : new Row(end, cell, BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]));
     }
 
-    /// <summary>The page that redo makes of the last changes of its cells; null: none has a value.</summary>
+    /// <summary>The page that redo makes of the last changes of its cells; null if no cell has a value.</summary>
     public static byte[]? Image(IEnumerable<Row> cells)
     {
         byte[]? image = null;
@@ -73,7 +73,7 @@ internal static class Cells
         return image;
     }
 
-    /// <summary>What the entry that ends a record does.</summary>
+    /// <summary>Reads the change back from the trailer of the entry that ends a record.</summary>
     public static Row RowOf(in LogEntry entry) =>
         new(entry.End.Value, entry.Body[^TrailerLength], BinaryPrimitives.ReadInt64LittleEndian(entry.Body[^8..]));
 

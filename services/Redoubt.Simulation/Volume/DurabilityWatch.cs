@@ -4,8 +4,8 @@ using Redoubt.Protocol.Recovery;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// Checks after every event that a write quorum of the newest configuration's members has what a writer has acknowledged or recovered, and
-/// what a snapshot has pinned. It reads the disks and counts by itself, without the production quorum code.
+/// Checks after every event that a write quorum of the newest configuration's members has all WAL that a writer has acknowledged or
+/// recovered, or that a snapshot has pinned. It reads the disks and counts by itself, without the production quorum code.
 /// </summary>
 internal sealed class DurabilityWatch(
     VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth, string volume = StorageNodes.Root)
@@ -39,7 +39,7 @@ internal sealed class DurabilityWatch(
     /// <summary>A disk that the schedule has lost or damaged is what the spare copies are for.</summary>
     private bool HoldsOrIsExcused(string disk, int group, ulong end, ulong epoch)
     {
-        // The newest process first: a snapshot of a retired process's disk may have been put back into its successor.
+        // Search the newest process first: a snapshot of a retired process's disk may have been put back into its successor.
         for (int i = processes.All.Count - 1; i >= 0; i--)
         {
             var node = processes.All[i];

@@ -11,7 +11,7 @@ internal sealed class Issuer(
     VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth,
     Action<string>? trace) : IConfigurationStore
 {
-    /// <summary>Its number on the network.</summary>
+    /// <summary>The issuer's number on the network.</summary>
     public const int Number = 91;
 
     private readonly Dictionary<int, StorageNode> _leaving = [];
@@ -23,13 +23,13 @@ internal sealed class Issuer(
     /// <summary>The newest configuration that was issued, whether the record has it or is lost.</summary>
     public VolumeConfiguration? Newest { get; private set; }
 
-    /// <summary>How far its record has seen the disks come; null: it has no record.</summary>
+    /// <summary>The progress of each disk that the record has noted; null without a record.</summary>
     public IReadOnlyList<Sighting>? Seen => _record?.Seen;
 
     /// <summary>The page layout that the user wants.</summary>
     public PageLayout? Layout { get; set => (field, _changes) = (value, _changes + 1); }
 
-    /// <summary>It begins no round.</summary>
+    /// <summary>While this is set, no round begins.</summary>
     public bool IsPaused { get; set; }
 
     /// <summary>Every process is a member, as of a round that began after the last start of any.</summary>
@@ -43,7 +43,7 @@ internal sealed class Issuer(
     /// <summary>True when the disk of a copy's other process may go.</summary>
     public bool HasMadeMember(int copy) => _roundSaw == Changes && _round!.Members[copy];
 
-    /// <summary>Storage reports something that a round has to look at.</summary>
+    /// <summary>Asks for another round, because storage reports something that the issuer has to look at.</summary>
     public void Resume() => _changes += IsSettled ? 1 : 0;
 
     /// <summary>Says which process of a copy runs beside the wanted one; null: none.</summary>
@@ -60,7 +60,7 @@ internal sealed class Issuer(
     /// <summary>Somebody deletes the record. Only while all copies have it: the other case needs a call in flight as well.</summary>
     public void LoseRecord() => _record = IsSettled ? null : _record;
 
-    /// <summary>The record is deleted while all disks are put back, so generations begin again at the disks' own.</summary>
+    /// <summary>Deletes the record while all disks are put back, so that generations continue from the one on the disks.</summary>
     public void Forget(VolumeConfiguration? newestOnDisks) => (_record, Newest) = (null, newestOnDisks);
 
     /// <summary>Issues for as long as the schedule runs.</summary>

@@ -11,8 +11,8 @@ internal sealed class OlderDisks(StorageNodes processes, Issuer issuer, Random r
 {
     private readonly Dictionary<StorageNode, DiskSnapshot> _snapshots = [];
 
-    /// <summary>Takes a snapshot of a node's disk, or puts back the one that it has.</summary>
-    /// <returns>True when the process has died of that.</returns>
+    /// <summary>Takes a snapshot of a node's disk, or puts the disk back to its earlier snapshot.</summary>
+    /// <returns>True if the disk was put back, which kills the process.</returns>
     public bool Inject(StorageNode node, bool mayDamage)
     {
         if (!_snapshots.TryGetValue(node, out var snapshot) || !snapshot.DiskIds.SequenceEqual(node.DiskIds))

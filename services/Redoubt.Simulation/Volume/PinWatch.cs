@@ -3,15 +3,15 @@ using Redoubt.Protocol;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// Checks one request for a snapshot or a branch. Once it is confirmed, each shard must have a holder with its pin, and two if the point is
-/// in the past. It reads the copies, and uses none of the production rules.
+/// Checks one request for a snapshot or a branch. Once the request is confirmed, each shard must have one holder with its pin, or two if
+/// the point is in the past. The check reads the copies, and uses none of the production rules.
 /// </summary>
 /// <param name="isPast">Otherwise it pins the present, which a holder that is behind or being rebuilt still gets.</param>
 internal sealed class PinWatch(StorageNodes processes, bool isPast)
 {
     private readonly Dictionary<StorageNode, int> _disksAtRequest = processes.All.ToDictionary(node => node, node => node.Disks);
 
-    /// <summary>The client has the answer.</summary>
+    /// <summary>Checks the holders of the pin <paramref name="id"/>, once the client has its answer.</summary>
     /// <param name="what">Names the snapshot or the branch in a violation.</param>
     public void Confirmed(string what, string volume, string id, ulong at)
     {

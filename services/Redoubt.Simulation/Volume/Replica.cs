@@ -14,7 +14,7 @@ internal sealed class Replica(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private ReplicaRun? _run;
 
-    /// <summary>How it differs from what clients were told; null: it has all of that and nothing else.</summary>
+    /// <summary>How the replica differs from what clients were told; null if it has all of that and nothing else.</summary>
     public string? WhatDiffers => _run switch
     {
         not { HasEnded: false } => "the replica restarts",

@@ -10,7 +10,7 @@ namespace Redoubt.Simulation.Volume;
 /// A replica from one start to the next. The production's <see cref="HistoryWatch"/> decides which copies it reads from and when it must
 /// restart. The looks of <c>VolumeWatch</c> and the tails are modelled, and instead of replaying records it keeps their rows.
 /// </summary>
-/// <param name="copies">By group and copy.</param>
+/// <param name="copies">The connections to storage, by group and then by copy.</param>
 internal sealed class ReplicaRun(VolumeShape shape, SimulatedSegment[][] copies, TimeProvider time, Random random)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
@@ -18,14 +18,14 @@ internal sealed class ReplicaRun(VolumeShape shape, SimulatedSegment[][] copies,
         new(shape, [.. copies.Select(group => group.ToArray<ILogSource>())], time, CancellationToken.None);
     private readonly Dictionary<SimulatedSegment, SegmentState> _heard = [];
 
-    // By group.
+    // By group: how far the WAL is read (null before the first read), the task that reads on, and the rows so far.
     private readonly ulong?[] _ends = new ulong?[shape.Groups];
     private readonly Task[] _tails = [.. copies.Select(_ => Task.CompletedTask)];
     private readonly List<Row>[] _rows = [.. copies.Select(_ => new List<Row>())];
     private bool _isBlank = true;
     private bool _isTooLate;
 
-    /// <summary>Storage has another history, or no longer the WAL that it needs next.</summary>
+    /// <summary>Whether the replica must restart, because storage has another history or has removed the WAL that it needs next.</summary>
     public bool HasEnded => _history.Forked.IsCompleted || _isTooLate;
 
     /// <summary>What it has read that clients were not told, or what it lacks; null: nothing.</summary>

@@ -35,7 +35,7 @@ internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth tr
                 continue;
             }
 
-            // Peers may have removed WAL before a replaced disk joined. Its own then counts, if that is of the present history.
+            // Peers may have removed WAL before a replaced disk joined. That disk's own WAL then counts, if it is of the present history.
             bool isReplaced = node.DiskIds[0] != (_firstDisks[copy] ??= node.DiskIds[0]);
             var (scl, truncation) = node.Holding(0);
             disks[copy] = pages;
@@ -81,7 +81,7 @@ internal sealed class ShardWatch(StorageNodes processes, Issuer issuer, Truth tr
                 processes.Probes.Reach(Goal.HolderLeftBehind, holds && disks[copy].Flushed < logStart && logStart < ulong.MaxValue);
             }
 
-            // Whether a survivor has the acknowledged end at all is the durability watch's question.
+            // Whether any survivor has all acknowledged WAL is checked by DurabilityWatch.
             if (!isSafe && logStart < ulong.MaxValue)
             {
                 var all = disks.Select(

@@ -12,8 +12,8 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>
-/// The production's applier, page store, page reader and collector over <see cref="MemoryRows"/>. A rebuild copies a peer's rows in one
-/// call, where <c>StoreRebuild</c> streams files.
+/// Runs the production applier, page store, page reader and collector over <see cref="MemoryRows"/>. A rebuild copies a peer's rows in one
+/// call, whereas <c>StoreRebuild</c> streams files.
 /// </summary>
 internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 {
@@ -49,14 +49,14 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     /// <summary>The segment whose pages these are.</summary>
     public SegmentParts Parts { get; }
 
-    /// <summary>Null in the groups that have none.</summary>
+    /// <summary>Reads the control values at past LSNs. Null except in group 0.</summary>
     public CounterReads? Counters => _context.Group == 0 ? Parts.Counters : null;
 
     public ulong Applied => _ledger.Store.Applied;
 
     public ChangeMarks Changed => _applier.Changed;
 
-    /// <summary>What a crash comes back to.</summary>
+    /// <summary>The applied LSN that is durable, and so survives a crash.</summary>
     public ulong Flushed => Store.FlushedApplied;
 
     /// <summary>One thread does everything, so the store stays open until the next call.</summary>
@@ -71,17 +71,17 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     public StoreSlot Slot => _slot;
 
-    /// <summary>Opens nothing, so it also works after a stop or a crash.</summary>
+    /// <summary>The store's partitions and flushed LSN. This does not open the store, so it also works after a stop or a crash.</summary>
     public OpenPages Seen => _slot.Peek() ?? OnDisk();
 
     public Partitions Held => Seen.Held;
 
-    /// <summary>The cells of the partitions that it holds.</summary>
+    /// <summary>The cells in the partitions that this copy holds.</summary>
     public IEnumerable<int> HeldCells =>
         Enumerable.Range(0, Writer.Pages)
             .Where(cell => _ledger.Shards.Pages.Held.Holds(Cells.KeyOf(_context.Router, _context.Group, cell)));
 
-    /// <summary>As the same group of a branch sees it.</summary>
+    /// <summary>This segment as the parent of the same group of a branch.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier);
 
     /// <summary>Applies the durable log, or fails the schedule.</summary>
@@ -121,10 +121,10 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         }
     }
 
-    /// <summary>A cell as of an LSN; 0: it has no version.</summary>
+    /// <summary>The value of a cell at an LSN; 0 if it has none.</summary>
     public long Value(int cell, ulong at) => Newest(cell, at)?.Value ?? 0;
 
-    /// <summary>What made a cell what it was at an LSN; null: it was not there.</summary>
+    /// <summary>The last change of a cell at or before an LSN; null if there was none.</summary>
     public Row? Newest(int cell, ulong at)
     {
         var (reader, image) = _reading ??= (new PageReader(PgVersion.Pg17), new byte[PageRedo.PageSize]);
@@ -133,7 +133,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         return Cells.Read(image, cell);
     }
 
-    /// <summary>All rows, for a peer.</summary>
+    /// <summary>All rows, encoded for a peer's rebuild.</summary>
     public byte[] Copy()
     {
         Store.RequireWhole();
@@ -157,7 +157,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         var request = new SyncPinsRequest { Segment = new SegmentId { Volume = _context.Options.Volume, Group = (uint)_context.Group } };
         var synced = await source.Snapshots.SyncPinsAsync(request, cancellationToken: cancellation).ConfigureAwait(false);
 
-        // Half of the time as if a replication slot needed the peers' older log.
+        // In half of the rebuilds, act as if a replication slot needed the peers' older WAL.
         ulong logFrom = plan.LogFrom(copied.Held.Now, applied, slotsNeedLog: _context.Random.Next(2) == 0);
         _ledger.Store.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
     }

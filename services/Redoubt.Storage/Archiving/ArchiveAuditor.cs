@@ -8,8 +8,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>
-/// Audits a group's archive for its writer. Lost log is written again from this copy's log. For what cannot be written again, and for
-/// lost pages, it asks for a base backup (docs/decisions/0120).
+/// Audits a group's archive, in the copy that writes it. Lost WAL objects are uploaded again from this copy's log. If this copy no longer
+/// has that WAL, or if pages are lost, the auditor asks for a new base backup (docs/decisions/0120).
 /// </summary>
 internal sealed class ArchiveAuditor(
     SegmentContext context, SegmentLedger ledger, LogArchiver log, VolumeArchive archive, ArchiveOptions options)
@@ -17,15 +17,22 @@ internal sealed class ArchiveAuditor(
     /// <summary>An audit that needs more requests than this runs proportionally less often.</summary>
     private const double RequestsPerInterval = 100;
 
-    /// <summary>While something is wrong, audits are this many turns apart, and make about one request a turn.</summary>
+    /// <summary>
+    /// While the archive is unhealthy, audits are at least this many archiver turns apart. An audit that made more requests than this waits
+    /// one turn for each request.
+    /// </summary>
     private const int TurnsWhileUnhealthy = 10;
     private readonly LogCutter _cutter = new(context, ledger);
     private long _auditedAt;
     private long _requests;
     private bool _isHealthy;
+
+    /// <summary>True if a base backup has been under way since an audit found the archive unhealthy. Its end makes an audit due.</summary>
     private bool _awaitsBase;
     private bool _hadBase;
     private bool _wasDamaged;
+
+    /// <summary>The LSN at which the restore window began at the last audit that found one; 0 before that.</summary>
     private ulong _from;
 
     public ArchiveHealth Health { get; private set; } = new(null, null);
@@ -55,7 +62,8 @@ internal sealed class ArchiveAuditor(
         long requests = 0;
         if (hadGaps)
         {
-            // Also when nothing was written: a listing that meets a merge of pieces may show a gap where there is none.
+            // The audit starts over with fresh listings even if nothing was uploaded. A listing that is made while small WAL objects are
+            // being merged may show a gap that does not exist.
             requests = audit.Requests;
             audit = new ArchiveAudit(archive);
         }
@@ -72,6 +80,8 @@ internal sealed class ArchiveAuditor(
             ? await audit.RunAsync(null, 0, cancellation).ConfigureAwait(false)
             : own;
         var window = volume.Window is { } all ? own.Window! with { From = all.From, FromTime = all.FromTime } : null;
+
+        // This group's problem comes first. The volume's problem counts only if no restore window is left.
         string? problem = own.Problem ?? (window is null ? volume.Problem : null)
             ?? (own.Bases == 0 && _hadBase ? "every base backup of the archive is lost or in a cold tier" : null);
 
@@ -80,6 +90,8 @@ internal sealed class ArchiveAuditor(
         problem ??= mayBeMixed ? $"{ArchiveTrust.Describe(newest!.At, newest.At)}; a full base backup replaces it" : null;
 
         bool isDamaged = lost.Count > 0 || (own.Bases == 0 && _hadBase);
+
+        // Retention also moves the start of the window. A later start is a loss only if retention has not passed the old one.
         bool hasShrunk = _from > 0 && window?.From > _from && _from >= await archive.RetiredBelowAsync(cancellation).ConfigureAwait(false);
         if (isLoss || refilled > 0 || hasShrunk || (isDamaged && !_wasDamaged))
         {
@@ -102,7 +114,9 @@ internal sealed class ArchiveAuditor(
         return (newest, parts, lost, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
     }
 
-    /// <summary>Deletes cold pieces whose log was written again: a reader might choose them in place of the new ones.</summary>
+    /// <summary>
+    /// Deletes WAL objects in a cold tier whose WAL was uploaded again, because a reader might choose them over the new ones.
+    /// </summary>
     private async Task DeleteReplacedAsync(LogCoverage coverage, CancellationToken cancellation)
     {
         try

@@ -41,7 +41,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         return !hasMarker;
     }
 
-    /// <summary>Proves everything, and claims the archive.</summary>
+    /// <summary>Proves the key, the system identifier and the history, and then claims the archive.</summary>
     /// <param name="end">Where the group's archived log ends; null: there is none.</param>
     /// <returns>False: this copy's log does not reach that end yet, or it leaves the proof to another copy.</returns>
     public async Task<bool> ProveAsync(ulong? end, CancellationToken cancellation)
@@ -83,7 +83,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
     private static ArchiveException WrongKey(ArchiveException e) =>
         Mismatch($"the archive cannot be opened ({e.Message}); use the key that it was created with, or {Remedy}");
 
-    /// <returns>Null: this copy cannot decide yet.</returns>
+    /// <returns>The successful proof, or null if this copy cannot decide yet.</returns>
     private async Task<HistoryProof?> ProveHistoryAsync(int group, Evidence evidence, CancellationToken cancellation)
     {
         var (ofGroup, log) = Groups.Single(other => other.Context.Group == group);

@@ -13,7 +13,7 @@ internal sealed class BaseObjects(VolumeArchive archive, int group, Action<Task>
 
     public VolumeArchive Archive => archive;
 
-    /// <summary>Packs in a section of a manifest.</summary>
+    /// <summary>The number of packs that one section of a manifest lists.</summary>
     public int SectionParts { get; init; } = PartSection.MostParts;
 
     /// <summary>Objects of the newest base backup that are missing or damaged. Their contents are stored again.</summary>

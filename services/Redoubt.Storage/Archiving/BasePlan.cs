@@ -7,17 +7,18 @@ namespace Redoubt.Storage.Archiving;
 
 /// <summary>Decides which packs and change sets of the previous base backup the next one reuses (docs/decisions/0183).</summary>
 /// <remarks>
-/// A pack answers for all keys from its first one to the next pack's, so a new page always falls into some pack's range. A pack and the
-/// change sets up to one of them give its pages as of that set's LSN. So the newest sets can be left out and merged into the next one,
-/// if every pack is read that has changed since the last set that stays. A section of the manifest stands for its packs, and is
-/// loaded only if one of them may have to be read.
+/// A pack is an object with pages in key order. It covers all keys from its first one to the next pack's, so a new page always falls into
+/// some pack's range. A change set holds the pages that changed up to its LSN. A pack together with the first N change sets gives its pages
+/// as of the LSN of set N. The newest sets can therefore be dropped and merged into the new one, if every pack is read that has changed
+/// since the last set that is kept. A section is a part of the manifest's list of packs. It is treated as one large pack, and is loaded
+/// ("opened") only if one of its packs may have to be read.
 /// </remarks>
 internal sealed class BasePlan
 {
     /// <summary>The most change sets that are kept beside a new one. Reading a page searches each of them.</summary>
     private const int MostKept = 4;
 
-    /// <summary>A base backup reads up to so many times the packs that it must, to merge more change sets.</summary>
+    /// <summary>To merge more change sets, a base backup may read up to this many times the pages that it must read anyway.</summary>
     private const int MergeFactor = 2;
     private readonly ChangeMarks? _marks;
     private readonly HashSet<string> _lost;
@@ -27,7 +28,10 @@ internal sealed class BasePlan
     private PagePart[] _parts = [];
     private KeyRange[] _ranges = [];
 
-    /// <summary>For each pack an LSN after which its range has not changed; the highest one for a pack that is lost.</summary>
+    /// <summary>
+    /// For each pack, an LSN after which its range has not changed. It is <see cref="ulong.MaxValue"/> if the pack is lost or its changes
+    /// are unknown, so that the pack is read.
+    /// </summary>
     private ulong[] _changedAt = [];
 
     /// <param name="before">The previous base backup; null: there is none.</param>
@@ -45,6 +49,8 @@ internal sealed class BasePlan
         Take([.. packs.Inline, .. packs.Sections.Select(s => new PagePart(s.First, s.Id, s.Pages, s.Oldest))]);
         int kept = sets.Take(MostKept).TakeWhile(set => IsWhole(PartList.Of(set.Parts))).Count();
         Open((i, section) => IsChangedAfter(i, EndOf(kept)) || HasLoss(packs, section));
+
+        // If sets must be merged, as many are merged as MergeFactor allows, so that the next merge is far away.
         if (kept < sets.Count || kept == MostKept)
         {
             long allowed = MergeFactor * PagesChangedAfter(EndOf(kept));
@@ -63,6 +69,7 @@ internal sealed class BasePlan
         void Open(Func<int, PartSection, bool> opens) => Take([.. _parts.SelectMany((part, i) =>
             _closed.TryGetValue(part.Id, out var section) && opens(i, section) ? objects.Load(packs, section, cancellation) : [part])]);
 
+        // Returns the LSN up to which the first "count" change sets have the changes.
         ulong EndOf(int count) => count switch
         {
             _ when count == sets.Count => before.At,
@@ -77,6 +84,7 @@ internal sealed class BasePlan
     /// <summary>Ids of the loaded packs, including lost ones.</summary>
     public IEnumerable<string> Ids => _parts.Select(part => part.Id);
 
+    /// <summary>The change sets of the previous base backup that the new one keeps.</summary>
     public IReadOnlyList<PageChanges> Kept { get; } = [];
 
     /// <summary>A pack's changes up to this LSN are in <see cref="Kept"/>. Later ones go into the new change set.</summary>
@@ -85,10 +93,14 @@ internal sealed class BasePlan
     /// <summary>Pages of the previous base backup that are read again.</summary>
     public long PagesRead => PagesChangedAfter(KeptUpTo);
 
-    /// <summary>The section that a step takes over; null: it takes over one pack.</summary>
+    /// <summary>
+    /// Returns the closed section that an entry of <see cref="Steps"/> stands for, or null if the entry is a single pack.
+    /// </summary>
     public PartSection? SectionOf(PagePart reused) => _closed.GetValueOrDefault(reused.Id);
 
-    /// <summary>All keys in order: ranges with the pack that stays for them, and ranges without one, which are read.</summary>
+    /// <summary>
+    /// Covers all keys in order. A range comes with the pack that is reused for it, or with null if its pages must be read.
+    /// </summary>
     public IEnumerable<(KeyRange Range, PagePart? Reused)> Steps()
     {
         var rest = KeyRange.All;
@@ -134,7 +146,8 @@ internal sealed class BasePlan
 
     private void Take(PagePart[] parts)
     {
-        // The applier keeps adding marks. They lie after the pin, and must not turn a closed section into a range to read.
+        // A closed section keeps the LSN that it got first. The applier keeps adding marks, but those lie after the backup's pin, and must
+        // not turn a closed section into a range to read.
         var known = _parts.Zip(_changedAt).Where(pair => _closed.ContainsKey(pair.First.Id)).ToDictionary();
         (_parts, _ranges) = RangesOf(parts) is { } ranges ? (parts, ranges) : ([], []);
         ulong[]? marked = _marks?.LastChanges(_ranges);

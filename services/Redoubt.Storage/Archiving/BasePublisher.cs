@@ -29,7 +29,7 @@ internal sealed class BasePublisher(
         var at = new Lsn(written.Manifest.At);
         string? problem = await ConfirmAsync(written, cancellation).ConfigureAwait(false);
 
-        // A base names packs that were stored long ago. The next turn stores the pages of those that are gone.
+        // A base backup also names packs that were stored long ago. If some are gone, the next turn stores their pages again.
         if (await written.Manifest.SampleAsync(objects.Archive, cancellation).ConfigureAwait(false) is { Missing: > 0 and int lost })
         {
             throw new ArchiveException($"{lost} object(s) of the base backup at {at} are lost or in a cold tier, and are written again");
@@ -37,7 +37,7 @@ internal sealed class BasePublisher(
 
         if (problem is not null && Dispute is not null)
         {
-            // A holder that has contradicted this copy is not overruled by its absence.
+            // A holder contradicted an earlier attempt, and this one is unconfirmed. The dispute stands until a holder agrees.
             BackOff();
             throw new ArchiveException(Dispute);
         }

@@ -41,7 +41,7 @@ internal sealed class BaseSchedule(long baseBytes, Func<long> readBytes)
     /// <summary>Whether a base backup costs about as much as the WAL since the last one did.</summary>
     public bool IsCheap(in Facts now)
     {
-        // What is to be read does not shrink, so it is found out again only when the WAL has caught up with it.
+        // The amount to read never shrinks, so the slow readBytes is called again only once the limit has grown past its last result.
         long most = now.LogBytes * MostForLog;
         if (!HasFewChanges(now) || (_read.Newest == now.Newest && _read.Bytes >= most))
         {

@@ -43,7 +43,7 @@ internal sealed class ClaimWriter(SegmentContext context, SegmentLedger ledger, 
             return !isUploadDue || !await IsLostAsync(cancellation).ConfigureAwait(false);
         }
 
-        // A cluster from a copy of these disks has the same claim until now, and may have gone on under it.
+        // A cluster that runs from a copy of these disks has had the same claim so far, and may have archived more WAL under it.
         var listed = await ListAsync(cancellation).ConfigureAwait(false);
         return Uncontested(listed)?.Sequence >= _own.Sequence && await EndsAtAsync(last.To, cancellation).ConfigureAwait(false)
             && await TryClaimAsync(listed, history.LastEpoch, end, last.To, cancellation).ConfigureAwait(false);

@@ -57,7 +57,7 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
         var now = context.Time.GetUtcNow();
         if (await ProveAsync(now, now, cancellation).ConfigureAwait(false) is { } heartbeat)
         {
-            // The end of the writer's stream has hurried the apply.
+            // TryWriteAsync needs the WAL applied. The wait is short, because the applier hurries when the writer's stream ends.
             while (ledger.Archive.Archived >= heartbeat.LogEnd && ledger.Store.Applied < heartbeat.LogEnd)
             {
                 await Task.Delay(ApplyPoll, context.Time, cancellation).ConfigureAwait(false);

@@ -11,14 +11,17 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Archiving;
 
 /// <summary>
-/// Finds out, once, whether a group's archive has this volume's history (docs/decisions/0225). Histories part only where an epoch
-/// begins. So a claim whose token this disk has vouches for the archive up to where its epoch ends here, also when that WAL is removed.
-/// What no claim vouches for is compared with this copy's WAL. It writes nothing to the archive.
+/// Decides once whether a group's archive has this volume's history, and not other WAL at the same LSNs (docs/decisions/0225). Two
+/// histories can diverge only where an epoch begins. A claim whose token this disk knows therefore vouches for the archive up to the end of
+/// the claim's epoch in this volume, even if this copy has removed that WAL. WAL that no claim vouches for is compared with this copy's
+/// log. The proof writes nothing to the archive.
 /// </summary>
 internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive)
 {
     /// <summary>Objects to compare in an archive without claims. The last one alone may be equal in two histories.</summary>
     private const int PiecesWithoutClaim = 16;
+
+    /// <summary>How much WAL before the archive's end <see cref="HasEnd"/> examines.</summary>
     private const ulong TailBytes = 4 << 20;
 
     /// <summary>Allowance for two clocks: storage dates the start of an archive, and the compute dates commits.</summary>
@@ -39,6 +42,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     /// <summary>Why some object could not be compared; null: all could.</summary>
     public string? Damage { get; private set; }
 
+    /// <summary>True if the ledger has the claim's token, which means that a copy of this history wrote the claim.</summary>
     public static bool Knows(SegmentLedger ledger, ArchiveClaim claim) =>
         ledger.Archive.Tokens.Contains(new HistoryToken(claim.Epoch, claim.Token));
 
@@ -54,7 +58,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     {
         var (pieces, found) = await ListAsync(cancellation).ConfigureAwait(false);
 
-        // Claims are listed last: each is stored before what it answers for.
+        // Claims are listed after the WAL. Each is stored before the WAL that it covers, so no listed object lacks its claim.
         Claims = await ArchiveClaim.ListAsync(archive, context.Group, cancellation).ConfigureAwait(false);
         if (found is not { } end)
         {
@@ -82,6 +86,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         return verdict;
     }
 
+    /// <summary>Lists the entries that end after <paramref name="from"/> and at or before <paramref name="to"/>, for comparison.</summary>
     private static List<(ulong PrevEnd, ulong End, uint Crc)> Entries(ReadOnlyMemory<byte> frames, ulong from, ulong to)
     {
         var entries = new List<(ulong, ulong, uint)>();
@@ -122,7 +127,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         var (vouched, required) = Weigh(volume);
         var last = pieces.Count == 0 ? null : await ReadAsync(pieces[^1], cancellation).ConfigureAwait(false);
 
-        // Releases up to 0.3.0 write without a claim.
+        // Releases up to 0.3.0 write without a claim, so the epoch of the last archived frames must have a claim too.
         ulong epoch = LogFrames.Split(last ?? default).Select(frame => LogFrame.Checked(frame.Span).Epoch).DefaultIfEmpty().Max();
         bool isVouched = vouched >= Reach && Claims.Exists(claim => claim.Epoch >= epoch);
         bool isEndEqual = false;
@@ -132,6 +137,7 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
             required = Math.Min(required, limit);
         }
 
+        // The newest objects are always compared, and so is every object that ends after "required".
         int first = pieces.Count - (isVouched ? 1 : PiecesWithoutClaim);
         foreach (var piece in pieces.Where((piece, i) => i >= first || piece.To > required))
         {
@@ -155,7 +161,10 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
         return isVouched ? HistoryVerdict.Same : JudgeEnd(end, isEndEqual, volume);
     }
 
-    /// <returns>Up to which LSN claims vouch for the archive, and after which all WAL must be compared.</returns>
+    /// <returns>
+    /// <c>Vouched</c> is the LSN up to which known claims vouch for the archive. All WAL after <c>Required</c> must be compared;
+    /// <see cref="ulong.MaxValue"/> means that the claims require no comparison.
+    /// </returns>
     private (ulong Vouched, ulong Required) Weigh(IReadOnlyList<SegmentLedger> volume)
     {
         var known = Claims.FindAll(claim => Knows(ledger, claim));
@@ -167,9 +176,12 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
 
         // Another group may have heard of a recovery first.
         ulong EndOf(ArchiveClaim claim) => volume.Min(group => group.Epochs.Truncations.Limit(claim.Epoch));
+
+        // A known claim vouches until its epoch ends, or until an unknown claim that is not older begins.
         ulong vouched = known.Max(claim => unknown.Where(u => u.Sequence >= claim.Sequence).Select(u => u.From).Append(EndOf(claim)).Min());
 
-        // An unknown claim of a known epoch is that of a copy which was cut off. One of a later epoch is how another history shows.
+        // An unknown claim of a known epoch comes from a copy that was cut off from the others. One of a later epoch may come from another
+        // history.
         bool isContested = unknown.Exists(u => u.Sequence >= known[^1].Sequence && known.TrueForAll(claim => claim.Epoch < u.Epoch));
         return (vouched, isContested ? vouched : ulong.MaxValue);
     }
@@ -216,8 +228,9 @@ internal sealed class HistoryProof(SegmentContext context, SegmentLedger ledger,
     }
 
     /// <summary>
-    /// For an end without readable WAL, as retention leaves it of an idle volume: an entry ends exactly there, and no transaction before
-    /// it is newer than the archive's newest. Disks that were rolled back have written theirs later.
+    /// Checks an archive's end whose WAL cannot be read, as after retention on an idle volume. This copy's log must have an entry that ends
+    /// exactly there, and no earlier transaction that is newer than the archive's newest. Disks that were rolled back fail the second
+    /// check, because they wrote their transactions later.
     /// </summary>
     private bool HasEnd(LogObject end)
     {

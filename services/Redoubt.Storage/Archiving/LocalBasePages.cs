@@ -9,7 +9,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>Relation pages at a pin from this copy's own page store, for base backups and restores.</summary>
+/// <summary>Reads the relation pages at a pin from this copy's own page store, for base backups and restores.</summary>
 internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledger, PageReads reads) : IBasePages
 {
     /// <summary>Concurrent scans while no writer needs the disk and the CPUs. A single one mostly waits for the disk.</summary>
@@ -64,7 +64,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         }
     }
 
-    /// <summary>The parts of a range, each once its pages are copied.</summary>
+    /// <summary>Yields a range in parts, each as soon as hydration has copied its pages from the remote base.</summary>
     private async IAsyncEnumerable<(KeyRange Range, FetchedPages? Fetched)> FollowAsync(
         SnapshotPin pin, KeyRange rest, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -45,7 +45,7 @@ internal sealed class PageScan
     public KeyRange? Rest { get; }
 
     /// <summary>Reconstructs the listed pages.</summary>
-    /// <returns>Those whose rows are damaged, for <see cref="RepairAsync"/>.</returns>
+    /// <returns>The indexes of the pages whose rows are damaged, for <see cref="RepairAsync"/>.</returns>
     public List<int> Read(PageStore store, PgVersion version)
     {
         (_pages, _versions) = (GC.AllocateUninitializedArray<byte>(_keys.Count * PageRedo.PageSize), new ulong[_keys.Count]);
@@ -74,7 +74,7 @@ internal sealed class PageScan
     public async Task RepairAsync(int index, Func<PageKey, Memory<byte>, Task<bool>> read) =>
         _versions[index] = await read(_keys[index], Page(index)).ConfigureAwait(false) ? ulong.MaxValue : 0;
 
-    /// <summary>The pages that exist. It is called once.</summary>
+    /// <summary>Returns the pages that exist. It compacts the buffers in place, so it may be called only once.</summary>
     public BasePages Finish()
     {
         int count = 0;

@@ -42,7 +42,7 @@ internal sealed class PartUploads(Action<Task> wait, Action<string, long> stored
         }
         catch (ObjectStoreException)
         {
-            // What does arrive need not be stored again at the next attempt.
+            // The other uploads are awaited and recorded, so that the next attempt need not repeat those that succeed.
             wait(Task.WhenAll(_started.Select(other => SettleAsync(other.Upload))));
             foreach (var other in _started.Where(other => other.Upload.IsCompletedSuccessfully))
             {

@@ -8,7 +8,7 @@ internal sealed class PackedRuns
     private readonly byte[] _bytes;
     private readonly int _count;
 
-    /// <param name="runs">At least one, and few enough for the stack.</param>
+    /// <param name="runs">At least one run. The buffer is on the stack, so there must be few.</param>
     public PackedRuns(ReadOnlySpan<LogRun> runs)
     {
         Span<byte> bytes = stackalloc byte[runs.Length * LongestRun];

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Chain;
 /// Stores the runs of a chain in chunks, and packs the older chunks. A history window has millions of runs, and acknowledgements wait
 /// for this list, so growing and trimming never copy it, and a search unpacks few chunks. Not thread-safe.
 /// </summary>
-/// <param name="plainChunks">So many of the newest chunks, at least one, are not packed.</param>
+/// <param name="plainChunks">How many of the newest chunks stay unpacked; at least one.</param>
 internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
 {
     private const int ChunkLength = 256;
@@ -16,7 +16,7 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
     private readonly List<LogRun[]> _plain = [];
     private Unpacked? _lastRead;
 
-    /// <summary>Runs of the first chunk that have been removed.</summary>
+    /// <summary>How many runs at the start of the first chunk have been removed.</summary>
     private int _first;
 
     /// <summary>The first run counts only from here on.</summary>
@@ -60,7 +60,7 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
         _begins = 0;
     }
 
-    /// <summary>Removes all up to a position, which may be inside a run.</summary>
+    /// <summary>Removes everything up to a position, which may be inside a run.</summary>
     public void RemoveUpTo(ulong position)
     {
         RemoveFirst(IndexAfter(position));
@@ -109,7 +109,7 @@ internal sealed class RunList(int plainChunks = 64) : IReadOnlyList<LogRun>
         return low;
     }
 
-    /// <summary>Index of the first run that ends above the limit of its epoch; -1: none does. The ends must ascend.</summary>
+    /// <summary>Returns the index of the first run that a truncation voids, or -1. The runs' ends must ascend.</summary>
     public int FindVoid(TruncationHistory history)
     {
         for (int chunk = 0; chunk <= _packed.Count; chunk++)

@@ -10,8 +10,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Confirmation;
 
 /// <summary>
-/// Compares a base backup, as the store returns it, with holders that have all partitions between them. It covers each pack whose range
-/// the writer has read or a holder has marked.
+/// Compares a new base backup, as it is read back from the object store, with holders: other copies that together have all pages. Pages are
+/// compared by their CRCs. Only those packs are compared whose key range the writer has read, or a holder has marked as changed.
 /// </summary>
 internal sealed class BaseComparison(WrittenBase written, ReadBack store, List<(IHolder Holder, Partitions Partitions)> holders)
 {
@@ -121,7 +121,7 @@ internal sealed class BaseComparison(WrittenBase written, ReadBack store, List<(
             changes.TryGetValue(page.Key, out uint crc) ? crc == page.Value.Crc : page.Value.ChangedAt <= Math.Min(since, inherited));
     }
 
-    /// <summary>The newest version of each page that the change sets after an LSN have in a range.</summary>
+    /// <summary>Returns the CRC of the newest version of each page in a range, from the change sets after an LSN.</summary>
     private async Task<Dictionary<PageKey, uint>> ChangesAsync(ulong after, KeyRange range, CancellationToken cancellation)
     {
         var pages = new Dictionary<PageKey, uint>();

@@ -11,7 +11,7 @@ internal sealed class ReadBack(VolumeArchive archive, int group)
     /// <summary>One failure among thousands of requests says nothing about the object.</summary>
     private const int Attempts = 3;
 
-    /// <summary>A pack of changed pages serves many neighbouring packs in a row.</summary>
+    /// <summary>The size of the LRU cache of packs. One pack of a change set is needed for many neighbouring packs in a row.</summary>
     private const int MostKept = 64;
     private readonly Lock _gate = new();
     private readonly List<(string Id, Task<Dictionary<PageKey, uint>> Pages)> _kept = [];
@@ -67,7 +67,7 @@ internal sealed class ReadBack(VolumeArchive archive, int group)
         }
     }
 
-    /// <summary>Forgets the shared reads, which the end of a comparison may have cancelled.</summary>
+    /// <summary>Empties the cache. It may hold reads that were cancelled when the previous comparison ended.</summary>
     public void Reset()
     {
         lock (_gate)

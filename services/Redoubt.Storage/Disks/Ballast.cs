@@ -18,7 +18,7 @@ internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
     /// <summary>Bytes that stay free beside a new file: for folder entries, log indexes and RocksDB's manifest.</summary>
     private const long Margin = 1 << 20;
 
-    /// <summary>Released space stays free for so long. RocksDB looks for it every five seconds.</summary>
+    /// <summary>How long released space stays free before it is reserved again. RocksDB checks for free space every five seconds.</summary>
     private static readonly TimeSpan ReleaseTime = TimeSpan.FromSeconds(7);
 
     private readonly Lock _gate = new();
@@ -59,7 +59,7 @@ internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
         Resize(Math.Min(size, Math.Max(_bytes, wanted)));
     });
 
-    /// <summary>Releases as much as a new file of a size in bytes lacks.</summary>
+    /// <summary>Releases enough space for a new file of the given size. Only a small file may use the part for small files.</summary>
     public void ReleaseForFile(long bytes) => Change(free =>
     {
         bool isSmall = bytes < Margin;
@@ -84,7 +84,7 @@ internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
         }
     }
 
-    /// <param name="change">Gets the file system's free bytes.</param>
+    /// <param name="change">Is called under the lock, with the file system's free bytes.</param>
     private void Change(Action<long> change)
     {
         lock (_gate)
@@ -109,7 +109,7 @@ internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
         var file = File.OpenHandle(Path.Combine(folder, FileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
         try
         {
-            // A copied data directory may have a sparse one.
+            // A data directory that was copied may have a sparse ballast, so its blocks are allocated again.
             long length = RandomAccess.GetLength(file);
             _bytes = length > 0 && NativeFile.Allocate(file, 0, length) ? length : 0;
             RandomAccess.SetLength(file, _bytes);
@@ -137,7 +137,7 @@ internal sealed class Ballast(string folder, TimeProvider time) : IDisposable
         }
         else if (bytes > _bytes)
         {
-            // A failed allocation may keep a part of the range.
+            // A failed allocation may keep a part of the range, which SetLength frees again.
             _bytes = NativeFile.Allocate(_file!, _bytes, bytes - _bytes) ? bytes : _bytes;
             RandomAccess.SetLength(_file!, _bytes);
         }

@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Disks;
 /// <param name="root">The file system or the quota, as the root sees it.</param>
 internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskSpace(options, static () => null)
 {
-    /// <summary>What the page stores of all branches together gather in memory.</summary>
+    /// <summary>The total size of the write buffers of all branches' page stores.</summary>
     public const long AllWriteBufferBytes = 32 << 20;
 
     /// <summary>Deleting takes WAL and new page store files before it frees any.</summary>
@@ -45,7 +45,7 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
 
     public long Used => StoreBytes + OtherBytes();
 
-    /// <summary>False when what is left of the disk is the root's alone.</summary>
+    /// <summary>False when the remaining free space is reserved for the root.</summary>
     public bool HasSpace => Spare > 0;
 
     /// <summary>Free bytes that branches may still take.</summary>
@@ -89,12 +89,12 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
 
     private bool IsFarOverLimit => Room.State == DiskState.Full && Used > 2 * Ceiling;
 
-    /// <summary>Where acknowledgements stop.</summary>
+    /// <summary>The size above which the branch is full, and commits wait.</summary>
     private long Ceiling => Limit + Math.Max(Limit / 4, SmallestMargin);
 
     /// <summary>Charges this branch to a pool's quota; a file system needs no such help. Call it before any other member.</summary>
     /// <param name="pageBytes">Adds up the files of its page stores, also of those that are being seeded, copied or rebuilt.</param>
-    /// <param name="charge">Gets all that the branch takes. It must not block.</param>
+    /// <param name="charge">Is called with the branch's total size. It must not block.</param>
     public void CountAgainstQuota(Func<long?> pageBytes, Action<long> charge)
     {
         _quota = root is TenantSpace ? (pageBytes, charge) : null;
@@ -105,7 +105,7 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
     {
         base.NoteStore(volume, group, bytes);
 
-        // At once, because the WAL of these pages may be about to go.
+        // The files are counted again at once, because the WAL of these pages may be removed soon, and the total would be too low.
         Volatile.Write(ref _countedAt, long.MinValue / 2);
         CountPages();
     }
@@ -121,7 +121,7 @@ internal sealed class BranchSpace(VolumeOptions options, DiskSpace root) : DiskS
         true => IsFarOverLimit ? false : null,
     };
 
-    /// <summary>The highest state whose bound a value has passed. A state is left a little later than it is entered.</summary>
+    /// <summary>Returns the worst state whose bound the value exceeds. As hysteresis, a state is left only 1/16 below its bound.</summary>
     private static DiskState Judge(DiskState was, long value, long low, long tight, long full)
     {
         return value switch

@@ -1,7 +1,7 @@
 namespace Redoubt.Storage.Disks;
 
-/// <summary>A file whose descriptor can be closed between two calls. The next call opens it again. Thread-safe.</summary>
-/// <param name="reopen">Opens it under its present name.</param>
+/// <summary>A file whose descriptor can be closed ("parked") while it is idle. The next call opens it again. Thread-safe.</summary>
+/// <param name="reopen">Opens the file under its current name.</param>
 internal sealed class ParkableFile(IDiskFile file, Func<IDiskFile> reopen) : IDiskFile
 {
     // errno.h: ENOMEM, ENFILE, EMFILE.

@@ -13,10 +13,10 @@ namespace Redoubt.Storage.Disks;
 /// scan too: it reads several times as much, and evicts pages that are wanted. RocksDB advises a file only when it opens it, so this
 /// finds the descriptors in <c>/proc</c>. One that is closed and reused meanwhile gets wrong advice, which changes no data.
 /// </remarks>
-/// <param name="folder">The page stores are below it.</param>
+/// <param name="folder">The folder that contains the page stores.</param>
 internal sealed class ReadAhead(string folder)
 {
-    /// <summary>So many requests must read from the disk without a scan between them.</summary>
+    /// <summary>Read-ahead is turned off after at least this many requests have read from the disk without a scan between them.</summary>
     public const int LeastScattered = 16;
 
     /// <summary>A change looks at all descriptors, so a process with many waits longer: one request for so many.</summary>
@@ -48,7 +48,7 @@ internal sealed class ReadAhead(string folder)
     /// <summary>Notes a read in key order. A scan calls it for each page, so that other reads do not turn read-ahead off halfway.</summary>
     public void NoteScan() => KeepOn(requests: 0);
 
-    /// <summary>A compaction is moving images. That is known only once a second.</summary>
+    /// <summary>Notes that a compaction is moving page images, which is checked only once a second.</summary>
     public void NoteCompaction() => KeepOn(RequestsOfCompaction);
 
     private void KeepOn(int requests)
@@ -83,7 +83,7 @@ internal sealed class ReadAhead(string folder)
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // No descriptor is left, or /proc is hidden. The read that asked goes on.
+                // The process has no free descriptor, or /proc is hidden. The advice is optional, so the caller's read goes on.
             }
         }
     }

@@ -4,16 +4,16 @@ namespace Redoubt.Storage.Disks;
 /// Computes the free space of a tenant in a pool. Its quota acts like a disk of that size, with the same reserve and shares, unless the
 /// node's disk is fuller. Thread-safe; it may be called under a ledger's lock.
 /// </summary>
-/// <param name="quota">Bytes; 0: none.</param>
+/// <param name="quota">Returns the quota in bytes, or 0 if there is none.</param>
 internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<long> quota) : DiskSpace(options, static () => null)
 {
-    /// <summary>What the page stores of all tenants' roots together gather in memory.</summary>
+    /// <summary>The total size of the write buffers of all tenants' root page stores.</summary>
     public const long AllWriteBufferBytes = 4L * NodeOptions.WriteBufferBytes;
 
     /// <summary>Bytes of the root's log files and temporary files.</summary>
     public Func<long> OtherBytes { get; set; } = static () => 0;
 
-    /// <summary>Bytes of the lasting branches, open or closed.</summary>
+    /// <summary>Returns the bytes of all branches that are not temporary, open or closed.</summary>
     public Func<long> BranchBytes { get; set; } = static () => 0;
 
     public long Used => StoreBytes + OtherBytes() + BranchBytes();
@@ -61,7 +61,7 @@ internal sealed class TenantSpace(VolumeOptions options, DiskSpace node, Func<lo
             return null;
         }
 
-        // What branches have written never stops the root. They count the root's bytes and their own.
+        // The branches' bytes are left out, so that they never stop the root. Branches use Levels, which counts both.
         return (total, Math.Max(0, total - StoreBytes - OtherBytes()));
     }
 

@@ -10,15 +10,15 @@ namespace Redoubt.Storage.Disks;
 /// </summary>
 internal sealed class WorkingSetFiles(string folder)
 {
-    /// <summary>The most bytes of a list: more than a compute makes, and less than a gRPC request may have.</summary>
+    /// <summary>The largest list in bytes. It is more than a compute ever sends, and less than the limit of a gRPC request.</summary>
     public const int MaxLength = 1_728 << 10;
 
     private const int MaxFileLength = MaxLength + 64;
 
     private readonly Lock _gate = new();
 
-    /// <param name="currentEpoch">Asked under the lock, so that a fenced primary's list never lands on its successor's.</param>
-    /// <returns>False when the disk does not take it; the old list stays.</returns>
+    /// <param name="currentEpoch">Is called under the lock, so that a fenced primary's list never overwrites its successor's.</param>
+    /// <returns>False if the file cannot be written. The old list then stays.</returns>
     /// <exception cref="ArgumentException">There is no list, or it is too long.</exception>
     /// <exception cref="EpochRefusedException">The primary is fenced.</exception>
     public bool TryWrite(bool ofReplicas, StoredWorkingSet? list, Func<ulong> currentEpoch)
@@ -49,7 +49,7 @@ internal sealed class WorkingSetFiles(string folder)
         }
     }
 
-    /// <summary>A list; one without contents when there is none, or its file is unreadable.</summary>
+    /// <summary>Reads a list. The result is empty if there is none, or its file is unreadable.</summary>
     public StoredWorkingSet Read(bool ofReplicas)
     {
         try

@@ -13,7 +13,7 @@ internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeAr
 {
     private const int MostLosses = 64;
 
-    /// <summary>The queries of one command share a listing.</summary>
+    /// <summary>How long a listing of the archive is reused, so that the queries of one command share it.</summary>
     private static readonly TimeSpan QueriesListEvery = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan WriterListsEvery = TimeSpan.FromHours(1), RetryAfter = TimeSpan.FromSeconds(30);
@@ -25,17 +25,17 @@ internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeAr
     private readonly TimeProvider _time = groups[0].Context.Time;
     private volatile Listing? _listing;
 
-    /// <summary>What the last query made of the newest WAL.</summary>
+    /// <summary>The summaries of the newest WAL, which are not in the archive yet. The next query can reuse them.</summary>
     private volatile Tail? _tail;
 
     private ulong _storedTo;
     private long? _failedAt, _trimmedAt;
 
-    /// <summary>0 unless a copy has proved that the archive has this volume's history.</summary>
+    /// <summary>The end of the archived WAL. It is 0 until a copy has proved that the archive has this volume's history.</summary>
     private ulong Archived => groups[0].Ledger.Archive.Archived;
 
     /// <summary>Runs a query on summaries that reach up to a durable LSN.</summary>
-    /// <exception cref="ArchiveUnreadableException">The archive cannot tell.</exception>
+    /// <exception cref="ArchiveUnreadableException">The archive is not proved to be this volume's, or cannot be read.</exception>
     public async Task<T> QueryAsync<T>(ulong upTo, Func<ArchivedChain, T> query, CancellationToken cancellation)
     {
         long begun = _time.GetTimestamp();
@@ -153,7 +153,7 @@ internal sealed class ArchivedHistory(IReadOnlyList<GroupParts> groups, VolumeAr
 
             var made = recent.Find(each => each.From == from && each.To >= Math.Min(to, upTo)) ?? chain.Summarize(Math.Min(to, upTo));
 
-            // Whichever history continues this archive has the same WAL up to its end.
+            // A summary is stored only if its WAL is archived, because any history that continues this archive has that same WAL.
             if (chain.Recent.Count == 0 && made.To == to && to <= Archived)
             {
                 chain.Stored.Add(new SummaryName(from, to, origin));

@@ -19,7 +19,7 @@ internal sealed class BlockSet
     public void Add(RelFileLocator file, uint block) =>
         CollectionsMarshal.GetValueRefOrAddDefault(_words, (file, block / 64), out _) |= 1UL << (int)(block % 64);
 
-    /// <summary>Adds all blocks of a file from one on.</summary>
+    /// <summary>Adds a block of a file and all blocks after it.</summary>
     public void AddFrom(RelFileLocator file, uint block) => _tails[file] = Math.Min(block, _tails.GetValueOrDefault(file, LastBlock - 1));
 
     public void AddDatabase(uint oid) => _whole.Add(oid);

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.History;
 /// <summary>Reads this copy's durable WAL of all groups as one log. No truncation can void what it reads.</summary>
 internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
 {
-    /// <summary>Runs are listed under the lock that acknowledgements take, so few at a time.</summary>
+    /// <summary>How much WAL is listed at a time. It is small, because listing takes the lock that acknowledgements need.</summary>
     private const int BatchBytes = 256 << 10;
 
     public PgVersion Version => groups[0].Context.Options.PgVersion;
@@ -19,7 +19,7 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
     /// <summary>Has the WAL that this copy has removed, from an LSN on; null: only the copy's is read.</summary>
     public (VolumeArchive Archive, ulong From)? Archived { get; init; }
 
-    /// <summary>Every group has the records that end above it.</summary>
+    /// <summary>The LSN after which the records of all groups can be read.</summary>
     public ulong Start => Archived?.From ?? groups.Max(g => g.Ledger.Chain.LogStart);
 
     /// <summary>Every group is complete and durable up to here.</summary>
@@ -34,7 +34,7 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
         .SelectMany(g => g.Ledger.Chain.DurableRuns(Math.Max(after, SegmentCore.FirstRecordLsn), bytes: 1, out _))
         .Min(run => (ulong?)run.To);
 
-    /// <summary>An XID above all that have records at or below a position.</summary>
+    /// <summary>Returns an XID that is higher than that of every transaction with records at or below an LSN.</summary>
     /// <exception cref="SegmentNotReadyException">The WAL up to there is not applied.</exception>
     public ulong XidAbove(ulong lsn)
     {
@@ -50,8 +50,8 @@ internal sealed class DurableWal(IReadOnlyList<GroupParts> groups)
     }
 
     /// <summary>
-    /// Gives each record that ends in a range once, group by group. Group 0 comes last and has the ends of all transactions, so a
-    /// transaction's records come before its end.
+    /// Passes each record that ends in a range to the reader once, group by group. Group 0 comes last and has the ends of all transactions,
+    /// so a transaction's records come before its end.
     /// </summary>
     /// <exception cref="HorizonException">Some of the WAL is removed.</exception>
     /// <exception cref="SegmentNotReadyException">Some is missing or corrupt here.</exception>

@@ -29,12 +29,12 @@ internal sealed class EndingReader(Summary summary, byte[] bytes)
     /// <summary>Start of a commit's first record that changed something.</summary>
     public ulong First { get; private set; }
 
-    /// <summary>Files are indexes of <see cref="Summary.Files"/>.</summary>
+    /// <summary>The rows that the transaction changed in each file. <c>File</c> is an index into <see cref="Summary.Files"/>.</summary>
     public List<(int File, long Inserted, long Updated, long Deleted)> Rows { get; } = [];
 
     public List<ulong> Subxids { get; } = [];
 
-    /// <summary>Indexes of <see cref="Summary.Files"/>.</summary>
+    /// <summary>The files that the transaction dropped, as indexes into <see cref="Summary.Files"/>.</summary>
     public List<ulong> Dropped { get; } = [];
 
     public List<ulong> DroppedDatabases { get; } = [];

@@ -13,7 +13,7 @@ internal sealed class EndingWriter(Summary summary)
     private long _time;
     private uint _database;
 
-    /// <summary>Adds an entry. The work of an abort or a prepare is empty.</summary>
+    /// <summary>Adds an ending. For an abort or a prepare, <paramref name="work"/> is empty.</summary>
     public void Add(
         EndingFlags flags, ulong xid, ulong end, long time, OpenWork work, List<ulong> subxids, ReadOnlySpan<RelFileLocator> dropped)
     {
@@ -71,7 +71,7 @@ internal sealed class EndingWriter(Summary summary)
         _endings.AddCount(work.Rows.Count);
         foreach (var (file, inserted, updated, deleted) in work.Rows)
         {
-            // The speculative insert that a partial transaction takes back may not have been read.
+            // The count can be negative: a partial transaction may take back a speculative insert that lies before the WAL that was read.
             long kept = Math.Max(inserted, 0), rows = kept + updated + deleted;
             int index = IndexOf(file);
             _endings.AddCount(index);

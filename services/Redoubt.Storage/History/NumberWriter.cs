@@ -39,7 +39,7 @@ internal sealed class NumberWriter
         Add(file.RelNumber);
     }
 
-    /// <summary>A count, and each number's distance from the one before.</summary>
+    /// <summary>Writes the count, and then each number as its difference from the previous one. Null is written as an empty list.</summary>
     public void AddList(List<ulong>? values)
     {
         AddCount(values?.Count ?? 0);

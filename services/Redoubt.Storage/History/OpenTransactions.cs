@@ -8,10 +8,10 @@ internal sealed class OpenTransactions
 
     public Dictionary<ulong, OpenWork> Work { get; } = [];
 
-    /// <summary>Above every XID so far.</summary>
+    /// <summary>An XID above every one that was seen so far.</summary>
     public ulong NextXid { get; set; }
 
-    /// <summary>All records of the XIDs from here on were read.</summary>
+    /// <summary>The lowest XID from which on all records of a transaction were read. Older transactions may be partial.</summary>
     public ulong WholeFrom { get; set; }
 
     /// <summary><see cref="NextXid"/> at the last start of PostgreSQL; 0: none was read.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.History;
 /// <summary>The changes that one open transaction has made so far. A subtransaction has its own.</summary>
 internal sealed class OpenWork
 {
-    /// <summary>Start of its first record.</summary>
+    /// <summary>The start of its first record; <see cref="ulong.MaxValue"/> while it has none.</summary>
     public ulong First { get; set; } = ulong.MaxValue;
 
     /// <summary>End of its last record.</summary>
@@ -65,7 +65,7 @@ internal sealed class OpenWork
 
     public void Count(RelFileLocator file, long inserted, long updated, long deleted)
     {
-        // Sorted, because one statement can write to thousands of partitions in turn.
+        // This is a binary search, because one statement can write to thousands of table partitions in turn.
         var rows = CollectionsMarshal.AsSpan(Rows);
         int low = 0;
         for (int high = rows.Length; low < high;)

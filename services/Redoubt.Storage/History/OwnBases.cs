@@ -14,7 +14,7 @@ internal sealed class OwnBases
         _trust = new ArchiveTrust(archive, _audit);
     }
 
-    /// <summary>Group 0's manifest of the first one above an LSN; null: there is none.</summary>
+    /// <summary>Returns group 0's manifest of the oldest such base backup above an LSN that is complete in all groups, or null.</summary>
     public async Task<BaseManifest?> FirstAsync(ulong above, CancellationToken cancellation)
     {
         foreach (var (at, groups) in (await _audit.BasesAsync(cancellation).ConfigureAwait(false)).Where(found => found.At > above))
@@ -28,7 +28,7 @@ internal sealed class OwnBases
         return null;
     }
 
-    /// <summary>The manifests of a base backup; null: one is lost, or it may have pages of another history.</summary>
+    /// <summary>Returns a base backup's manifests by group, or null if one is lost or may have pages of another history.</summary>
     public async Task<List<BaseManifest>?> GroupsAsync(ulong at, CancellationToken cancellation)
     {
         List<BaseManifest> groups = [];

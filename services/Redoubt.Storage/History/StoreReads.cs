@@ -11,7 +11,7 @@ namespace Redoubt.Storage.History;
 /// <summary>Reads past pages and changed blocks from the page stores of all groups, for history commands.</summary>
 internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
 {
-    /// <summary>Reads at an LSN that is durable here.</summary>
+    /// <summary>Reads pages, relation sizes and small files as of an LSN that is durable on this copy.</summary>
     /// <exception cref="HorizonException">Versions that old may be gone.</exception>
     /// <exception cref="SegmentNotReadyException">This copy has not applied it, or does not hold a page.</exception>
     public async Task<ReadPastReply> ReadAsync(ReadPastRequest request, CancellationToken cancellation)
@@ -66,7 +66,7 @@ internal sealed class StoreReads(IReadOnlyList<GroupParts> groups)
                 AddPages(view, wanted, blocks, cancellation);
             }
 
-            // Afterwards: the collector removes the versions that a cut hides, and never a branch's cuts.
+            // Cuts are read after the pages. The collector may remove the versions that a cut hides meanwhile, but never a branch's cuts.
             AddCuts(lease.Store, blocks);
         }
 

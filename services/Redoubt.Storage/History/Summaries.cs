@@ -43,12 +43,12 @@ internal sealed class Summaries(DurableWal wal, SummaryFiles files) : ISummaries
             }
             catch (Exception e) when (losses < MostLosses && (e is SummaryLostException || (e is HorizonException && wal.Start > start)))
             {
-                // Made again by the next turn.
+                // The next attempt makes the lost summary again, or begins at the new start of the WAL.
             }
         }
     }
 
-    /// <summary>Makes the finished ones that are missing up to a durable LSN. Throws as <see cref="Query"/>.</summary>
+    /// <summary>Makes the missing whole summaries up to a durable LSN. It throws the same exceptions as <see cref="Query"/>.</summary>
     public void Extend(ulong upTo, CancellationToken cancellation) => Cover(wal.Start, upTo, withTail: false, cancellation);
 
     public void Trim()

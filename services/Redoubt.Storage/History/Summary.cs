@@ -3,15 +3,15 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.History;
 
 /// <summary>The head of a summary of a range of WAL, from which a query decides whether to read the rest. It never changes.</summary>
-/// <param name="from">It has the transactions that end above this LSN.</param>
-/// <param name="to">And at or below this one.</param>
+/// <param name="from">The summary has the transactions that end above this LSN.</param>
+/// <param name="to">The last LSN at which a transaction of the summary may end.</param>
 internal sealed class Summary(ulong from, ulong to)
 {
     public ulong From => from;
 
     public ulong To => to;
 
-    /// <summary>Lower XIDs may have ended before it.</summary>
+    /// <summary>The next XID at <see cref="From"/>. A transaction with a lower XID may have ended before this summary.</summary>
     public ulong FirstNewXid { get; init; }
 
     /// <summary><see cref="OpenTransactions.CatalogEnd"/> at its beginning.</summary>
@@ -44,10 +44,10 @@ internal sealed class Summary(ulong from, ulong to)
     /// <summary>True for one from a file of an earlier run, until its marks were found in the WAL.</summary>
     public bool IsUnchecked { get; set; }
 
-    /// <summary>The files that its commits changed or dropped, with the most rows that one changed there.</summary>
+    /// <summary>The files that its commits changed or dropped, each with the most rows that one commit changed in it.</summary>
     public List<(RelFileLocator File, long MaxRows)> Files { get; } = [];
 
-    /// <summary>By database, the end of its last commit.</summary>
+    /// <summary>The end of the last commit in each database, by OID.</summary>
     public Dictionary<uint, ulong> LastCommits { get; } = [];
 
     /// <summary>By <see cref="SummarySection"/>; null: they are in its file.</summary>

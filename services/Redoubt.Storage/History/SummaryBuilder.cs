@@ -20,7 +20,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
     private RecordMark _lastRecord;
     private RecordMark _lastEnding;
 
-    /// <summary>Of the message with which an undo names its transaction (<c>Mark.Prefix</c> in Redoubt.History).</summary>
+    /// <summary>The prefix of the WAL message with which an undo marks its transaction (<c>Mark.Prefix</c> in Redoubt.History).</summary>
     private static ReadOnlySpan<byte> UndoPrefix => "redoubt.undo\0"u8;
 
     public Summary Finish() => _endings.Finish(open, _lastRecord, _lastEnding);
@@ -62,7 +62,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
         }
         else if (record.Rmgr == RmgrId.Standby)
         {
-            // A standby snapshot repeats the locks of others, perhaps after their commits.
+            // A standby snapshot also lists the locks of other transactions, perhaps after their commits, so only the record's own count.
             foreach (var (xid, database, relation) in TransactionRecords.LocksOf(record))
             {
                 if (xid == record.Xid)
@@ -115,7 +115,7 @@ internal sealed class SummaryBuilder(PgVersion version, ulong from, ulong to, Op
                 var flags = isWhole ? EndingFlags.Commit : EndingFlags.Commit | EndingFlags.Partial;
                 flags |= end.ChangesCatalog ? EndingFlags.ChangesCatalog : EndingFlags.None;
 
-                // The record's comes first: CREATE DATABASE writes pages of another database than its own.
+                // The commit record's database is preferred, because CREATE DATABASE writes pages of another database than its own.
                 work.Database = end.Database != 0 ? end.Database : work.Database;
                 _endings.Add(flags, xid, record.End.Value, end.Time, work, _subxids, end.Dropped);
                 open.CatalogEnd = end.ChangesCatalog ? record.End.Value : open.CatalogEnd;

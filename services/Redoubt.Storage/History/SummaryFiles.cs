@@ -34,7 +34,7 @@ internal sealed class SummaryFiles(IDisk disk, string folder)
         return heads;
     }
 
-    /// <returns>False: the disk did not take it.</returns>
+    /// <returns>False if the file could not be written.</returns>
     public bool TryWrite(Summary summary, byte[][] sections)
     {
         var bytes = new byte[HeaderLength + sections.Sum(section => section.Length)];

@@ -6,19 +6,19 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.History;
 
 /// <summary>Reads and writes the summaries in an archive, and caches their heads. Thread-safe; its methods block.</summary>
-/// <remarks>A body has the sections after the head, each after its length as a little-endian u32.</remarks>
+/// <remarks>A summary is two objects: its head, and a body with the other sections, each after its length as a little-endian u32.</remarks>
 internal sealed class SummaryObjects(VolumeArchive archive)
 {
     private const int HeadsAtOnce = 64;
 
-    /// <summary>Null: its head has not been read.</summary>
+    /// <summary>The summaries that the archive has, each with its head, or with null until that has been read.</summary>
     private readonly ConcurrentDictionary<SummaryName, Summary?> _known = [];
 
     private volatile Body? _lastRead;
 
     public ICollection<SummaryName> Names => _known.Keys;
 
-    /// <summary>Learns which ones the archive has, and deletes those that end at or below an LSN.</summary>
+    /// <summary>Lists the archive's summaries into <see cref="Names"/>, and deletes those that end at or below an LSN.</summary>
     public void List(ulong deleteUpTo, CancellationToken cancellation)
     {
         var gone = Names.ToHashSet();

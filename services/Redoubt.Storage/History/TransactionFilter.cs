@@ -14,7 +14,7 @@ internal sealed class TransactionFilter(ListTransactionsRequest request, ulong u
     private readonly HashSet<RelFileLocator> _files = [.. request.Files.Select(file => file.ToLocator())];
     private readonly HashSet<RelFileLocator> _ignored = [.. request.Ignored.Select(file => file.ToLocator())];
 
-    /// <summary>The test for the entries of a summary; null: its head shows that none passes.</summary>
+    /// <summary>Returns the test for a summary's endings, or null if its head shows that none can match.</summary>
     public Predicate<EndingReader>? For(Summary summary)
     {
         if (!summary.Overlaps(request.After, upTo) || summary.MaxTime < _since || summary.MinTime > _until

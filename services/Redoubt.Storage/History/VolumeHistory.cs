@@ -14,10 +14,12 @@ internal sealed class VolumeHistory
 {
     public static readonly TimeSpan SummarizeEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>Comparing whole tables is taken to be cheaper than downloading more WAL than this.</summary>
+    /// <summary>
+    /// The most archived WAL that a search for changed blocks downloads. Beyond that, comparing whole tables is assumed to be cheaper.
+    /// </summary>
     private const ulong MostArchivedBytes = 4UL << 30;
 
-    /// <summary>A list of the recent past waits no longer for an archive that hangs, or whose summaries are still being made.</summary>
+    /// <summary>How long <see cref="ReachAsync"/> waits for an archive that hangs, or whose summaries are still being made.</summary>
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1), CatchUpPoll = TimeSpan.FromMilliseconds(5);
@@ -40,9 +42,13 @@ internal sealed class VolumeHistory
         _summaries = new Summaries(_wal, new SummaryFiles(_context.Disk, Path.Combine(_context.Folder, "summaries")));
     }
 
-    /// <summary>False for a branch, and without a window. Less WAL is kept then, and a query makes the summaries that it needs.</summary>
+    /// <summary>
+    /// True for a root with a history window, which makes its summaries in the background. Other volumes keep less WAL, and a query makes
+    /// the summaries that it needs.
+    /// </summary>
     public bool SummarizesAhead => _context is { Seat: null, Window: not null };
 
+    /// <summary>The oldest LSN for which this copy has both the WAL and the page versions.</summary>
     private ulong Oldest => Math.Max(_wal.Start, _groups.Max(g => g.Ledger.Positions().Horizon));
 
     /// <summary>Summarizes the WAL that has been applied since the last call. It blocks.</summary>
@@ -66,6 +72,7 @@ internal sealed class VolumeHistory
     /// <summary>Removes the summaries whose WAL is gone. A failure is logged.</summary>
     public void TrimSafely() => Safely(_summaries.Trim);
 
+    /// <summary>Reports how far back the history reaches on this copy, or with the archive if that reaches further.</summary>
     public async Task<HistoryReach> ReachAsync(bool withArchive, CancellationToken cancellation)
     {
         ulong end = await EndAsync(0, cancellation).ConfigureAwait(false);
@@ -108,10 +115,10 @@ internal sealed class VolumeHistory
         }
         catch (Exception e) when (e is ArchiveUnreadableException or HorizonException && !isStrict)
         {
-            // The caller takes what is kept.
+            // The request does not need the archive, so it is answered from the WAL that this copy keeps.
         }
 
-        // A list ends where the WAL does by now, but no undo may be missed.
+        // An ordinary list may begin wherever the kept WAL does. A strict one, such as a search for undos, fails if WAL is missing.
         return Ask(isStrict ? request.After : ulong.MaxValue, end, queries => queries.List(request, end), cancellation);
     }
 
@@ -128,11 +135,13 @@ internal sealed class VolumeHistory
         var now = (await NowAsync(cancellation).ConfigureAwait(false))[0];
         ulong xid = request.Xid, nextXid = ControlState.Decode(now.Control.Span).NextFullXid, start = _wal.Start;
 
-        // Behind a snapshot or a branch, the WAL makes the states that the horizon has passed.
+        // States before the horizon can still be made from a snapshot or a branch, by applying the kept WAL after it.
         ulong oldest = _groups[0].Ledger.Pins.All.Where(pin => pin.IsInForce() && !pin.IsOverArchive() && pin.At >= start)
             .Select(pin => pin.At).Append(Oldest).Min();
         var found = Ask(ulong.MaxValue, now.At, queries => queries.Find(xid, nextXid, oldest), cancellation);
         bool isTooOld = found.Fate == TransactionFate.TooOld;
+
+        // The archive is asked only if the request reaches back that far, and the local answer is "too old" or partial.
         if (_archived is null || !request.HasAfter || request.After >= oldest || !(isTooOld || found.Transaction is { Partial: true }))
         {
             return found;
@@ -164,6 +173,9 @@ internal sealed class VolumeHistory
     public async Task<ChangedBlocksReply> ChangedBlocksAsync(ChangedBlocksRequest request, CancellationToken cancellation)
     {
         ulong end = await EndAsync(request.UpTo, cancellation).ConfigureAwait(false);
+
+        // The archive is needed if the range, or a transaction that commits in it, begins before the kept WAL. It is used only if at most
+        // MostArchivedBytes of the range lie there.
         if (_archived is not null && request.After < end && request.After + MostArchivedBytes > Math.Min(end, _wal.Start)
             && (request.After < _wal.Start || Ask(ulong.MaxValue, end, q => q.BeginsBefore(_wal.Start, request.After, end), cancellation)))
         {
@@ -183,6 +195,9 @@ internal sealed class VolumeHistory
             end, chain => new WalBlocks(_wal, _summaries, cancellation).Find(chain, request.After, end, request.CommitsOnly), cancellation);
     }
 
+    /// <summary>
+    /// Returns the blocks that a branch has changed. A root has no <c>Seat</c>, and a branch from the archive has no <c>Parent</c>.
+    /// </summary>
     public async Task<ChangedBlocksReply> BranchBlocksAsync(Partitions wanted, CancellationToken cancellation) => _context switch
     {
         { Seat: null } => throw new ArgumentException($"volume {_context.Options.Volume} is no branch"),
@@ -221,6 +236,9 @@ internal sealed class VolumeHistory
                 : query(chain.Queries),
             cancellation);
 
+    /// <summary>
+    /// Runs a query on this copy's summaries. Pass <see cref="ulong.MaxValue"/> as <paramref name="after"/> to accept any start.
+    /// </summary>
     /// <exception cref="HorizonException">The kept WAL begins above <paramref name="after"/>.</exception>
     private T Ask<T>(ulong after, ulong upTo, Func<TransactionQueries, T> query, CancellationToken cancellation) => _summaries.Query(
         upTo,
@@ -229,7 +247,10 @@ internal sealed class VolumeHistory
             : query(new TransactionQueries(_summaries, chain, cancellation)),
         cancellation);
 
-    /// <summary>The end of a range, which is then durable here. 0 stands for all that was acknowledged, and so does a higher LSN.</summary>
+    /// <summary>
+    /// Resolves the end of a requested range, and makes sure that it is durable on this copy. An LSN of 0, or one beyond the acknowledged
+    /// WAL, becomes the end of the acknowledged WAL.
+    /// </summary>
     private async Task<ulong> EndAsync(ulong upTo, CancellationToken cancellation)
     {
         if (upTo != 0 && _groups.All(g => g.Ledger is { Members.HasJoined: true, Members.IsAbandoned: false })
@@ -252,7 +273,8 @@ internal sealed class VolumeHistory
             throw new SegmentNotReadyException(NotReadyReason.Joining, $"{_context.Options.Name} may have the WAL of another history");
         }
 
-        // The counters are made from the applied WAL. On a busy machine the apply gets little time unless a read waits for it.
+        // The quorum's answer includes pg_control counters, which are made from applied WAL. On a busy machine the applier gets little time
+        // unless a read waits for it.
         await _groups[0].Reads.AwaitAppliedAsync(_groups[0].Ledger.Chain.Durable().GroupEnd, cancellation).ConfigureAwait(false);
 
         var time = _context.Time;
@@ -286,7 +308,7 @@ internal sealed class VolumeHistory
         }
         catch (Exception e) when (e is SegmentNotReadyException or HorizonException or SummaryLostException or OperationCanceledException)
         {
-            // The next turn begins where the WAL does then.
+            // The next turn starts over with the WAL that is kept then.
         }
         catch (Exception e)
         {

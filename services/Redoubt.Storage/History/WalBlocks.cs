@@ -6,8 +6,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.History;
 
 /// <summary>
-/// Finds the blocks in which two states may show different rows: those that the WAL between changes, and those that the transactions
-/// which commit between had changed before. One instance answers one request.
+/// Finds the blocks whose visible rows may differ between two LSNs. Those are the blocks that the WAL between them changes, and the blocks
+/// that were changed earlier by transactions which commit between them. One instance answers one request.
 /// </summary>
 internal sealed class WalBlocks(DurableWal wal, ISummaries summaries, CancellationToken cancellation) : IWalReader
 {
@@ -37,7 +37,7 @@ internal sealed class WalBlocks(DurableWal wal, ISummaries summaries, Cancellati
         {
             if (commit.IsPartial || commit.First < start)
             {
-                // Without a record that names it, the database may be any.
+                // Its early records are gone, so its whole database counts as changed. If even the database is unknown, there is no answer.
                 _blocks.AddDatabase(commit.Database != 0 ? commit.Database
                     : throw new HorizonException($"transaction {commit.Xid} began before the WAL that is kept"));
             }
@@ -52,7 +52,7 @@ internal sealed class WalBlocks(DurableWal wal, ISummaries summaries, Cancellati
         _xids = [.. xids.Select(xid => (uint)xid)];
         foreach (var summary in chain.Where(s => first < last && s.Overlaps(first, last)))
         {
-            // An idle transaction costs nothing: the summary of a range in which it wrote passes its last record on.
+            // An earlier summary's WAL is read only if one of the transactions wrote in it, which its open work shows.
             if (summary.To > after
                 || summaries.OpenAfter(summary).Work.Any(open => open.Value.Last > summary.From && xids.Contains(open.Key)))
             {

@@ -14,16 +14,16 @@ internal static class CallRules
 {
     private const string Segments = "/redoubt.segment.v1.SegmentService/", Snapshots = "/redoubt.snapshot.v1.SnapshotService/";
 
-    /// <summary>Only computes make these.</summary>
+    /// <summary>The calls that only computes make.</summary>
     private static readonly FrozenSet<string> OfComputes = Names(
         Segments,
         "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "ConfirmEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
         "HoldWal", "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").Append("/redoubt.load.v1.LoadService/PutLoad").ToFrozenSet();
 
-    /// <summary>Computes and peers make these.</summary>
+    /// <summary>The calls that both computes and peers make.</summary>
     private static readonly FrozenSet<string> OfBoth = Names(Segments, "GetState", "GetPages", "FetchLog").ToFrozenSet();
 
-    /// <summary>A cluster that is restored from a snapshot makes these.</summary>
+    /// <summary>The calls of a cluster that is being restored from a snapshot.</summary>
     private static readonly FrozenSet<string> OfRestores =
         Names(Snapshots, "GetBase", "GetPinnedPages", "FetchPinnedPages").Append(Segments + "GetWorkingSet").ToFrozenSet();
 
@@ -32,18 +32,18 @@ internal static class CallRules
 
     public static bool IsForPool(string path) => path.StartsWith("/redoubt.pool.v1.PoolService/", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Why a caller may not make a call; null: it may.</summary>
-    /// <param name="caller">Null without TLS.</param>
+    /// <summary>Returns why a caller may not make a call, or null if it may.</summary>
+    /// <param name="caller">The identity in the caller's certificate; null without TLS.</param>
     public static string? Forbids(CertifiedIdentity? caller, string method, string? volume) =>
         caller?.Branch is null ? null : Forbids(caller, IsForBranches(method), volume);
 
-    /// <summary>Why a caller may not open a stream; null: it may.</summary>
+    /// <summary>Returns why a caller may not open a stream, or null if it may.</summary>
     public static string? Forbids(CertifiedIdentity? caller, StreamHello hello) =>
         caller?.Branch is null ? null : Forbids(caller, UseOf(hello) == VolumeUse.Compute, hello.Volume);
 
     /// <summary>
-    /// Whether a caller has reached a copy under a name of another Kubernetes namespace. Objects that were restored there have the
-    /// volume's certificates, and can have a route to its pool.
+    /// True if a caller has reached this copy under a service name of another Kubernetes namespace. Kubernetes objects that were restored
+    /// into that namespace have the volume's certificates, and can have a route to its pool.
     /// </summary>
     public static bool IsOfOtherNamespace(string calledHost, string ownHost) =>
         calledHost.Split('.') is [_, _, var called, "svc", ..] && ownHost.Split('.') is [_, _, var own, "svc", ..] && called != own;
@@ -65,7 +65,7 @@ internal static class CallRules
         is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "GetSlot" or "LocateLsn" or "PutPeerNote"
         or "SyncPins" or "List" or "Inspect" or "CompareDisks" or "PutLoad" or "ListLoad" or "GetLoad" or "ListLoadVolumes";
 
-    /// <summary>The volume that a request names; null: such a request can only be for the root.</summary>
+    /// <summary>Returns the volume that a request names, or null for a request that can only be for the root.</summary>
     public static string? VolumeOf(object request) => request switch
     {
         SegmentId r => r.Volume,

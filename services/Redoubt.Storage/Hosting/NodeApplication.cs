@@ -16,7 +16,7 @@ using Redoubt.Storage.Tenants;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>Builds the web application that serves a node's two ports.</summary>
+/// <summary>Builds the web application that serves a node's two ports: one for gRPC and raw streams, and one for HTTP.</summary>
 internal static class NodeApplication
 {
     /// <summary>Log streams have no end of their own, and what is durable is acknowledged: nothing is worth a longer wait.</summary>
@@ -33,7 +33,7 @@ internal static class NodeApplication
         logging.SetMinimumLevel(LogLevel.Information);
         logging.AddEventLines(options.JsonLogs);
 
-        // Program reports a port in use, in one sentence.
+        // The host's own report of a port in use is suppressed, because Program reports that in one sentence.
         logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
         logging.AddFilter("Grpc", LogLevel.Critical);
         logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Critical);
@@ -97,7 +97,7 @@ internal static class NodeApplication
 
     private static void AddTracing(WebApplicationBuilder builder, Uri collector, string instance)
     {
-        // Through the configuration: to an endpoint that is set in code the exporter does not append /v1/traces.
+        // The endpoint is set through the configuration, because the exporter appends /v1/traces only to such an endpoint.
         builder.Configuration.AddOpenTelemetryVariables();
         builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.OriginalString;
         builder.Services.AddOpenTelemetry()
@@ -141,7 +141,7 @@ internal static class NodeApplication
         });
         listen.Use(next => async connection =>
         {
-            // A client of a tenant that is removed and added again must connect anew.
+            // A tenant's connections end when it closes, so that its clients connect anew if it is removed and added again.
             using var closing = connection.Features.Get<GrpcAdmission>()!.Tenant?.Closing.Register(connection.Abort);
             await next(connection).ConfigureAwait(false);
         });

@@ -8,8 +8,8 @@ using Redoubt.Storage.Tenants;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>
-/// Answers on the HTTP port while a restore makes the segments, which may take longer than any startup probe waits. The gRPC port stays
-/// closed: to peers and computes the process is not there yet.
+/// A temporary server that answers on the HTTP port while a restore creates the segments, which may take longer than any startup probe
+/// waits. The gRPC port stays closed, so peers and computes see the process as not running yet.
 /// </summary>
 internal sealed class SeedingServer : IAsyncDisposable
 {

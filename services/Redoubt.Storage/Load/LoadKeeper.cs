@@ -51,7 +51,7 @@ internal sealed partial class LoadKeeper(
 
     private static async Task FetchAsync(StoredLoad peer, LoadFolder folder, CancellationToken cancellation)
     {
-        // Samples first: a folder without any does not take the note that sampling is off.
+        // Files are fetched oldest first, because a folder without samples does not accept the note that sampling is off.
         var headers = (await peer.ListAsync(cancellation).ConfigureAwait(false)).OrderBy(h => h.First);
         foreach (string[] names in headers.Where(folder.Wants).Select(h => h.Name).Chunk(ILoadCopy.MaxNames))
         {
@@ -63,7 +63,7 @@ internal sealed partial class LoadKeeper(
                 }
                 catch (InvalidDataException)
                 {
-                    // The peer has lost it meanwhile.
+                    // The peer has lost the file since it listed it.
                 }
             }
         }

@@ -16,13 +16,13 @@ internal sealed class LoadStore(VolumeOptions options, BranchCatalog catalog)
     public IEnumerable<string> Volumes => (Directory.Exists(_parent) ? Directory.GetDirectories(_parent) : [])
         .Select(path => Path.GetFileName(path));
 
-    /// <summary>Equal on copies that have the same samples.</summary>
+    /// <summary>Returns a digest of a folder's files, which is equal on copies that have the same samples.</summary>
     public static ulong DigestOf(LoadFolder folder) => folder.List().Aggregate(0UL, (sum, header) => sum + header.Digest);
 
-    /// <summary>Null: it is neither the root nor a branch that users see.</summary>
+    /// <summary>Returns a volume's history folder, or null if the volume is neither the root nor a branch that users see.</summary>
     public LoadFolder? Find(string volume) => volume == options.Volume || catalog.Find(volume) is { IsHidden: false } ? Open(volume) : null;
 
-    /// <summary>Deletes the histories of deleted branches. That of an unknown volume expires.</summary>
+    /// <summary>Deletes the histories of deleted branches. The history of an unknown volume is left to expire.</summary>
     public void RemoveGone()
     {
         foreach (string volume in Volumes.Where(v => v != options.Volume && (catalog.IsGone(v) || catalog.Find(v) is { IsHidden: true })))

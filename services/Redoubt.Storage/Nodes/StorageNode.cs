@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Nodes;
 /// <summary>What all tenants of a storage process share: the disk, the caches and the scheduler (docs/decisions/0260).</summary>
 internal sealed class StorageNode : IDisposable
 {
-    /// <summary>What parking frees of an idle segment, roughly.</summary>
+    /// <summary>Roughly how much memory is freed when an idle segment parks.</summary>
     private const long ParkedBytes = 2 << 20;
 
     private readonly FileStream _lockFile;
@@ -72,7 +72,7 @@ internal sealed class StorageNode : IDisposable
     /// <summary>The memory limit for the write buffers of all branches.</summary>
     public WriteBuffers BranchBuffers { get; }
 
-    /// <summary>The same for the roots of all tenants in a pool.</summary>
+    /// <summary>The memory limit for the write buffers of all tenants' roots in a pool.</summary>
     public WriteBuffers TenantBuffers { get; }
 
     public Scheduler Scheduler { get; }
@@ -80,7 +80,7 @@ internal sealed class StorageNode : IDisposable
     /// <summary>True when the data directory was emptied, deleted or replaced, and so is not locked any more.</summary>
     public bool HasLostLock => _lockIdentity?.IsGoneFrom(_lockFile.Name) == true;
 
-    /// <summary>Frees the data directory. All tenants have closed.</summary>
+    /// <summary>Releases the data directory's lock. All tenants must have closed.</summary>
     public void Dispose()
     {
         Scheduler.Dispose();

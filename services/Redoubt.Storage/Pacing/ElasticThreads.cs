@@ -3,8 +3,8 @@ using Redoubt.Processes;
 namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// Runs blocking jobs on threads. A job never waits for another, so one tenant's dead bucket delays no other tenant. A thread that gets
-/// no job for a few seconds ends. Thread-safe.
+/// A thread pool for blocking jobs that starts a new thread whenever none is free. A job never waits for another, so one tenant's
+/// unreachable object store delays no other tenant. A thread that gets no job for a few seconds ends. Thread-safe.
 /// </summary>
 internal sealed class ElasticThreads(string name, int nice)
 {

@@ -52,7 +52,7 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
         node?.End();
     }
 
-    /// <summary>There is no work now: idleness begins if nothing has happened for long enough.</summary>
+    /// <summary>Reports that there is no work now. It becomes quiet if nothing has happened for long enough.</summary>
     public void BeginIfDue(bool hasWriter)
     {
         lock (_gate)
@@ -76,7 +76,7 @@ internal sealed class IdlePauses(TimeProvider time, TimeSpan after, IdlePauses? 
     public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _isQuiet ? WaitAsync(new WakeUp(time), usual, whileIdle, cancellation) : Pause.ForAsync(usual, time, cancellation);
 
-    /// <summary>Pauses a task, at most until it is wanted.</summary>
+    /// <summary>Pauses a task. The pause ends early when <paramref name="wanted"/> is set.</summary>
     public async Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation)
     {
         Task waiting;

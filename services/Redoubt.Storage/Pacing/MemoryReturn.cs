@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Pacing;
 /// <param name="cpuTime">Reads the CPU time that the process has used so far.</param>
 internal sealed class MemoryReturn(TimeProvider time, Func<TimeSpan> cpuTime, Func<long> residentBytes)
 {
-    /// <summary>Less growth (bytes) is not worth the pause of a garbage collection.</summary>
+    /// <summary>The least growth in bytes that is worth the pause of a garbage collection.</summary>
     public const long Growth = 32 << 20;
 
     /// <summary>A process is quiet when it has used less than <see cref="QuietShare"/> of a core over this time.</summary>

@@ -14,16 +14,16 @@ namespace Redoubt.Storage.Pacing;
 /// </remarks>
 internal sealed class WorkBudget
 {
-    /// <summary>A round of five minutes takes an hour.</summary>
+    /// <summary>How many times slower background work runs under load: a round of five minutes takes an hour.</summary>
     public const int BusySlowdown = 12;
 
-    /// <summary>Bytes of WAL a second in one group: some dozens of small transactions.</summary>
+    /// <summary>A group is busy above this many bytes of WAL a second, which is some dozens of small transactions.</summary>
     private const int BusyRate = 32 << 10;
 
-    /// <summary>Seconds after which a load has left no work behind.</summary>
+    /// <summary>After this many quiet measurements, about a second apart, a load has left no background work behind.</summary>
     private const int QuietLooks = 10;
 
-    /// <summary>The disk is busy while page requests wait longer for it, in the mean (ms).</summary>
+    /// <summary>The disk is busy while page requests wait for it longer than this on average, in milliseconds.</summary>
     private const double BusyDiskMs = 1;
     private static readonly TimeSpan BusyDiskLasts = TimeSpan.FromSeconds(2);
 
@@ -58,7 +58,7 @@ internal sealed class WorkBudget
     /// <summary>True when no volume of the tenant has had a writer, a request or work for a while.</summary>
     public bool IsIdle => _pauses.IsIdle;
 
-    /// <summary>The same, or its writers send only heartbeats.</summary>
+    /// <summary>True when the tenant is idle, or its writers send only heartbeats.</summary>
     public bool IsQuiet => _pauses.IsQuiet;
 
     public bool IsUnused => _pauses.IsUnused;
@@ -66,10 +66,10 @@ internal sealed class WorkBudget
     /// <summary>True while work that frees space goes at full pace.</summary>
     public bool MustFreeSpace => _space.Room.State >= DiskState.Low;
 
-    /// <summary>True while the volume's writers wait for such work, so that maintenance runs ten times as often.</summary>
+    /// <summary>True while free space is critically low. Writers then wait for maintenance, which runs ten times as often.</summary>
     public bool IsUrgent => _space.Room.State >= DiskState.Tight;
 
-    /// <summary>True while work that no read waits for stands still, because all clients wait for a writer that starts.</summary>
+    /// <summary>True during a rest: all clients wait for a writer that is starting, so work that no read needs stands still.</summary>
     public bool IsResting
     {
         get
@@ -126,7 +126,7 @@ internal sealed class WorkBudget
     public Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
         _pauses.WaitAsync(wanted, usual, whileIdle, cancellation);
 
-    /// <summary>Notes where a group's WAL ends at a time of a monotonic clock, to measure its rate.</summary>
+    /// <summary>Records the end of a group's WAL, to measure its rate. <paramref name="nowMs"/> is from a monotonic clock.</summary>
     public void NoteLog(int group, ulong scl, long nowMs)
     {
         lock (_gate)

@@ -4,8 +4,8 @@ using Redoubt.Storage.Rocks;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Writes an <see cref="ApplyBatch"/>'s rows to the store, one batch after the other. A batch can be written on another thread while
-/// the next one is filled (docs/decisions/0291). For one thread.
+/// Writes the rows of each <see cref="ApplyBatch"/> to the store, in order. It is double-buffered: one batch can be written on another
+/// thread while the next is filled (docs/decisions/0291). Only one thread may call it.
 /// </summary>
 /// <remarks>Once a write on another thread has failed, every later call throws: the store must hold a prefix of the WAL.</remarks>
 internal sealed class BatchWriter(PageStore store) : IDisposable
@@ -27,7 +27,7 @@ internal sealed class BatchWriter(PageStore store) : IDisposable
         Write(_filled, taken);
     }
 
-    /// <summary>Hands the batch to another thread, and begins an empty one.</summary>
+    /// <summary>Starts writing the filled batch through <paramref name="run"/>, and begins an empty one in the other buffer.</summary>
     public void BeginWrite(Partitions taken, Func<Action, Task> run)
     {
         Wait();

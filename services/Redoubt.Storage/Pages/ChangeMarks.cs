@@ -5,15 +5,15 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Records which relation pages an unbroken stretch of WAL has changed, added or removed, as key ranges with the LSN of their last
-/// change. A mark may cover too much, never too little (docs/decisions/0183). Thread-safe.
+/// Records which relation pages a continuous stretch of WAL has changed, added or removed, so that a base backup need read only those. A
+/// mark is a key range with the LSN of its last change. It may cover too much, never too little (docs/decisions/0183). Thread-safe.
 /// </summary>
 /// <remarks>
-/// Marks say what the WAL does, not what a store holds, and no reader clears them. So they stay true whichever pages this copy keeps, and
-/// whoever wrote the base backup that they are compared with.
+/// Marks describe the WAL, not the contents of a store, and no reader clears them. So they stay true whichever pages this copy keeps, and
+/// whichever copy wrote the base backup that they are compared with.
 /// </remarks>
 /// <param name="since">Where the stretch begins. Any page may have changed up to here.</param>
-/// <param name="most">Marks that are kept, about 60 bytes each. Beyond that, old ones are joined.</param>
+/// <param name="most">The most marks that are kept, at about 60 bytes each. Beyond that, old ones are joined into wider ranges.</param>
 internal sealed class ChangeMarks(ulong since, int most = 32_768)
 {
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
         }
     }
 
-    /// <summary>Marks the stripe of a page. SLRU pages are in no pack.</summary>
+    /// <summary>Marks the stripe that contains a page. SLRU pages are not marked, because base backups do not keep them in packs.</summary>
     public void MarkPage(in PageKey key, ulong lsn)
     {
         if (!key.IsSlru)
@@ -46,7 +46,7 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
         }
     }
 
-    /// <summary>Marks what a cut hides, as <see cref="CutTable.With"/> takes it.</summary>
+    /// <summary>Marks the pages that a truncation or drop removes. The arguments are those of <see cref="CutTable.With"/>.</summary>
     public void MarkCut(in RelFileLocator rel, in PageCut cut)
     {
         var range = (rel.RelNumber, cut.Fork) switch
@@ -92,7 +92,7 @@ internal sealed class ChangeMarks(ulong since, int most = 32_768)
         }
     }
 
-    /// <summary>For each of some ascending, disjoint ranges an LSN after which nothing in it has changed.</summary>
+    /// <summary>Returns for each range an LSN after which nothing in it has changed. The ranges must be ascending and disjoint.</summary>
     public ulong[] LastChanges(IReadOnlyList<KeyRange> ranges)
     {
         KeyValuePair<KeyRange, ulong>[] marks;

@@ -13,10 +13,10 @@ internal sealed class ChangeStamps
     /// <summary>After <see cref="ReleaseMemory"/>, all pages share one.</summary>
     private volatile ulong[] _slots = new ulong[1 << SlotBits];
 
-    /// <summary>Any page may have changed up to here.</summary>
+    /// <summary>Records that any page may have changed up to an LSN.</summary>
     public void StampAll(ulong lsn) => Array.Fill(_slots, lsn);
 
-    /// <summary>For the thread that writes. All pages look as new as the newest.</summary>
+    /// <summary>Shrinks the table to one slot with the highest LSN. Only the writing thread may call it.</summary>
     public void ReleaseMemory() => _slots = [_slots.Max()];
 
     public void Stamp(in PageKey key, ulong lsn)

@@ -7,10 +7,10 @@ namespace Redoubt.Storage.Pages;
 
 /// <summary>Tracks the partitions whose pages a store has and may serve. While it is in use they only shrink. Thread-safe.</summary>
 /// <remarks>
-/// They narrow in memory first. <see cref="Record"/> precedes every write that leaves a page out or deletes one, and a crash leaves a
-/// prefix of the writes, so the row is always true.
+/// The set shrinks in memory first. <see cref="Record"/> stores it before any write that leaves a page out or deletes one. A crash leaves a
+/// prefix of the writes, so the stored row is always true.
 /// </remarks>
-/// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
+/// <param name="folder">The store's folder, for its format file; null if the store is not on disk.</param>
 internal sealed class HeldPartitions(IRowStore rows, string? folder)
 {
     /// <summary>u64 partitions, u8 1 while rows of others are left. Without it the store holds all.</summary>
@@ -40,7 +40,7 @@ internal sealed class HeldPartitions(IRowStore rows, string? folder)
         }
     }
 
-    /// <summary>Gives up all partitions but some. It does no I/O.</summary>
+    /// <summary>Gives up all partitions except the given ones. It does no I/O.</summary>
     public void Narrow(Partitions kept) => Interlocked.And(ref _bits, kept.Bits);
 
     /// <summary>Writes the row, if the partitions have changed.</summary>

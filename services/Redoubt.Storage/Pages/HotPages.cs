@@ -10,8 +10,8 @@ namespace Redoubt.Storage.Pages;
 /// Applying WAL takes no lock here. A page is served again only if <see cref="PageStore.Stamps"/> shows no change since it was read, and no
 /// cut hides it.
 /// </remarks>
-/// <param name="mostBytes">Memory for pages and their index.</param>
-/// <param name="grown">Gets the memory in use whenever that grows.</param>
+/// <param name="mostBytes">The memory limit for the pages and their index.</param>
+/// <param name="grown">Is called with the bytes in use whenever they grow.</param>
 internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
 {
     private const int SlabBytes = 256 << 10;
@@ -29,8 +29,8 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     private Slab? _current;
     private long _bytes;
 
-    /// <summary>Copies a page if it is known to be the one at the view's read point.</summary>
-    /// <returns>Its length as <see cref="PackedPage"/> has it; 0 if it is not here.</returns>
+    /// <summary>Copies a cached page, if it is known to be the version at the view's read point.</summary>
+    /// <returns>The page's length in the encoding of <see cref="PackedPage"/>; 0 if there is no such page in the cache.</returns>
     public int TryGet(in View view, in PageKey key, Span<byte> packed)
     {
         ulong changed = view.Store.Stamps.Of(key), floor = view.Cuts.Floor(key, view.ReadPoint);
@@ -47,7 +47,7 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
         }
     }
 
-    /// <summary>Keeps a page that was read after the view was taken, unless it has changed since its read point.</summary>
+    /// <summary>Caches a page that was read after the view was taken, unless it has changed since the read point.</summary>
     /// <param name="version">LSN of its last change.</param>
     public void Add(in View view, in PageKey key, ulong version, ReadOnlySpan<byte> packed)
     {
@@ -126,7 +126,7 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     private readonly record struct Name(long Era, PageKey Key);
 
     /// <param name="Version">LSN of its last change.</param>
-    /// <param name="KnownUpTo">It has no other change up to here.</param>
+    /// <param name="KnownUpTo">The page has no later change up to this LSN.</param>
     private readonly record struct Entry(Slab Slab, int Offset, int Length, ulong Version, ulong KnownUpTo);
 
     private sealed class Slab

@@ -14,7 +14,7 @@ internal interface IParentPages
     /// <summary>The partitions that the parent and its ancestors hold; all while that is not known.</summary>
     Partitions Held => Partitions.All;
 
-    /// <summary>What lies under the parent's own rows.</summary>
+    /// <summary>The base under the parent's own rows, from which the parent reads the pages that it lacks.</summary>
     IPageBase Base { get; }
 
     PgVersion Version { get; }
@@ -22,7 +22,7 @@ internal interface IParentPages
     /// <summary>Where the branch's own WAL begins, if that is above the pin. Its rows up to here are made of the parent's WAL.</summary>
     ulong LogEnd => 0;
 
-    /// <summary>The parent's store, with all WAL up to the pin applied.</summary>
+    /// <summary>Leases the parent's store, which has applied all WAL up to the pin.</summary>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
     ParentLease Acquire();
 

@@ -24,7 +24,7 @@ internal static class InheritedSpace
         {
             int count = (int)Math.Clamp((long)Blocks(branch, lease, rel) - first, 0, categories.Length);
 
-            // The parent's scrub finds its damaged pages.
+            // The list of damaged pages is discarded, because the parent's own scrub finds them.
             return count > 0
                 && lease.Store.FreeSpace.ReadBlocks(
                     parent.Version, rel, first, categories[..count], known[..count], [], timeout, cancellation);
@@ -75,7 +75,7 @@ internal static class InheritedSpace
         }
     }
 
-    /// <summary>The rows of a store's ancestors between two names, as far as they apply to it.</summary>
+    /// <summary>Returns the ancestors' free space rows between two keys, limited to the blocks that the branch inherits.</summary>
     public static Dictionary<HeapStripe, FreeSpaceRow> Rows(PageStore branch, byte[] from, byte[]? end)
     {
         var rows = new Dictionary<HeapStripe, FreeSpaceRow>();

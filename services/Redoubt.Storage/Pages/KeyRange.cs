@@ -14,7 +14,7 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
 
     public bool IsEmpty => First.CompareTo(End) >= 0;
 
-    /// <summary>The lowest key above a page's.</summary>
+    /// <summary>Returns the lowest key above a given one.</summary>
     public static PageKey Next(in PageKey key) =>
         key.Block < uint.MaxValue ? key with { Block = key.Block + 1 } : key with { Fork = key.Fork + 1, Block = 0 };
 
@@ -42,7 +42,7 @@ internal readonly record struct KeyRange(PageKey First, PageKey End)
 
     public KeyRange Below(in PageKey key) => key.CompareTo(End) < 0 ? this with { End = key } : this;
 
-    /// <summary>The part above a key; all of it for null.</summary>
+    /// <summary>Returns the part of the range above a key, or the whole range for null.</summary>
     public KeyRange Past(PageKey? key) => key is { } last ? NotBelow(Next(last)) : this;
 
     private static PageKey After(in RelFileLocator rel) => new(rel, (Fork)byte.MaxValue, uint.MaxValue);

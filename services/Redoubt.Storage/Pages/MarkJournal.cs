@@ -8,8 +8,8 @@ namespace Redoubt.Storage.Pages;
 /// Keeps <see cref="ChangeMarks"/> in the page store, in the same write batch as the applied LSN (docs/decisions/0269). For one thread.
 /// </summary>
 /// <remarks>
-/// The head row has u64 since, u64 applied LSN, u32 rows and u32 CRC-32C of those rows. Row n has the head's key and n, and holds marks:
-/// a key range and a u64 LSN each. The first rows have all marks of their time, and each batch appends its own.
+/// The head row has u64 <see cref="ChangeMarks.Since"/>, u64 applied LSN, u32 number of rows, and u32 CRC-32C of those rows. The key of row
+/// n is the head's key followed by n. A row is a list of marks, each a key range and a u64 LSN.
 /// </remarks>
 internal sealed class MarkJournal
 {
@@ -19,7 +19,7 @@ internal sealed class MarkJournal
     /// <summary>A longer row would go into a blob file, and keep all of that file on the disk.</summary>
     private const int MarksPerRow = 4000 / MarkLength;
 
-    /// <summary>Loading a row costs as much as loading so many marks.</summary>
+    /// <summary>Loading a row costs about as much as loading this many marks.</summary>
     private const int RowCost = 8;
 
     /// <summary>The 1 is the format. It sorts before the applied LSN, so that a backward seek from a page meets no deleted rows.</summary>
@@ -43,7 +43,7 @@ internal sealed class MarkJournal
 
     public ChangeMarks Marks { get; }
 
-    /// <summary>The store has the marks, so every batch must add its own.</summary>
+    /// <summary>True once the store has a valid journal. From then on, every batch must append its marks.</summary>
     public bool IsKept { get; private set; }
 
     /// <summary>Adds the new marks to the batch that has this applied LSN. The journal is void if that batch fails.</summary>

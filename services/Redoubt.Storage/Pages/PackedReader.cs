@@ -42,7 +42,7 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
                 bool isScan = follows || (i + 1 < keys.Length && IsNext(key, keys[i + 1]));
                 var packed = reply.Slice(length + PageStream.PackedPrefixLength, PackedPage.MostBytes);
 
-                // A cached page is not invalidated any more once its partition is given up.
+                // The cache is not used for a partition that was given up, because changes to its pages no longer invalidate it.
                 int size = isScan || !at.Store.Held.Now.Holds(key) ? 0 : hot?.TryGet(at, key, packed) ?? 0;
                 if (size > 0)
                 {

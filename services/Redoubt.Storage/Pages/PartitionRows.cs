@@ -10,7 +10,7 @@ internal static class PartitionRows
     private const int SliceRows = 20_000;
     private const int BatchBytes = 4 << 20;
 
-    /// <summary>The partition of a row; none for one that every copy has.</summary>
+    /// <summary>Returns the partition of a row, or none for a row that every copy has.</summary>
     public static Partitions Of(ReadOnlySpan<byte> key) => key[0] switch
     {
         StoreKeys.Page => Partitions.Of(PageKey.Read(key[1..])),
@@ -20,7 +20,7 @@ internal static class PartitionRows
     };
 
     /// <summary>Deletes the rows outside a store's partitions.</summary>
-    /// <param name="deleted">Gets the number of rows deleted in each slice; it may wait, or throw.</param>
+    /// <param name="deleted">Is called with the number of rows that each slice has deleted. It may wait, or throw.</param>
     /// <returns>The partitions whose rows are left.</returns>
     public static Partitions DeleteLeftovers(PageStore store, Action<long> deleted)
     {
@@ -45,7 +45,7 @@ internal static class PartitionRows
                 next = scan.Valid() ? scan.GetKeySpan().ToArray() : null;
             }
 
-            // Otherwise a row whose value is being moved would come back.
+            // The lock keeps the Reclaimer from writing a row again just after it is deleted here.
             lock (store.Rewriting)
             {
                 store.Write(batch);
@@ -59,8 +59,8 @@ internal static class PartitionRows
 
     /// <summary>Copies the rows of some partitions, and all cuts: the other store may have collected one that hides a row.</summary>
     /// <param name="rows">An iterator over the source store.</param>
-    /// <param name="into">Has applied as much WAL.</param>
-    /// <param name="copied">Gets the bytes of each batch; it may throw.</param>
+    /// <param name="into">The target, which must have applied as much WAL as the source.</param>
+    /// <param name="copied">Is called with the size of each batch. It may throw.</param>
     public static void Copy(Iterator rows, Partitions partitions, PageStore into, Action<int> copied)
     {
         using var batch = new WriteBatch();

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
-/// <summary>Stores a peer's image of a page at a pin, in place of rows that do not read back.</summary>
+/// <summary>Repairs a page at a pin: it stores a peer's image of the page in place of rows that are corrupt.</summary>
 /// <remarks>
 /// A read stops at the newest image, so an image in the middle of a run would hide the rest of that run. A run that reaches across the pin
 /// is therefore split. The end of a corrupt run is unknown, so a deliberately corrupt row is written after the image: reads above the
@@ -11,11 +11,11 @@ namespace Redoubt.Storage.Pages;
 /// </remarks>
 internal static class PinnedImage
 {
-    /// <summary>Fails <see cref="RowValue.Open"/>.</summary>
+    /// <summary>A deliberately invalid row value, which fails <see cref="RowValue.Open"/>.</summary>
     private static ReadOnlySpan<byte> Lost => [0];
 
     /// <summary>Writes the image, whole or not at all.</summary>
-    /// <param name="store">It has all versions up to the pin, as seen under <see cref="PageStore.Rewriting"/>.</param>
+    /// <param name="store">The store. It must have all versions up to the pin, as seen under <see cref="PageStore.Rewriting"/>.</param>
     /// <returns>False when the store has no row of the page that a read at the pin needs.</returns>
     /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
     public static bool Put(PageStore store, in PageKey key, ulong at, ReadOnlySpan<byte> page)
@@ -45,7 +45,7 @@ internal static class PinnedImage
         }
         catch (StoreCorruptException)
         {
-            // Runs end at or below the applied LSN.
+            // The row is corrupt, so its end is unknown, except that it is at or below the applied LSN.
             ulong applied = store.ReadApplied();
             version = Math.Max(StoreKeys.PageLsn(rowKey), Math.Min(at, applied));
             batch.Clear();
@@ -61,8 +61,8 @@ internal static class PinnedImage
         return true;
     }
 
-    /// <summary>Makes a row end at or below an LSN: later changes get a row of their own.</summary>
-    /// <returns>Where it ends then.</returns>
+    /// <summary>Splits a run at an LSN, if it reaches beyond it. The later changes get a row of their own.</summary>
+    /// <returns>The LSN of the row's last change at or below that LSN.</returns>
     private static ulong EndAt(ulong at, in PageKey key, byte[] rowKey, ReadOnlySpan<byte> value, WriteBatch batch)
     {
         ulong last = StoreKeys.PageLsn(rowKey);
@@ -97,7 +97,7 @@ internal static class PinnedImage
         return last;
     }
 
-    /// <summary>True for a row with ordinal 0 at an LSN: the run before it ends below that LSN.</summary>
+    /// <summary>True if the page has a row with ordinal 0 at exactly this LSN. The run before it must then end below that LSN.</summary>
     private static bool HasRowAt(Iterator rows, in PageKey key, ulong lsn)
     {
         byte[] seek = KeyOf(key, lsn, 0);

@@ -4,8 +4,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Holds back the marks of the stripes that were changed last. A bulk change stays in a few stripes for thousands of records, and then
-/// needs no lock and no hashing for each. For one thread.
+/// Buffers the change marks of the most recently changed stripes, in a small direct-mapped cache. A bulk change stays in a few stripes for
+/// thousands of records, and so avoids the lock and the hashing of <see cref="ChangeMarks"/> for each. For one thread.
 /// </summary>
 internal sealed class RecentStripes(ChangeMarks marks)
 {

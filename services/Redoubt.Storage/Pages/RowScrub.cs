@@ -7,7 +7,7 @@ internal sealed class RowScrub
 {
     private byte[] _cursor = [StoreKeys.Page];
 
-    /// <summary>Reads about so many bytes, and adds the page of each bad row to <paramref name="damaged"/>.</summary>
+    /// <summary>Reads about <paramref name="mostBytes"/>, and adds the page of each bad row to <paramref name="damaged"/>.</summary>
     /// <returns>The bytes that were read, and whether the last row was among them.</returns>
     /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
     public (long Bytes, bool HasEnded) Slice(PageStore store, long mostBytes, List<PageKey> damaged)

@@ -7,8 +7,8 @@ namespace Redoubt.Storage.Pages;
 /// The format of a page store's rows and files: an empty file <c>format-N</c> in its folder. A store without one has format 1.
 /// </summary>
 /// <remarks>
-/// It is no row, because RocksDB may call the files of a later release corrupt, and a corrupt store is discarded. It has no contents, so
-/// it cannot be corrupted.
+/// The format is not a row, because RocksDB may call the files of a later release corrupt, and a corrupt store is discarded. The file has
+/// no contents, so it cannot be corrupted.
 /// </remarks>
 internal static class StoreFormat
 {
@@ -19,7 +19,7 @@ internal static class StoreFormat
     public const int Current = 2;
     private const string Prefix = "format-";
 
-    /// <summary>Why this program must not open the store; null when it may, or when there is none.</summary>
+    /// <summary>Returns why this program must not open a store, or null if it may or the store does not exist.</summary>
     public static string? Refusal(string folder)
     {
         int format = (Directory.Exists(folder) ? Directory.GetFiles(folder, Prefix + "*") : [])
@@ -40,6 +40,6 @@ internal static class StoreFormat
         }
     }
 
-    /// <summary>The store holds all pages again.</summary>
+    /// <summary>Returns a store to format <see cref="Full"/>, once it holds all pages again.</summary>
     public static void MarkFull(string folder) => File.Delete(Path.Combine(folder, $"{Prefix}{Current}"));
 }

@@ -91,7 +91,7 @@ internal sealed class StoreRows
     }
 
     /// <summary>Decodes received rows, and passes each key and value to a callback.</summary>
-    /// <exception cref="StoreCorruptException">They end in the middle of one.</exception>
+    /// <exception cref="StoreCorruptException">The bytes end in the middle of a row.</exception>
     public static void ForEach(ReadOnlySpan<byte> rows, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> take)
     {
         while (rows.Length > 0)

@@ -23,7 +23,7 @@ internal sealed class PeerConnection(Func<(CallInvoker Invoker, IDisposable? Cha
         }
     }
 
-    /// <summary>The next call gets a new channel. Calls on the old one go on.</summary>
+    /// <summary>Makes the next call open a new channel. Calls on the old one continue.</summary>
     public void Renew()
     {
         lock (_gate)
@@ -37,7 +37,7 @@ internal sealed class PeerConnection(Func<(CallInvoker Invoker, IDisposable? Cha
         }
     }
 
-    /// <summary>Closes the channels on which no call has begun for so long.</summary>
+    /// <summary>Closes the channels on which no call has begun within the given time.</summary>
     public void CloseIfUnused(TimeSpan time)
     {
         lock (_gate)

@@ -40,7 +40,7 @@ internal sealed partial class OrderStore
 
     public TenantFolders Folders { get; }
 
-    /// <exception cref="InvalidDataException">It is missing, damaged or of a newer format.</exception>
+    /// <exception cref="InvalidDataException">The order is missing, damaged or of a newer format.</exception>
     public TenantOrder Read(TenantId id)
     {
         try
@@ -84,7 +84,7 @@ internal sealed partial class OrderStore
     /// <summary>Finishes the deletions that an earlier process began.</summary>
     public void EmptyTombstones() => Array.ForEach(Directory.GetDirectories(Folders.Tombstones), Empty);
 
-    /// <summary>The size of a tenant that is not open; 0 if its files cannot be listed.</summary>
+    /// <summary>Returns the size of a tenant that is not open, or 0 if its files cannot be listed.</summary>
     public long BytesOf(TenantId id)
     {
         try

@@ -45,7 +45,7 @@ internal sealed class PoolNode
         ? _slots.GetOrAdd(id.Volume, volume => new TenantSlot(_tenants, _orders, new TenantFiles(_options, volume)))
         : throw Refusal.Malformed.ToException("a tenant is named by the UUIDs of its volume and its placement, in lower case");
 
-    /// <param name="volume">Only its tenant is listed; empty: all.</param>
+    /// <param name="volume">The volume whose tenant is listed, or empty for all tenants.</param>
     public NodeStatus Describe(string volume)
     {
         var room = _node.Space.Room;

@@ -10,18 +10,18 @@ internal sealed record PoolOptions : NodeOptions
 {
     private const int BusyTenants = 4;
 
-    /// <summary>The pool's id, which its certificates have in place of a volume's.</summary>
+    /// <summary>The pool's id. The pool's certificates have it in place of a volume id.</summary>
     public required string Pool { get; init; }
 
     public required TlsIdentity Tls { get; init; }
 
-    /// <summary>Encrypts the stored orders, which have the tenants' keys.</summary>
+    /// <summary>Encrypts the stored orders, which contain the tenants' keys.</summary>
     public required ObjectSeal Seal { get; init; }
 
-    /// <summary>Has the files of the running tenants, unencrypted.</summary>
+    /// <summary>The folder for the unencrypted files of the running tenants, which come from their orders.</summary>
     public required string RunDir { get; init; }
 
-    /// <summary>Tenants may use the node's folders as archives.</summary>
+    /// <summary>If true, tenants may use folders on this node as archives.</summary>
     public bool AllowsFolders { get; init; }
 
     /// <exception cref="ConfigurationException">A value is missing or wrong.</exception>

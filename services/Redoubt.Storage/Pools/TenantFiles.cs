@@ -10,8 +10,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Storage.Pools;
 
 /// <summary>
-/// Turns an order into a tenant's settings and files. Each path in it is taken to be below the tenant's own folder, so no order reaches
-/// the keys of the node or of a neighbour.
+/// Turns an order into a tenant's settings and files. Every path in the order is moved below the tenant's own folder, as in a chroot, so
+/// that no order can reach the keys of the node or of another tenant.
 /// </summary>
 internal sealed class TenantFiles(PoolOptions node, string volume)
 {
@@ -31,7 +31,7 @@ internal sealed class TenantFiles(PoolOptions node, string volume)
         Directory.CreateDirectory(node.RunDir, OwnerOnly);
         Directory.CreateDirectory(_root, OwnerOnly);
 
-        // The restore file comes after those that it names.
+        // The restore file is written last, after the files that it names.
         foreach (var (path, contents) in files.OrderBy(file => file.Key == RestoreFileOf(order)))
         {
             if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(contents))

@@ -83,7 +83,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
 
     public Task ResumeAsync() => ChangeAsync(() => RunAsync(_order?.Run ?? 0));
 
-    /// <exception cref="RpcException">The order is late, or is for another copy of the volume.</exception>
+    /// <exception cref="RpcException">The order is outdated, or is for another copy of the volume, or the copy was deleted.</exception>
     public Task PutAsync(TenantOrder order) => ChangeAsync(async () =>
     {
         RequireCurrent(order);
@@ -183,7 +183,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         }
     }
 
-    /// <summary>Ends any other run, and begins this one unless it is 0.</summary>
+    /// <summary>Stops any other run, and starts the given one. An id of 0 only stops.</summary>
     private async Task RunAsync(ulong id)
     {
         if (_run is { } old && old.Id != id)
@@ -233,7 +233,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         }
     }
 
-    /// <summary>The order may have gone with the tenant's folder, and the node needs it at its next start.</summary>
+    /// <summary>Stores the order again if it was deleted together with the tenant's folder. The node needs it at its next start.</summary>
     private void RestoreOrder()
     {
         // A change that is under way writes or deletes the order itself.
@@ -255,7 +255,7 @@ internal sealed class TenantSlot(TenantTable tenants, OrderStore orders, TenantF
         }
     }
 
-    /// <returns>The order whose files they are.</returns>
+    /// <summary>Writes the files of the current order, and returns that order.</summary>
     private TenantOrder WriteFiles()
     {
         lock (_writing)

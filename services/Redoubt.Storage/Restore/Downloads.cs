@@ -4,20 +4,20 @@ namespace Redoubt.Storage.Restore;
 /// Caches running downloads and the few that were used last, because a reader of one page soon wants its neighbours. Readers of one
 /// object share a download, and different objects download in parallel. Thread-safe.
 /// </summary>
-/// <param name="mostKept">Finished downloads that stay in memory.</param>
-/// <param name="time">With a clock, finished downloads expire after a while without requests.</param>
+/// <param name="mostKept">The most finished downloads that stay in memory.</param>
+/// <param name="time">If a clock is given, finished downloads expire after a while without requests.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never made.")]
 internal sealed class Downloads<T>(int mostKept = 6, TimeProvider? time = null)
 {
     private const int KeepSeconds = 15;
 
-    /// <summary>It bounds the memory: a pack takes up to 8 MiB.</summary>
+    /// <summary>The most downloads that run at once. It bounds the memory, because a pack takes up to 8 MiB.</summary>
     private const int MostAtOnce = 16;
 
     private readonly SemaphoreSlim _slots = new(MostAtOnce);
     private readonly Lock _gate = new();
 
-    /// <summary>The one that was used last comes last.</summary>
+    /// <summary>The downloads in LRU order, the most recently used last.</summary>
     private readonly List<(string Id, TaskCompletionSource<T> Result)> _entries = [];
     private ITimer? _expiry;
 

@@ -3,7 +3,7 @@ namespace Redoubt.Storage.Restore;
 /// <summary>Finds sequential scans among the reads of numbered packs, and sizes their read-ahead. Thread-safe.</summary>
 internal sealed class PackScans
 {
-    /// <summary>Packs. At 2 MiB and 100 ms each, a scan gets 160 MiB/s.</summary>
+    /// <summary>The largest window, in packs. At 2 MiB and 100 ms for each, a scan gets 160 MiB/s.</summary>
     public const int MostAhead = 8;
 
     private const int MostScans = 8;
@@ -21,7 +21,7 @@ internal sealed class PackScans
     {
         lock (_gate)
         {
-            // The compute's own read-ahead has several requests under way, which arrive in any order.
+            // A step back belongs to the scan too, because the compute has several requests under way, which arrive in any order.
             int found = _scans.FindLastIndex(scan => Math.Abs(pack - scan.Pack) <= LongestStep);
             var (last, window, next) = found < 0 ? (pack, 0, pack) : _scans[found];
             if (found >= 0 || _scans.Count == MostScans)

@@ -106,7 +106,7 @@ internal sealed class RestoreJob(SegmentContext context, SegmentLedger ledger, S
 
         if (error is RpcException refusal && refusal.Refusal() == Refusal.NoSnapshot)
         {
-            // The source has released the snapshot because the other copies have all of it. This one is rebuilt from them.
+            // The source has released the snapshot, because the other copies have all of it. This copy is rebuilt from them.
             ledger.Store.SuspectStore();
         }
 

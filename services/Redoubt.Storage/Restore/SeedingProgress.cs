@@ -25,7 +25,7 @@ internal sealed class SeedingProgress(int groups)
     /// <summary>The groups before this one are done.</summary>
     public void Begin(int group) => Applied(group, 0, 0, 0);
 
-    /// <summary>A group's log is applied up to <paramref name="at"/>, on its way between two volume LSNs.</summary>
+    /// <summary>Reports that a group's WAL is applied up to <paramref name="at"/>, in the range between the two other LSNs.</summary>
     public void Applied(int group, ulong from, ulong at, ulong to)
     {
         double done = (group + (at > from ? (double)(at - from) / (to - from) : 0)) / groups;
@@ -46,7 +46,7 @@ internal sealed class SeedingProgress(int groups)
         }
     }
 
-    /// <summary>An attempt failed; the reason stands until there is progress.</summary>
+    /// <summary>Reports a failed attempt. The problem is shown until there is progress again.</summary>
     public void Fail(string problem)
     {
         lock (_gate)

@@ -3,15 +3,15 @@ using System.Globalization;
 namespace Redoubt.Storage.Rocks;
 
 /// <summary>
-/// Blob files that a crash or a full disk left unfinished. RocksDB 11 never deletes a blob file that has no footer
+/// Deletes the blob files that a crash or a full disk left unfinished. RocksDB 11 never deletes a blob file that has no footer
 /// (<c>DBImpl::ShouldKeepBlobFileDuringPurge</c>).
 /// </summary>
 internal static class AbandonedBlobs
 {
-    /// <summary>Deletes those of an open database. Does nothing while it flushes or merges.</summary>
+    /// <summary>Deletes the unfinished blob files of an open database. It does nothing during a flush or a compaction.</summary>
     public static void Remove(RocksDb db, string folder)
     {
-        // In this order: once no job runs, each file that was listed before is either in the manifest or given up.
+        // The files are listed first. If no job runs after that, each listed file is either in the manifest or abandoned.
         string[] files = Directory.GetFiles(folder, "*" + BlobFile.Extension);
         if (files.Length <= db.GetNumber("rocksdb.num-blob-files")
             || db.GetNumber("rocksdb.num-running-flushes") != 0
@@ -28,7 +28,7 @@ internal static class AbandonedBlobs
 
         foreach (string path in files)
         {
-            // One with a footer may still be read through an older iterator; RocksDB deletes it afterwards.
+            // A file with a footer may still be read through an older iterator, and RocksDB deletes it afterwards.
             if (long.TryParse(Path.GetFileNameWithoutExtension(path), CultureInfo.InvariantCulture, out long number)
                 && !live.Contains(number) && IsUnfinished(path))
             {

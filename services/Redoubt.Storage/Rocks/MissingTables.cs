@@ -11,7 +11,7 @@ internal sealed partial class MissingTables
 
     private DateTime _checked;
 
-    /// <returns>Null if there is none. A folder that has not changed since is not listed again.</returns>
+    /// <returns>The path of a missing file, or null. A folder that has not changed since the last check is not examined again.</returns>
     public string? Find(RocksDb db, string folder)
     {
         var changed = Directory.GetLastWriteTimeUtc(folder);
@@ -20,7 +20,7 @@ internal sealed partial class MissingTables
             return null;
         }
 
-        // A compaction may have deleted it meanwhile, so it must still be listed afterwards.
+        // A compaction may have deleted a file meanwhile, so it counts as lost only if the manifest still lists it afterwards.
         string[] missing = [.. Listed(db).Where(name => FileIdentity.IsMissing(Path.Combine(folder, name)))];
         if (missing.Length > 0 && missing.Intersect(Listed(db)).FirstOrDefault() is { } lost)
         {

@@ -17,11 +17,11 @@ internal sealed unsafe class RangeCompaction
         }
     }
 
-    /// <summary>About the bytes of tables that it rewrites.</summary>
+    /// <summary>An estimate of the bytes of tables that the compaction rewrites.</summary>
     public long Cost => Math.Min(
         _ranges.Sum(range => SizeOf(range) + RocksDb.TableBytes), _db.GetNumber("rocksdb.live-sst-files-size") ?? long.MaxValue);
 
-    /// <summary>Asks for the next level unless a compaction runs or waits. What is to be compacted must be flushed.</summary>
+    /// <summary>Requests the next level, unless a compaction is running or pending. The rows to compact must have been flushed.</summary>
     /// <returns>False when it is finished.</returns>
     public bool Step()
     {
@@ -30,7 +30,7 @@ internal sealed unsafe class RangeCompaction
             return true;
         }
 
-        // Level 0 goes to the highest one in use, or to an empty one just above it.
+        // One step moves level 0 into the first level in use, or an empty one just above it. Each level from there on takes one more.
         _steps ??= 1 + Enumerable.Range(1, Levels - 1).SkipWhile(n => _db.GetNumber($"rocksdb.num-files-at-level{n}") == 0).Count();
         if (_steps-- <= 0)
         {

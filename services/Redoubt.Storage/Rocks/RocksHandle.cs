@@ -12,7 +12,7 @@ internal sealed unsafe class RocksHandle : IDisposable
     private volatile Action? _opening;
     private string? _manifest;
 
-    /// <param name="options">A <c>rocksdb_options_t</c> that outlives it.</param>
+    /// <param name="options">A <c>rocksdb_options_t</c>, which must outlive this object.</param>
     /// <exception cref="RocksDbException">RocksDB refuses the folder.</exception>
     public RocksHandle(string folder, nint options)
     {
@@ -23,7 +23,7 @@ internal sealed unsafe class RocksHandle : IDisposable
 
     public bool IsParked => _opening is not null;
 
-    /// <exception cref="RocksDbException">It is parked, and does not open.</exception>
+    /// <exception cref="RocksDbException">The database is parked, and does not open.</exception>
     public nint Value => _handle is not 0 and var handle ? handle : Unpark();
 
     /// <param name="isUnused">Asked while new uses wait. True promises that no earlier use goes on, and that all is flushed.</param>
@@ -32,7 +32,7 @@ internal sealed unsafe class RocksHandle : IDisposable
     {
         lock (_gate)
         {
-            // Withdrawn before the question: a user is either counted by it, or finds no handle and waits for the gate.
+            // The handle is withdrawn first. So a user is either seen by isUnused, or finds no handle and waits for the lock.
             nint handle = Interlocked.Exchange(ref _handle, 0);
             try
             {
@@ -78,7 +78,7 @@ internal sealed unsafe class RocksHandle : IDisposable
                     throw new RocksDbException($"Corruption: the manifest of {_folder} has changed while the store was closed");
                 }
 
-                // An attempt that fails may have written a new one.
+                // The check is made only once, because an attempt that fails may have written a new manifest.
                 _manifest = null;
                 opening();
                 _handle = Open();

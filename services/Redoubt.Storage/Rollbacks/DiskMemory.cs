@@ -9,13 +9,13 @@ internal sealed record DiskMemory
     /// <summary>The value for a disk that has stored nothing.</summary>
     public static readonly DiskMemory None = new() { Runs = [], Seen = [] };
 
-    /// <summary>Grows with every change that others may rely on.</summary>
+    /// <summary>A counter that grows with every change that others may rely on.</summary>
     public ulong Version { get; init; }
 
-    /// <summary>The last starts, oldest first.</summary>
+    /// <summary>The latest runs of the storage process on this disk, oldest first.</summary>
     public required IReadOnlyList<StoredRun> Runs { get; init; }
 
-    /// <summary>How far the other members' disks have come.</summary>
+    /// <summary>The sightings: how far each other member's disk was seen to have come.</summary>
     public required IReadOnlyList<StoredSighting> Seen { get; init; }
 
     /// <summary>The disk was a member, and is not any more.</summary>

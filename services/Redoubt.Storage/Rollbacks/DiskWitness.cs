@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Rollbacks;
 /// <summary>Keeps a root's <see cref="DiskMemory"/> up to date during one run. Used under the ledger's lock.</summary>
 internal sealed class DiskWitness
 {
-    /// <summary>A sighting from before the oldest run that is kept proves nothing.</summary>
+    /// <summary>The number of runs that the disk remembers. A sighting from before the oldest of them proves nothing.</summary>
     private const int RunsKept = 32;
 
     private static readonly TimeSpan StoreEvery = TimeSpan.FromMilliseconds(900);
@@ -30,7 +30,7 @@ internal sealed class DiskWitness
         History = HistoryOf(stored);
     }
 
-    /// <summary>As it is on the disk.</summary>
+    /// <summary>This disk's version and runs, as they are stored.</summary>
     public DiskHistory History { get; private set; }
 
     /// <summary>The latest sightings of the other members' disks, stored or not.</summary>
@@ -41,10 +41,10 @@ internal sealed class DiskWitness
 
     private bool IsRunNew => History.Runs is not [.., var last] || last.Id != _run;
 
-    /// <summary>The root or a branch has stored something that no version covers yet. Needs no lock.</summary>
+    /// <summary>Notes that the root or a branch has written something that no version covers yet. It needs no lock.</summary>
     public void NoteWrite() => _hasWritten = true;
 
-    /// <summary>The disk is a member of a configuration that restores the volume.</summary>
+    /// <summary>Notes that the disk is a member of a configuration that restores the volume.</summary>
     public void NoteRestore() =>
         Volatile.Write(ref _restoreEndsAt, _time.GetTimestamp() + (long)(RestoreLasts.TotalSeconds * _time.TimestampFrequency));
 
@@ -66,14 +66,14 @@ internal sealed class DiskWitness
     }
 
     /// <summary>Notes how far a peer's disk has come.</summary>
-    /// <returns>True when its run is not on this disk yet.</returns>
+    /// <returns>True if the peer is in a run that this disk has not stored yet.</returns>
     public bool See(SegmentState peer, VolumeConfiguration configuration)
     {
         _seen = Sightings.After(_seen, [peer], configuration);
         return _seen.Find(s => s.IsOf(peer))?.Run != _storedSeen.Find(s => s.IsOf(peer))?.Run;
     }
 
-    /// <summary>What the next segment file holds.</summary>
+    /// <summary>Returns the value for the next segment file, with the new version, this run and the latest sightings.</summary>
     /// <param name="memory">The previous file's value, or the caller's change of it.</param>
     /// <param name="isChange">False: only sightings are new. They make no version, or copies would keep each other writing.</param>
     public DiskMemory Stamp(DiskMemory memory, bool isChange)
@@ -87,7 +87,7 @@ internal sealed class DiskWitness
         };
     }
 
-    /// <summary>A result of <see cref="Stamp"/> is durable.</summary>
+    /// <summary>Notes that a result of <see cref="Stamp"/> is durable.</summary>
     public void Stored(DiskMemory memory) => (History, _storedSeen) = (HistoryOf(memory), [.. memory.Seen.Select(s => s.ToMessage())]);
 
     private static DiskHistory HistoryOf(DiskMemory memory) => new()

@@ -16,7 +16,7 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
 
     private static readonly byte[] Statistics = [StoreKeys.SmallFile, .. Encoding.UTF8.GetBytes(KeptFile.Statistics)];
 
-    /// <summary>In ascending order.</summary>
+    /// <summary>Visits the size of each fork that exists at the read point, in ascending order.</summary>
     public void ForEachFork(Action<PackedFork> visit)
     {
         using var rows = store.NewIterator();
@@ -92,7 +92,7 @@ internal sealed class BootstrapRows(PageStore store, GetBootstrapRequest request
             return [[StoreKeys.ForkSize]];
         }
 
-        // SLRUs and shared catalogs have no database.
+        // The SLRUs and the shared catalogs, which have no database, are always included.
         List<byte[]> prefixes =
         [
             Prefix(default, DatabasePrefix),

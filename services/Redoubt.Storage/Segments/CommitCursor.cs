@@ -5,11 +5,16 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Moves forward over the commits in group 0's WAL, and waits at the first that it may not pass. Not thread-safe.</summary>
-/// <remarks>It overlooks a record in parts, and a corrupt frame. The window then begins at an earlier commit.</remarks>
+/// <summary>
+/// Finds the start of the history window. It moves forward over the commits in group 0's WAL, and stops at the first that the caller does
+/// not let it pass. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// It misses a commit whose record is split into parts, and those in a corrupt frame. The window then begins at an earlier commit.
+/// </remarks>
 internal sealed class CommitCursor(SegmentLedger ledger)
 {
-    /// <summary>Under load, one frame in so much WAL is read.</summary>
+    /// <summary>Where commits are dense, the cursor skips this much WAL at a time, and reads only one frame.</summary>
     private const ulong Stride = 64 << 10;
     private const long BytesPerCall = 32 << 20;
     private ulong _position;
@@ -20,7 +25,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     /// <summary>The commit at which the cursor waits; null: there is none yet.</summary>
     public Ending? Next { get; private set; }
 
-    /// <summary>True when the last call has stopped before it was done.</summary>
+    /// <summary>True if the last call used up its budget of bytes before it was done.</summary>
     public bool IsBehind { get; private set; }
 
     /// <summary>Moves past the commits that meet a condition, within the applied WAL.</summary>
@@ -28,6 +33,8 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     {
         ulong begins = ledger.Chain.LogStart, end = ledger.Store.Applied;
         _position = Math.Max(_position, begins);
+
+        // Commits whose WAL has been removed are forgotten.
         Last = Last?.After < begins ? null : Last;
         Next = Next?.After < begins ? null : Next;
         bool strides = true;
@@ -54,10 +61,12 @@ internal sealed class CommitCursor(SegmentLedger ledger)
 
             Last = next;
             Next = null;
+
+            // Try a stride: if a commit well ahead may be passed too, those in between need not be read.
             if (strides && _position + Stride < end && ledger.Chain.RunsBetween(_position + Stride, end, 1) is [var ahead, ..]
                 && FirstIn(ahead, _position, end) is { } later)
             {
-                // One that is dated earlier says nothing of those between.
+                // If that commit is dated earlier, the clock has stepped back, and it says nothing about those in between.
                 strides = later.Time >= next.Time && passes(later);
                 (Next, _position) = strides ? (later, later.End) : (Next, _position);
                 budget -= ahead.At.Length;
@@ -65,9 +74,10 @@ internal sealed class CommitCursor(SegmentLedger ledger)
         }
     }
 
+    /// <summary>Returns the first commit or abort of a run that ends in a range, or null.</summary>
     private Ending? FirstIn(LogRun run, ulong after, ulong end)
     {
-        // A buffer of its own would stay with every parked tenant.
+        // The buffer is rented, because one that this object kept would stay in memory for every parked tenant.
         byte[] frame = ArrayPool<byte>.Shared.Rent(run.At.Length);
         try
         {
@@ -110,7 +120,7 @@ internal sealed class CommitCursor(SegmentLedger ledger)
     }
 
     /// <summary>A commit or an abort.</summary>
-    /// <param name="After">End of the group's entry before it.</param>
-    /// <param name="Time">By the primary's clock.</param>
+    /// <param name="After">The end of the group's previous entry.</param>
+    /// <param name="Time">When it ended, by the primary's clock.</param>
     public readonly record struct Ending(ulong After, ulong End, DateTimeOffset Time);
 }

@@ -22,7 +22,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : null;
     }
 
-    /// <summary>From where the counters at an LSN need the WAL.</summary>
+    /// <summary>Returns the LSN from which the WAL is needed to compute the counters at an LSN.</summary>
     public static ulong LogNeededAt(PageStore store, ulong lsn) =>
         store.Newest(StoreKeys.Control, [], lsn, out ulong version) is null ? lsn : version;
 
@@ -36,7 +36,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
         }
         catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException or RocksDbException)
         {
-            // The log can still locate an LSN, and another copy computes the counters.
+            // This is no error, because the log can still locate an LSN, and another copy can compute the counters.
             return 0;
         }
     }
@@ -70,7 +70,7 @@ internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger,
             return null;
         }
 
-        // In this order: a trim between the two is then seen.
+        // The runs are listed before the log's start is read, so that a removal of WAL between the two is noticed.
         var runs = ledger.Chain.RunsBetween(version, lsn);
         ulong begins = ledger.Chain.LogStart;
         ulong lastRemoved = begins <= lsn ? begins : Math.Min(groupEnd, lsn);

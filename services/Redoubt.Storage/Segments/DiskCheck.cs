@@ -6,8 +6,8 @@ using Redoubt.Storage.Peers;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// Compares a root's disk with what peers and the issuer have seen of it, and decides when it may vote after a start
-/// (docs/decisions/0155). Thread-safe.
+/// Checks at a start that a root's disk was not rolled back, by comparing it with what peers and the issuer have seen of it. The disk does
+/// not vote until enough of them have found nothing (docs/decisions/0155). Thread-safe.
 /// </summary>
 internal sealed class DiskCheck
 {
@@ -22,12 +22,12 @@ internal sealed class DiskCheck
     private readonly PeerSet _peers;
     private readonly Lock _gate = new();
 
-    /// <summary>The peers that have no evidence of a rollback, by disk id, and whether each votes.</summary>
+    /// <summary>The peers that have answered, by disk id, and whether each of them votes.</summary>
     private readonly Dictionary<string, bool> _heard = [];
 
     private long? _askedSince;
 
-    /// <summary>Create it before the segment answers anybody.</summary>
+    /// <summary>Creates the check, which withholds a root's vote. Do so before the segment answers any call.</summary>
     public DiskCheck(SegmentContext context, SegmentLedger ledger, PeerSet peers)
     {
         (_context, _ledger, _peers) = (context, ledger, peers);
@@ -39,7 +39,7 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>Asks all peers until the disk may vote. One that is down now asks this one when it starts.</summary>
+    /// <summary>Asks all peers until the disk may vote. A peer that is down now asks this copy when it starts.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         lock (_gate)

@@ -50,7 +50,7 @@ internal static class FileCheck
 
     private static string? RestoreStore(SegmentContext context, SegmentLedger ledger, StoreSlot slot)
     {
-        // A new store has no files before it is opened, and an old one is deleted only after another counts.
+        // Two cases are no loss: a new store has no files until it is opened, and an old one is deleted after the generation has changed.
         int generation = ledger.Store.Generation;
         string folder = StoreFolders.Of(context.Folder, generation);
         if (slot.Peek() is null
@@ -66,7 +66,7 @@ internal static class FileCheck
             return loss;
         }
 
-        // The slot deletes the folder of a store that it has replaced.
+        // The folder must exist, because the slot deletes it when it replaces the store.
         Directory.CreateDirectory(folder);
         if (ledger.Shared.HasPeers)
         {

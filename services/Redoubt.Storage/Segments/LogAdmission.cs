@@ -4,8 +4,8 @@ using Redoubt.Storage.LogFiles;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// Stops a segment's log on a full volume while the page store can still merge. Each epoch gets a small allowance beyond that point, so
-/// that a restarted compute can drop a table whatever its predecessor wrote (decision 0116). Thread-safe.
+/// Stops a segment from taking WAL on a full disk, while there is still room for the page store's compactions. Each epoch gets a small
+/// allowance beyond that point, so that a restarted compute can drop a table whatever its predecessor wrote (decision 0116). Thread-safe.
 /// </summary>
 internal sealed class LogAdmission(DiskSpace disk, Func<ulong> currentEpoch)
 {
@@ -15,7 +15,7 @@ internal sealed class LogAdmission(DiskSpace disk, Func<ulong> currentEpoch)
     private readonly Lock _gate = new();
     private ulong? _epoch;
 
-    // Separate, so that a copy that catches up leaves the writer its allowance.
+    // The two allowances are separate, so that a copy that catches up leaves the writer its own.
     private long _leftForWriter;
     private long _leftForPeers;
     private int _recoveries;
@@ -34,7 +34,7 @@ internal sealed class LogAdmission(DiskSpace disk, Func<ulong> currentEpoch)
         }
     }
 
-    /// <summary>True when frames, all of one writer or all of peers, may be written now.</summary>
+    /// <summary>True when frames may be written now. They are all from one writer, or all from peers.</summary>
     public bool Admits(IReadOnlyList<PendingAppend> frames)
     {
         var room = disk.Room;

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Reads pages at an LSN, packed for a compute's page stream.</summary>
+/// <summary>Reads pages at an LSN, and compresses them for a compute's page stream.</summary>
 internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PageReads reads)
 {
     private readonly ConcurrentBag<PackedReader> _readers = [];
@@ -47,7 +47,7 @@ internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, 
         }
     }
 
-    /// <summary>Null if a page is damaged.</summary>
+    /// <summary>Reads the pages into the reply, and returns its length, or null if a page is damaged.</summary>
     private int? TryRead(in ReadAt at, ReadOnlySpan<PageKey> keys, Span<byte> reply, ref BaseMisses misses)
     {
         using var lease = reads.Acquire(at.CompleteAt);

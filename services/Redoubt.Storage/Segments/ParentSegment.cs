@@ -9,11 +9,11 @@ namespace Redoubt.Storage.Segments;
 
 /// <summary>Gives a branch's segment the pages of its parent's segment. The parent must stay open as long as the branch is.</summary>
 /// <param name="context">The parent's context. The ledger, slot and applier are the parent's too.</param>
-/// <param name="repair">Null: corruption is reported to the reader, and not repaired.</param>
+/// <param name="repair">Repairs the parent's pages at the pin. If it is null, corruption is only reported to the reader.</param>
 internal sealed class ParentSegment(
     string pinId, SegmentContext context, SegmentLedger ledger, StoreSlot slot, Applier applier, PinRepair? repair = null) : IParentPages
 {
-    /// <summary>How long to wait for the pin and its WAL to come from peers. Other copies may have both.</summary>
+    /// <summary>How long to wait for the pin and its WAL to come from peers. It is short, because another copy may have both.</summary>
     private static readonly TimeSpan PinTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
@@ -30,8 +30,8 @@ internal sealed class ParentSegment(
 
     private SnapshotPin? Pin => ledger.FindPin(pinId);
 
-    /// <summary>The pin, whose versions this copy keeps.</summary>
-    /// <exception cref="SegmentNotReadyException">It does not.</exception>
+    /// <summary>Returns the branch's pin in the parent.</summary>
+    /// <exception cref="SegmentNotReadyException">This copy does not know the pin, or lacks its versions.</exception>
     public SnapshotPin RequirePin()
     {
         var pin = Pin;
@@ -49,7 +49,7 @@ internal sealed class ParentSegment(
     }
 
     /// <summary>Waits until this segment and its ancestors can be read at their pins.</summary>
-    /// <exception cref="SegmentNotReadyException">Not soon: another copy should be asked.</exception>
+    /// <exception cref="SegmentNotReadyException">That will not happen soon, so another copy should be asked.</exception>
     public async ValueTask AwaitReadableAsync(CancellationToken cancellation)
     {
         if (Pin is not { IsHeld: true } pin || ledger.Store.Applied < pin.GroupEnd)
@@ -72,7 +72,7 @@ internal sealed class ParentSegment(
         }
         catch (Exception e) when (e is ObjectDisposedException or StoreCorruptException)
         {
-            // The parent's own work reports a store that does not open.
+            // The parent's own background work reports a store that does not open.
             throw Refusal("has no open page store for the pin");
         }
 

@@ -11,7 +11,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Restores from peers a corrupt page that snapshots and branches read at their pins.</summary>
+/// <summary>Repairs a corrupt page at the pins where snapshots and branches read it, with images from peers.</summary>
 internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
@@ -27,7 +27,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         var running = _running.GetOrAdd((key, pin.At), mine.Task);
         if (running == mine.Task)
         {
-            // The reader that found it may hold the lock that storing the page needs.
+            // The repair runs on another thread, because the caller may hold the lock that storing the page needs.
             _ = Task.Run(async () =>
             {
                 byte[]? page = await RepairAsync(key, pin, error).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
             context.FoundCorruption();
             context.Logger.CorruptionFound(context.Group, "page store", error);
 
-            // The channel to a peer that has just come back fails calls until it reconnects.
+            // The holders are tried twice. The second pass waits for each channel, which fails calls for a while after its peer comes back.
             List<Peer> holders = [.. peers.AssignedAll(ledger.Members.Configuration, Partitions.Of(key))];
             foreach (var (peer, waits) in holders.Select(p => (p, false)).Concat(holders.Select(p => (p, true))))
             {
@@ -103,7 +103,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         using var lease = slot.Acquire();
         using var rewriting = lease.Store.Rewriting.EnterScope();
 
-        // Once the pin's versions are collected, the last row below it is an older pin's.
+        // The pin must still be held. Once its versions are collected, the last row below it belongs to an older pin.
         bool isHeld = ledger.FindPin(pin.Id) is { } now && now.Holds() && now.At == pin.At && ledger.Store.Generation == lease.Generation;
         if (isHeld && lease.Store.ReadApplied() >= pin.GroupEnd && PinnedImage.Put(lease.Store, key, pin.At, page))
         {

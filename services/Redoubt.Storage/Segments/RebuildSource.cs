@@ -9,17 +9,20 @@ namespace Redoubt.Storage.Segments;
 /// <summary>Chooses the peer whose page store replaces this copy's. No I/O.</summary>
 internal static class RebuildSource
 {
+    /// <summary>True if a copy's store can be copied: it has joined, has all its pages, and has not failed.</summary>
     public static bool Offers(SegmentState state) => state is { Joined: true, Hydrating: false, Applied: > 0 }
+
         && state.State != SegmentStates.Failed;
 
     /// <summary>
-    /// Prefers the store that has the most of the assigned shards, and then the fewest others. One that lacks some lets the copy vote
-    /// again, and it copies the rest later.
+    /// Chooses the source and plans the rebuild. It prefers the store that has the most of the assigned shards, then the fewest failures,
+    /// the most pins and the fewest other shards. A store that lacks an assigned shard still lets the copy vote again; the shard is copied
+    /// later.
     /// </summary>
-    /// <param name="hasArchive">A shard that is lost can come from the archive.</param>
-    /// <param name="failures">By copy: how often its store was of no use.</param>
-    /// <param name="begunFrom">The copy of an interrupted rebuild.</param>
-    /// <returns>Null: there is none now.</returns>
+    /// <param name="hasArchive">True if a lost shard can be restored from the archive.</param>
+    /// <param name="failures">Returns how often a copy's store was of no use.</param>
+    /// <param name="begunFrom">The index of the source of an interrupted rebuild.</param>
+    /// <returns>The source and the plan, or null if no peer is suitable now.</returns>
     public static (Peer Source, RebuildPlan Plan)? Choose(
         List<(Peer Peer, SegmentState State)> states, SegmentState mine, Holders holders, Partitions assigned, bool hasArchive,
         Func<int, int> failures, int begunFrom)
@@ -28,7 +31,7 @@ internal static class RebuildSource
         var needed = isDivided ? holders.Irreplaceable(mine) : Partitions.None;
         if (hasArchive && !mine.Joined && holders.AllAnswer && !holders.IsCurrent(mine, mine))
         {
-            // A new disk that has begun to apply old WAL. Its pages are of no use, and must not keep it from voting.
+            // This is a new disk that has begun to apply old WAL. Its pages of a lost shard are useless, and must not keep it from voting.
             needed -= Partitions.Where(shard => holders.HaveLost(shard, mine));
         }
 
@@ -43,6 +46,7 @@ internal static class RebuildSource
             return null;
         }
 
+        // If the peers' WAL begins after this copy's ends, its log will begin later. The holders of other shards must allow that.
         ulong logFrom = states.Where(s => s.State.Joined).Min(s => s.State.LogStart);
         return logFrom <= mine.Scl || holders.AllowLogFrom(logFrom)
             ? (source, new RebuildPlan(logFrom, needed, isDivided, holders))

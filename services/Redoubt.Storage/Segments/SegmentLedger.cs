@@ -9,8 +9,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// Records what one copy of a protection group holds and has promised, but no pages. Its parts are in <c>Ledger/</c>, and share
-/// the locks of one <see cref="LedgerState"/>. Each part knows only those that the constructor makes before it.
+/// Records what one copy of a protection group holds and has promised: its WAL, epochs, pins and membership, but no pages. Its parts are in
+/// <c>Ledger/</c>, and share the locks of one <see cref="LedgerState"/>. Each part knows only those that the constructor makes before it.
 /// </summary>
 /// <remarks>The <c>internal</c> members of a part are for the other parts, which hold the locks that they need.</remarks>
 internal sealed class SegmentLedger : ILogSink, IDisposable
@@ -103,7 +103,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
 
     public PinIndex PinIndex => Shared.PinIndex;
 
-    /// <summary>Gap-free end of the log.</summary>
+    /// <summary>The segment complete LSN: the end of the log without a gap.</summary>
     public ulong Scl
     {
         get
@@ -121,7 +121,7 @@ internal sealed class SegmentLedger : ILogSink, IDisposable
     /// <summary>A consistent snapshot of the segment's state.</summary>
     public SegmentState State() => Shared.Locked(Status.StateLocked);
 
-    /// <summary>Positions for gauges, and what collecting may remove below.</summary>
+    /// <summary>Returns the positions for metrics. <c>Horizon</c> is the LSN below which versions may be collected.</summary>
     public (ulong Epoch, ulong Scl, ulong Applied, ulong Vdl, ulong Horizon) Positions() => Shared.Locked(() =>
         (Shared.Core.Epochs.Epoch, Shared.Core.Chain.Scl, Store.Applied, Shared.Core.Vdl, Math.Min(Shared.File.Horizon, Store.Applied)));
 

@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>
-/// Fetches from a remote base the database that the next WAL record copies. Other volumes use the applying thread meanwhile.
-/// The applier calls it under its lock.
+/// Fetches a template database from the remote base, before the applier replays a <c>CREATE DATABASE</c> that copies its files. The fetch
+/// runs in the background, so other volumes can use the applying thread meanwhile. The applier calls it under its lock.
 /// </summary>
 internal sealed class TemplateFetch(SegmentContext context, Action wake) : IDisposable
 {

@@ -17,7 +17,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     private List<(ulong Lsn, long Bytes)> _drops = [];
     private ulong _logFrom;
 
-    /// <summary>WAL that ends above this is kept.</summary>
+    /// <summary>The WAL that ends above this LSN is kept for the window; <see cref="ulong.MaxValue"/> if none is.</summary>
     public ulong LogFrom => context.Group switch
     {
         _ when window.IsSuspended => ulong.MaxValue,
@@ -28,7 +28,7 @@ internal sealed class WindowKeeper(SegmentContext context, SegmentLedger ledger,
     /// <summary>True while there is more WAL to look at than one round takes.</summary>
     public bool IsBehind => _aged.IsBehind || reach.IsBehind;
 
-    /// <summary>In each round of maintenance, before the horizon moves and WAL is removed.</summary>
+    /// <summary>Is called in each round of maintenance, before the horizon moves and WAL is removed.</summary>
     public void Update(PageStore store)
     {
         _drops = _counter.CountIfDue(store, window.Start, ledger.Store.Applied) ?? _drops;

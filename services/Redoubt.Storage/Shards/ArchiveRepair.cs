@@ -22,15 +22,15 @@ internal sealed class ArchiveRepair(
     /// <summary>A read may be torn, and a pin that is given up is lost for good.</summary>
     private const int Attempts = 3;
 
-    /// <summary>Failed reads, of the base backup at an LSN or of the WAL after it.</summary>
+    /// <summary>Counts the failed reads of the base backup at an LSN, or of the WAL after an LSN.</summary>
     private readonly Dictionary<(ulong At, bool IsWal), int> _failures = [];
 
     public bool IsPossible => findArchive() is not null;
 
     /// <summary>Fills an empty store up to where this copy's log begins, or further.</summary>
-    /// <param name="store">Holds the partitions afterwards, and no others.</param>
+    /// <param name="store">An empty store. Afterwards it holds the given partitions, and no others.</param>
     /// <param name="applied">This copy's applied LSN. No later base backup is used.</param>
-    /// <returns>From which LSN on the store has all versions, and of which older pins.</returns>
+    /// <returns>The LSN from which the store has all versions, and a test for the older pins whose versions it has too.</returns>
     /// <exception cref="ArchiveException">The archive is not this volume's, does not reach its WAL, or has a damaged object.</exception>
     public async Task<(ulong Oldest, Predicate<SnapshotPin> Keeps)> FillAsync(
         PageStore store, Partitions partitions, ulong applied, CancellationToken cancellation)
@@ -76,13 +76,13 @@ internal sealed class ArchiveRepair(
         return (plan[^1].From.At, Keeps);
     }
 
-    /// <summary>The base backups that are whole and of this history alone.</summary>
+    /// <summary>Lists the base backups from which a repair can start: those that are complete and of this history alone.</summary>
     private async Task<List<RepairPlan.Start>> StartsAsync(VolumeArchive archive, ulong applied, CancellationToken cancellation)
     {
         var audit = new ArchiveAudit(archive);
         var trust = new ArchiveTrust(archive, audit);
 
-        // A pin may have been made after its base backup was retired, and has kept that since.
+        // Retired base backups are included. A pin may have been made after its base backup was retired, and has kept it since.
         var bases = await archive.BasesAsync(withRetired: true, cancellation).ConfigureAwait(false);
         var log = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
         var damaged = _failures.Where(failure => failure.Value >= Attempts).Select(failure => failure.Key).ToList();

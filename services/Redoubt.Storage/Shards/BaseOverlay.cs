@@ -9,10 +9,10 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Shards;
 
 /// <summary>
-/// Moves a store that nobody uses forward to a base backup, without the WAL between. Reads up to what it had applied stay as they are.
-/// Only pages that differ are stored, so a branch does not get a copy of its parent (docs/decisions/0226).
+/// Moves a store that nobody uses forward to the state of a base backup, without the WAL between. Reads up to its earlier applied LSN stay
+/// as they are. Only pages that differ are stored, so a branch does not get a copy of its parent (docs/decisions/0226).
 /// </summary>
-/// <param name="store">Empty, or at an earlier LSN.</param>
+/// <param name="store">The store, which is empty or at an earlier LSN.</param>
 internal sealed class BaseOverlay(PageStore store, PgVersion version)
 {
     private readonly PageReader _reader = new(version);
@@ -20,8 +20,8 @@ internal sealed class BaseOverlay(PageStore store, PgVersion version)
     private readonly byte[] _wanted = new byte[PageRedo.PageSize];
 
     /// <summary>
-    /// Takes the cuts of the store whose rows are added in the end. They come first: a page that was dropped and made again alike would
-    /// not be stored, and such a cut would then hide it.
+    /// Copies the cuts of the store whose rows will be added in the end. They must come before the pages. Otherwise a page that was dropped
+    /// and created again with the same contents would not be stored, and the cut would then hide it.
     /// </summary>
     public void TakeCuts(PageStore other, ulong upTo)
     {

@@ -81,7 +81,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         return new GetPagesReply { Pages = UnsafeByteOperations.UnsafeWrap(pages), Found = UnsafeByteOperations.UnsafeWrap(found) };
     }
 
-    /// <summary>All pages of relations that a request names, in key order.</summary>
+    /// <summary>Yields all relation pages that a request names, in key order.</summary>
     public async IAsyncEnumerable<PinnedPagesChunk> AllAsync(
         FetchPinnedPagesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -153,7 +153,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         return parts.Aggregate((a, b) => PageMerge.MergeAsync(a, b, cancellation));
     }
 
-    /// <summary>The wanted shards that other copies have to send.</summary>
+    /// <summary>Returns the wanted shards that this copy lacks, and must fetch from others.</summary>
     private List<Partitions> Foreign(bool ownOnly, Partitions wanted) =>
         ownOnly ? [] : [.. Partitions.Shards.Where((wanted - ledger.Shards.Pages.Held).Overlaps)];
 
@@ -180,7 +180,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         }
     }
 
-    /// <summary>As much as a holder sends before it fails.</summary>
+    /// <summary>Yields a shard's free space rows from a holder. A failure only ends the sequence.</summary>
     private async IAsyncEnumerable<StoreRows> FreeSpaceAsync(
         string pin, Partitions shard, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Shards;
 /// <summary>Merges the pages of two shards in key order, without copying them.</summary>
 internal static class PageMerge
 {
-    /// <summary>Both are in key order, and have no key in common.</summary>
+    /// <summary>Merges two sequences of chunks. Each must be in key order, and they must have no key in common.</summary>
     public static async IAsyncEnumerable<BasePages> MergeAsync(
         IAsyncEnumerable<BasePages> first, IAsyncEnumerable<BasePages> second, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -15,7 +15,7 @@ namespace Redoubt.Storage.Shards;
 /// <remarks>The polls have their own loop: the gossip waits in an append while the disk is full, and copying pages takes long.</remarks>
 internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, Widening widening)
 {
-    /// <summary>Rounds come so many times as often as those of the gossip.</summary>
+    /// <summary>The number of rounds in one gossip interval.</summary>
     private const int RoundsPerGossip = 6;
     private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(2);
     private readonly PinRecovery _pins = new(context, ledger, peers, widening);
@@ -117,7 +117,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
     {
         using var lease = slot.Acquire();
 
-        // Under a later generation, others may rely on what this copy reports.
+        // The shard is dropped only under the generation that was checked. Under a later one, others may rely on this copy for it.
         ledger.Shards.WithAssignment((now, _) => lease.Store.Held.Narrow(now == generation ? Partitions.All - shard : Partitions.All));
         context.Logger.PartitionsHeld(lease.Store.Held.Now);
     }

@@ -51,7 +51,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
         }
     }
 
-    /// <summary>The peers whose stores are better, those with the most pins and the fewest pages first.</summary>
+    /// <summary>Lists the peers whose stores are better. Those with the most pins, and then with the fewest shards, come first.</summary>
     private async Task<List<(Peer Peer, SegmentState State)>> SourcesAsync(CancellationToken cancellation)
     {
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
@@ -81,7 +81,7 @@ internal sealed class PinRecovery(SegmentContext context, SegmentLedger ledger, 
                 .ConfigureAwait(false);
             List<SnapshotPin> pins = [.. reply.Pins.Select(SnapshotPin.Of)];
 
-            // The pin may be deleted already.
+            // The peer's pins are merged too, because the missing pin may be deleted already.
             ledger.Pins.Merge(pins);
             return [.. pins.Where(pin => pin.Holds()).Select(pin => (pin.Id, pin.At))];
         }

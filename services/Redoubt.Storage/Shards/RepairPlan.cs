@@ -44,7 +44,7 @@ internal static class RepairPlan
         }
     }
 
-    /// <summary>A state from which WAL can be applied.</summary>
+    /// <summary>A base backup from which WAL can be applied.</summary>
     /// <param name="At">Its volume LSN.</param>
     /// <param name="WalTo">The archived WAL after it has no gap up to here.</param>
     /// <param name="Bytes">The size of its pages.</param>
@@ -54,6 +54,6 @@ internal static class RepairPlan
             new(manifest.At, walTo, (ulong)manifest.Pages * Wal.PageRedo.PageSize);
     }
 
-    /// <summary>The LSNs from a start up to another, of which the repaired store has every version.</summary>
+    /// <summary>A range of LSNs from a base backup on, of which the repaired store has every version.</summary>
     internal sealed record Stretch(Start From, ulong To);
 }

@@ -13,8 +13,8 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Shards;
 
 /// <summary>
-/// Gets partitions that a copy lacks, while its store goes on serving (docs/decisions/0176). A second store is copied from a peer or
-/// restored from the archive, brought to this one's LSN, given this one's pages, and then takes its place.
+/// Gets the partitions that a copy lacks, while its store goes on serving (docs/decisions/0176). A second store is copied from a peer or
+/// restored from the archive. It is brought to the current store's LSN, gets the current store's pages, and then replaces it.
 /// </summary>
 internal sealed class Widening(
     SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair archive)
@@ -23,7 +23,7 @@ internal sealed class Widening(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private readonly int[] _failures = new int[context.Options.Shape.Copies];
 
-    /// <summary>Makes one attempt. It may get only some of the partitions.</summary>
+    /// <summary>Makes one attempt, which may get only some of the missing partitions.</summary>
     public async Task RunAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         var mine = ledger.State();
@@ -64,7 +64,7 @@ internal sealed class Widening(
         }
     }
 
-    /// <summary>Takes the store of a peer that has all of this copy's partitions, for the sake of its pins.</summary>
+    /// <summary>Replaces the store by that of a peer which has all of this copy's partitions, to get the versions of its pins.</summary>
     public async Task RegainAsync(Peer source, SegmentState state, CancellationToken cancellation)
     {
         if (ledger.Status.Need() == PeerNeed.Pages || !slot.IsWhole
@@ -136,7 +136,7 @@ internal sealed class Widening(
         await FinishAsync(copied, AskAsync, cancellation).ConfigureAwait(false);
         Array.Clear(_failures);
 
-        // After the copy: what the source keeps now, it has kept all along.
+        // This is asked after the copy: what the source still keeps then, it has kept all along.
         async Task<(ulong, Predicate<SnapshotPin>)> AskAsync(PageStore copy)
         {
             var request = new SyncPinsRequest { Segment = peers.Id(context.Group) };
@@ -158,7 +158,7 @@ internal sealed class Widening(
         {
             var (oldest, keeps) = await prepare(copy).ConfigureAwait(false);
 
-            // Only what this copy has applied itself is known to be of its history.
+            // The new store must not be ahead, because only what this copy has applied itself is known to be of its history.
             await UntilAsync(() => ledger.Store.Applied >= copy.ReadApplied(), "it is behind its source", cancellation)
                 .ConfigureAwait(false);
             var (generation, at, hasOwn) = await context.Disk.Ahead(() => Merge(copy, cancellation)).ConfigureAwait(false);
@@ -183,7 +183,7 @@ internal sealed class Widening(
         var own = view.Held - copy.Held.Now;
         if (own != Partitions.None)
         {
-            // Rows that the source has not deleted yet would mix with the current ones.
+            // Outdated rows of those partitions, which the source had not deleted yet, would mix with the current ones.
             var held = PartitionRows.DeleteLeftovers(copy, _ => cancellation.ThrowIfCancellationRequested());
             PartitionRows.Copy(view.Rows, own, copy, bytes =>
             {

@@ -8,8 +8,8 @@ using Redoubt.Storage.Peers;
 namespace Redoubt.Storage.Snapshots;
 
 /// <summary>
-/// Finds a record end at or above all that was acknowledged in a volume of several groups whose writer no longer reports the VDL. It is
-/// recovery's walk over the groups' logs, without an epoch of its own and without a truncation.
+/// Finds a record end at or above all acknowledged WAL, in a volume of several groups whose writer no longer reports the VDL. It walks the
+/// groups' logs as a recovery does, but opens no epoch and truncates nothing.
 /// </summary>
 internal sealed class AcknowledgedEnd(string volume, VolumeShape shape, IReadOnlyList<Peer> copies)
 {

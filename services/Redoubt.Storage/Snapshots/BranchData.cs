@@ -12,13 +12,13 @@ internal sealed record BranchData
     /// <summary>The parent's volume id.</summary>
     public string Parent { get; init; } = "";
 
-    /// <summary>Where the branch's own WAL begins.</summary>
+    /// <summary>The LSN at which the branch's own WAL begins.</summary>
     public ulong At { get; init; }
 
     /// <summary>LSN of its pin in the parent.</summary>
     public ulong PinnedAt { get; init; }
 
-    /// <summary>The most that its base backup and the WAL after that take on a copy; 0: it starts from a pin.</summary>
+    /// <summary>The most bytes that its base backup and the WAL after that take on a copy; 0 if it starts from a pin.</summary>
     public long ArchivedBytes { get; init; }
 
     /// <summary>It starts from the root's base backup at <see cref="PinnedAt"/>, and has no pin (docs/decisions/0274).</summary>
@@ -38,18 +38,18 @@ internal sealed record BranchData
 
     public string Owner { get; init; } = "";
 
-    /// <summary>Null: the root's.</summary>
+    /// <summary>The branch's major version; null if it is the root's.</summary>
     public PgVersion? PgVersion { get; init; }
 
     public BranchStage Stage { get; init; }
 
-    /// <summary>Deleted, expired, reset or given up. Never false again.</summary>
+    /// <summary>True once the branch is deleted, expired, reset or given up. It never becomes false again.</summary>
     public bool IsHidden { get; init; }
 
     /// <summary>Counts the changes of <see cref="ExpiresUnixMs"/> and <see cref="MaxBytes"/>.</summary>
     public uint Version { get; init; }
 
-    /// <summary>0: never.</summary>
+    /// <summary>When the branch expires; 0 if it never does.</summary>
     public long ExpiresUnixMs { get; init; }
 
     public long MaxBytes { get; init; }
@@ -59,17 +59,17 @@ internal sealed record BranchData
     /// <summary>This copy has promised a process without ballots not to confirm it. No other copy learns that.</summary>
     public bool IsAbandoned { get; init; }
 
-    /// <summary>It means nothing once the entry is confirmed or hidden.</summary>
+    /// <summary>The state of the Paxos vote on the entry. It means nothing once the entry is confirmed or hidden.</summary>
     public BranchBallot Ballot { get; init; }
 
     public bool IsEntry => Serial != 0;
 
     public bool IsVisible => Stage == BranchStage.Confirmed && !IsHidden;
 
-    /// <summary>It may still be confirmed, or given up.</summary>
+    /// <summary>True while the entry may still be confirmed or given up.</summary>
     public bool IsUndecided => IsEntry && Stage != BranchStage.Confirmed && !IsHidden;
 
-    /// <summary>It is undecided here, but a write quorum may have voted to keep it.</summary>
+    /// <summary>True if the entry is undecided here, but a write quorum may have voted to keep it.</summary>
     public bool MayBeKept => IsUndecided && Ballot.Verdict == BranchVerdict.Keep;
 
     public static BranchData Of(PinBranch branch) => new()
@@ -118,7 +118,7 @@ internal sealed record BranchData
         Verdict = (uint)Ballot.Verdict,
     };
 
-    /// <summary>What a deleted pin keeps: enough to outrank the earlier branches of its name.</summary>
+    /// <summary>Returns the fields that a deleted pin keeps: enough to outrank the earlier branches of its name.</summary>
     public BranchData Tombstone() => new() { Serial = Serial, Stage = Stage, IsHidden = IsEntry };
 
     /// <summary>True when both come from one proposal. Two attempts with one volume id may have chosen different points.</summary>

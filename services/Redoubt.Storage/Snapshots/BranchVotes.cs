@@ -34,7 +34,7 @@ internal static class BranchVotes
         }
         else if (branch is { Stage: BranchStage.Confirmed, Ballot.Verdict: BranchVerdict.Keep })
         {
-            // It is decided, and only announced.
+            // The entry is already decided. This step only announces that, so no ballot or rival can stop it.
             RequireUnspent(known, pin);
         }
         else

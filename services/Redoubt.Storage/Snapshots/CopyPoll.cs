@@ -25,10 +25,10 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
     public ulong Generation => _configuration?.Generation ?? 0;
 
-    /// <summary>The newest that it has heard; null: none.</summary>
+    /// <summary>The newest configuration that was heard, or null.</summary>
     public VolumeConfiguration? Configuration => _configuration;
 
-    /// <summary>All copies, first those that answered the last poll: a call to one that is away may take its whole timeout.</summary>
+    /// <summary>All copies, those that answered the last poll first. A call to one that is away may take its whole timeout.</summary>
     public IEnumerable<Peer> Copies => copies.OrderBy(p => (_answered & (1 << p.Index)) == 0);
 
     public void Learn(VolumeConfiguration? configuration)
@@ -124,7 +124,7 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
         foreach (var rest in calls)
         {
-            // It goes on: a slow copy takes a pin all the same.
+            // The remaining calls are not cancelled, so that a slow copy still takes a pin. Their errors are only observed.
             _ = rest.ContinueWith(
                 static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }

@@ -32,7 +32,7 @@ internal sealed class PinDigest
 
     public ByteString Bytes { get; }
 
-    /// <summary>Equal on copies that know the same pins; 0: there are none.</summary>
+    /// <summary>The sum over all buckets. It is equal on copies that know the same pins, and 0 if there are none.</summary>
     public ulong Sum { get; }
 
     /// <summary>Covers what copies come to agree on, and nothing that is a copy's own.</summary>
@@ -58,13 +58,13 @@ internal sealed class PinDigest
         return Mix(Mix(Mix(hash, branch.Version), (ulong)branch.ExpiresUnixMs), (ulong)branch.MaxBytes);
     }
 
-    /// <summary>True when the other digest has another sum for the pin's bucket, or is none.</summary>
+    /// <summary>True if the other digest has another sum for the pin's bucket, or is missing.</summary>
     public bool Differs(ByteString other, SnapshotPin pin) =>
         other.Length != Bytes.Length || !other.Span.Slice(OffsetOf(pin), sizeof(ulong)).SequenceEqual(Sums(pin));
 
     private ReadOnlySpan<byte> Sums(SnapshotPin pin) => Bytes.Span.Slice(OffsetOf(pin), sizeof(ulong));
 
-    /// <summary>The digest in a branch's state. It is equal for copies with the same pins in force, in any order.</summary>
+    /// <summary>Returns the short digest for a branch's state. It is equal for copies with the same pins in force, in any order.</summary>
     public static uint OfBranch(IEnumerable<SnapshotPin> pins) =>
         pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
 

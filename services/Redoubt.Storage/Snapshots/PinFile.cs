@@ -16,7 +16,7 @@ internal sealed class PinFile
 {
     private const string Extension = ".pins";
 
-    /// <summary>So many outdated messages may be in the file, beyond one for each pin.</summary>
+    /// <summary>The file is rewritten when its messages outnumber twice the pins by this many.</summary>
     private const int SpareMessages = 64;
 
     private List<SnapshotPin> _pins = [];
@@ -24,7 +24,7 @@ internal sealed class PinFile
     private int _lastNumber;
     private bool _mustRewrite;
 
-    /// <summary>What the segment file names; null: there are no pins.</summary>
+    /// <summary>The file and length that the segment file names; null if no pins were ever stored.</summary>
     public Extent? Stored { get; private set; }
 
     /// <exception cref="LogFormatException">It is damaged or missing.</exception>
@@ -46,7 +46,7 @@ internal sealed class PinFile
         return _pins = [.. pins.Values];
     }
 
-    /// <summary>False when the disk does not hold what was written: the next write makes a new file.</summary>
+    /// <summary>Checks that the file on disk is intact. If it is not, the next write makes a new file.</summary>
     public bool IsOn(IDisk disk, string folder)
     {
         bool isOn = Stored is null || Valid(disk, folder, Stored) is not null;
@@ -54,9 +54,9 @@ internal sealed class PinFile
         return isOn;
     }
 
-    /// <summary>Makes what has changed durable, and then has the segment file replaced.</summary>
-    /// <param name="pins">All; a pin that has not changed is the same object at the same position.</param>
-    /// <param name="commit">Makes a segment file durable that names the extent.</param>
+    /// <summary>Writes the changed pins durably, and then has the segment file replaced.</summary>
+    /// <param name="pins">All pins. One that has not changed must be the same object at the same position.</param>
+    /// <param name="commit">Durably writes a segment file that names the given extent.</param>
     public void Write(IDisk disk, string folder, List<SnapshotPin> pins, Action<Extent?> commit)
     {
         if ((Stored is null && pins.Count == 0) || (ReferenceEquals(pins, _pins) && !_mustRewrite))
@@ -118,7 +118,7 @@ internal sealed class PinFile
         }
         catch (IOException)
         {
-            // The change is durable, and must take effect. The next new file removes them.
+            // The change is durable and must take effect, so this is no error. The next rewrite removes the old files.
         }
     }
 

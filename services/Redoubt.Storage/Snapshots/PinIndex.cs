@@ -26,13 +26,13 @@ internal sealed class PinIndex
         }
     }
 
-    /// <summary>The deleted ones too.</summary>
+    /// <summary>All pins, including the tombstones of deleted ones.</summary>
     public IReadOnlyList<SnapshotPin> All { get; }
 
-    /// <summary>How many are in force, those of branches included.</summary>
+    /// <summary>The number of pins that are in force, including those of branches.</summary>
     public int InForce { get; }
 
-    /// <summary>How many of them can be read here.</summary>
+    /// <summary>The number of pins that can be read here. Those of branches over the archive need no versions, and always count.</summary>
     public int Held { get; }
 
     /// <summary>The pins of snapshots and branches whose versions this copy has to get from another.</summary>
@@ -42,13 +42,13 @@ internal sealed class PinIndex
 
     public SnapshotPin? Find(string id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>A pin of exactly this LSN that can be read here.</summary>
+    /// <summary>Returns a pin of exactly this LSN that can be read here, or null.</summary>
     public SnapshotPin? HeldAt(ulong lsn) => _held.GetValueOrDefault(lsn);
 
-    /// <summary>The pins of a name, the deleted ones too.</summary>
+    /// <summary>Returns the pins of a name, including deleted ones.</summary>
     public IEnumerable<SnapshotPin> Named(string name) => (_byName ??= All.ToLookup(p => p.Name))[name];
 
-    /// <summary>The pins of the buckets in which another copy's digest differs; all, if it is empty.</summary>
+    /// <summary>Returns the pins of the buckets in which another copy's digest differs, or all pins if that digest is empty.</summary>
     public IEnumerable<SnapshotPin> Differing(ByteString digest) =>
         digest.Equals(Digest.Bytes) ? [] : All.Where(p => Digest.Differs(digest, p));
 }

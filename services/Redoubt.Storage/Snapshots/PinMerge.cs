@@ -12,7 +12,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 
     private readonly OrderedDictionary<string, SnapshotPin> _changed = [];
 
-    /// <summary>The snapshots that were in force, and are deleted now.</summary>
+    /// <summary>The snapshots that this change deletes.</summary>
     public List<SnapshotPin> Deleted { get; } = [];
 
     /// <summary>True for a tombstone so old that it is no news, and is forgotten once no copy has the pin in force.</summary>
@@ -23,7 +23,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
     public static bool IsStaleTemporary(SnapshotPin pin, long nowUnixMs) =>
         IsOlder(pin, SnapshotIsKept, nowUnixMs) && pin.Name == SnapshotPin.BranchPrefix + TemporaryBranch.NameOf(pin.Id);
 
-    /// <summary>Stores a pin as it is. A branch's entry keeps what is known of it already.</summary>
+    /// <summary>Adds a pin that this copy takes itself. A branch's entry is merged with what is known of it already.</summary>
     public void Take(SnapshotPin pin) =>
         _changed[pin.Id] = Find(pin.Id)?.Branch is { } known && pin.Branch is { } branch
             ? pin with { Branch = branch.Join(known) with { IsAbandoned = branch.IsAbandoned || known.IsAbandoned } }
@@ -68,7 +68,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
         }
     }
 
-    /// <summary>The list after the change; null: it is as before.</summary>
+    /// <summary>Returns the list after the change, or null if nothing has changed.</summary>
     public List<SnapshotPin>? Finish()
     {
         if (_changed.Count == 0)
@@ -122,7 +122,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
 
         if (!mine.IsInForce() || !theirs.IsInForce())
         {
-            // Counted from now, however long this copy was away: its folder goes by the tombstone.
+            // The tombstone's age counts from now, however long this copy was away, because the tombstone makes it remove the folder.
             var deleted = mine.IsInForce() ? mine.Deleted(Math.Max(theirs.DeletedUnixMs, nowUnixMs)) : mine;
             return reported.Stage > known.Stage ? deleted with { Name = theirs.Name, Branch = reported.Tombstone() } : deleted;
         }

@@ -6,14 +6,14 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Tenants;
 
 /// <summary>
-/// Checks that the files of all tenants still exist, and reopens volumes that lost some (docs/internals/storage-repair.md#missing-files).
-/// It ends no idleness and opens no parked file.
+/// Checks every ten seconds that the files of all tenants still exist, and has the volumes that lost some reopened
+/// (docs/internals/storage-repair.md#missing-files). The check does not end idleness, and opens no parked file.
 /// </summary>
 internal sealed class FileWatch(StorageNode node, TenantTable tenants)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="IOException">The process must start again.</exception>
+    /// <exception cref="IOException">Files were lost, and the process must be restarted.</exception>
     public async Task RunAsync(Task shutdown)
     {
         while (await Task.WhenAny(shutdown, Cadence.WaitAsync(Period, CancellationToken.None)).ConfigureAwait(false) != shutdown)
@@ -90,7 +90,7 @@ internal sealed class FileWatch(StorageNode node, TenantTable tenants)
         {
             string? loss = volume.Segments.ConvertAll(s => FileCheck.Run(s.Core.Context, s.Core.Ledger, s.Store)).Find(l => l is not null);
 
-            // The open files of an only copy are all that is left of the data, so it stays open, and failed.
+            // The open files of a volume's only copy are all that is left of the data, so it stays open, in the failed state.
             if (loss is null || volume.Peers.All.Count == 0)
             {
                 return null;

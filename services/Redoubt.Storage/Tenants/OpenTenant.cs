@@ -75,7 +75,7 @@ internal sealed class OpenTenant : IDisposable
     /// <summary>The root's budget, which also knows whether the tenant is idle.</summary>
     public WorkBudget Budget => Root.Budget;
 
-    /// <summary>The file system of the data directory, or its share of that in a pool.</summary>
+    /// <summary>The file system of the data directory or, in a pool, the tenant's share of it.</summary>
     public DiskSpace Disk => Root.Parts.Space;
 
     public VolumeHost Root { get; }
@@ -159,7 +159,7 @@ internal sealed class OpenTenant : IDisposable
         }
         catch (AggregateException)
         {
-            // Cancelled work.
+            // The tasks were cancelled, which is no error.
         }
 
         Segments.ForEach(segment => Disk.NoteStore(Root.Id, segment.Group, bytes: 0));
@@ -187,7 +187,7 @@ internal sealed class OpenTenant : IDisposable
             segment.Log.Growth = new LogGrowth(LargestLogFile, _options.Time);
         }
 
-        // The last two files stay mostly empty while a database sleeps, so they are sized by what it has.
+        // The last two log files stay mostly empty while a database sleeps, so their size follows the tenant's data, not only its quota.
         int LargestLogFile() => _options.LargestLogFile(Math.Min(quota.Room.Total, 8 * quota.Used));
     }
 

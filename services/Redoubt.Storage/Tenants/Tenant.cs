@@ -6,8 +6,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Tenants;
 
 /// <summary>
-/// One copy of a cluster's storage on this node, with its credentials and metrics. It restores, opens, breaks and closes without the
-/// other tenants (docs/decisions/0260). Thread-safe.
+/// One copy of a cluster's storage on this node, with its credentials and metrics. It is restored, opens, fails and closes independently of
+/// the other tenants (docs/decisions/0260). Thread-safe.
 /// </summary>
 internal sealed class Tenant : IAsyncDisposable
 {
@@ -48,22 +48,22 @@ internal sealed class Tenant : IAsyncDisposable
 
     public TenantState State => _state;
 
-    /// <summary>How far it is while it is <see cref="TenantState.Restoring"/>.</summary>
+    /// <summary>The progress of the restore, while the state is <see cref="TenantState.Restoring"/>.</summary>
     public SeedingProgress Progress { get; }
 
-    /// <summary>Why it is <see cref="TenantState.Broken"/>.</summary>
+    /// <summary>The error, if the state is <see cref="TenantState.Broken"/>.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>Completes with the reason when its root has lost files. Its owner then closes it, and opens what is left.</summary>
     public Task<string> Lost => _lost.Task;
 
-    /// <summary>Null until it has opened. A request uses <see cref="TryEnter"/> instead.</summary>
+    /// <summary>The open tenant; null until it has opened. A request uses <see cref="TryEnter"/> instead.</summary>
     public OpenTenant? Open => _open;
 
     /// <summary>Cancelled when it begins to close. Its connections must end then.</summary>
     public CancellationToken Closing => _closing.Token;
 
-    /// <summary>Why it takes no request now.</summary>
+    /// <summary>The message for a request that cannot be served now.</summary>
     public string Refusal => State switch
     {
         _ when Closing.IsCancellationRequested => $"{Root.Name} is stopping",
@@ -72,7 +72,7 @@ internal sealed class Tenant : IAsyncDisposable
         _ => $"{Root.Name} is opening volume {Root.Volume}",
     };
 
-    /// <summary>Restores the root if need be, and opens it. After a failure, which it throws, the tenant is broken.</summary>
+    /// <summary>Restores the root if necessary, and opens it. A failure is thrown, and leaves the tenant broken.</summary>
     /// <param name="restoring">Is called before a restore begins, and may return a token that interrupts it.</param>
     /// <exception cref="OperationCanceledException">A restore was interrupted. It resumes at the next opening.</exception>
     public Task OpenAsync(Func<Task<CancellationToken>>? restoring = null)
@@ -97,7 +97,7 @@ internal sealed class Tenant : IAsyncDisposable
     }
 
     /// <summary>Begins a call or a stream, which <see cref="Exit"/> ends.</summary>
-    /// <returns>Null: it is not open, and nothing has begun.</returns>
+    /// <returns>The open tenant, or null if it is not open or is closing. After null, do not call <see cref="Exit"/>.</returns>
     public OpenTenant? TryEnter() => _open is { } open && _requests.TryEnter() ? open : null;
 
     public void Exit() => _requests.Exit();

@@ -15,7 +15,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
     private readonly Lock _adding = new();
     private bool _isClosed;
 
-    /// <summary>Null on a shared node.</summary>
+    /// <summary>The only tenant of a dedicated node; null on a shared node.</summary>
     public Tenant? Dedicated { get; } = dedicatedTo is null ? null : new Tenant(node, dedicatedTo, node.Logger);
 
     /// <summary>Only TLS keeps the tenants of a shared node apart.</summary>
@@ -30,7 +30,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
 
     public Tenant? Find(string volume) => _shared.GetValueOrDefault(volume);
 
-    /// <summary>How the path of a tenant's data on a shared node begins.</summary>
+    /// <summary>Returns the prefix that the path of a tenant's data must have on a shared node.</summary>
     public string FolderOf(string volume) => Path.Combine(new TenantFolders(node.Options.DataDir).Tenants, volume);
 
     /// <summary>Adds a tenant to a shared node. It restores and opens in the background.</summary>
@@ -59,7 +59,7 @@ internal sealed class TenantTable(StorageNode node, TenantOptions? dedicatedTo)
         }
         finally
         {
-            // It keeps its place until nothing uses its folder, or a successor could open that too early.
+            // The tenant stays in the table until nothing uses its folder, or a successor could open that folder too early.
             await tenant.DrainAsync().ConfigureAwait(false);
             _shared.TryRemove(new(tenant.Options.Volume, tenant));
         }

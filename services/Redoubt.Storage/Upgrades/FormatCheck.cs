@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Upgrades;
 /// <remarks>It ignores damage: a damaged copy is repaired from its peers and must not keep them from starting.</remarks>
 internal static class FormatCheck
 {
-    /// <summary>A sentence about the first file that this program cannot read; null when it reads all.</summary>
+    /// <summary>Returns a message about the first file whose format this program cannot read, or null if it can read all.</summary>
     public static string? FindUnknown(IEnumerable<string> dataDirectories) => dataDirectories
         .SelectMany(directory => Readable(() => Directory.GetDirectories(directory, "group-*")) ?? [])
         .Select(folder => Readable(() => OfSegmentFile(folder) ?? OfStores(folder) ?? OfLog(folder)))

@@ -17,7 +17,7 @@ internal static class LogFileUpgrade
     private const int HeaderLength = 4096;
     private const int BlockLength = 4096;
 
-    /// <summary>The file in format 3; null when it can be read as it is, or is no log file of format 1.</summary>
+    /// <summary>Returns the file in format 3, or null if it can be read as it is or is no log file of format 1.</summary>
     public static byte[]? Rewrite(byte[] file)
     {
         if (file.Length < HeaderLength || !file.AsSpan().StartsWith("RED_LOG1"u8)
@@ -99,7 +99,7 @@ internal static class LogFileUpgrade
 
     private static void Pad(ArrayBufferWriter<byte> output, int multiple) => output.Write(new byte[-output.WrittenCount & (multiple - 1)]);
 
-    /// <param name="Pieces">The frames that replace its frame; null: its bytes stay.</param>
+    /// <param name="Pieces">The frames that replace the envelope's frame; null if that stays as it is.</param>
     private sealed record Found(LogEnvelope Envelope, List<byte[]>? Pieces)
     {
         public int End => Envelope.Offset + LogEnvelope.Footprint(Envelope.FrameLength);

@@ -14,8 +14,8 @@ internal static class LongFrames
     private const int EntryHeaderLength = 5;
     private const int PartLength = 512 << 10;
 
-    /// <param name="pieces">The frames that replace it; null when it is short enough.</param>
-    /// <returns>False when it is damaged.</returns>
+    /// <param name="pieces">The frames that replace it, or null if it is short enough.</param>
+    /// <returns>False if the frame is damaged.</returns>
     public static bool TrySplit(ReadOnlySpan<byte> frame, out List<byte[]>? pieces)
     {
         pieces = null;

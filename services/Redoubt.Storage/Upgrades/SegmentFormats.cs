@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Storage.Upgrades;
 
-/// <summary>The segment file of release 0a67590. Frozen: it describes files that exist.</summary>
+/// <summary>The segment file of release 0a67590. Do not change this type: it describes files that exist on disks.</summary>
 internal record SegmentFormat2(
     string Volume,
     int Group,

@@ -8,12 +8,12 @@ namespace Redoubt.Storage.Upgrades;
 /// Turns a segment's folder of format 2 (release 0a67590) into one of format 5 before the segment is opened (docs/decisions/0117).
 /// </summary>
 /// <remarks>
-/// Log files come first, and the segment file last: until it is replaced, every start does what is left. Each file is replaced by a
-/// rename once its successor is durable. The page store needs no change.
+/// The log files are converted first, and the segment file last. Until that is replaced, every start continues the upgrade. Each file is
+/// replaced by a rename once its new version is durable. The page store needs no change.
 /// </remarks>
 internal static class SegmentUpgrade
 {
-    /// <summary>The oldest format of a segment's folder that opens.</summary>
+    /// <summary>The oldest format of a segment's folder that this release can open.</summary>
     public const int From = 2;
 
     private const int To = 5;
@@ -55,7 +55,7 @@ internal static class SegmentUpgrade
                 }
             }
 
-            // Also for the renames of an earlier attempt.
+            // The folder is synced even if nothing was rewritten now, because an earlier attempt may have renamed files.
             disk.SyncFolder(log);
         }
 

@@ -7,7 +7,7 @@ internal sealed class Holds
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _state;
 
-    /// <summary>False: it is being closed.</summary>
+    /// <summary>Counts one more user. Returns false, and counts nothing, if the resource is being closed.</summary>
     public bool TryEnter()
     {
         if (Interlocked.Increment(ref _state) < Closed)
@@ -27,7 +27,7 @@ internal sealed class Holds
         }
     }
 
-    /// <summary>Lets nobody in any more, and completes when all have left.</summary>
+    /// <summary>Admits no more users, and completes when all have left.</summary>
     public Task CloseAsync()
     {
         if (Interlocked.Or(ref _state, Closed) == 0)

@@ -2,7 +2,7 @@ using Redoubt.Storage.Pacing;
 
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>The background threads of a node. No volume has one of its own (docs/decisions/0260).</summary>
+/// <summary>The background threads of a node. All volumes share them, and none has a thread of its own (docs/decisions/0260).</summary>
 internal sealed class Scheduler : IDisposable
 {
     public const int BackgroundNice = 10;
@@ -23,19 +23,19 @@ internal sealed class Scheduler : IDisposable
     /// <summary>Applies the WAL of all roots, and maintains them.</summary>
     public VolumeWorkers Roots { get; }
 
-    /// <summary>The same for all open branches, with a lower priority.</summary>
+    /// <summary>Applies the WAL of all open branches and maintains them, with a lower priority.</summary>
     public VolumeWorkers Branches { get; }
 
     /// <summary>For opening and closing tenants, and for base backups, which lower their priority when they are large.</summary>
     public ElasticThreads Blocking { get; } = new("blocking", nice: 0);
 
-    /// <summary>For hydration, WAL summaries, and the writes of an apply that is behind.</summary>
+    /// <summary>Runs hydration, WAL summaries, and the writes of an applier that is behind.</summary>
     public ElasticThreads Background { get; } = new("background", BackgroundNice);
 
     /// <summary>Runs a blocking job again and again until it is cancelled. It has no thread while it pauses.</summary>
     /// <param name="budget">Lengthens the pauses while the tenant is idle.</param>
-    /// <param name="pause">The pause before the next turn, by the machine's clock.</param>
-    /// <param name="cancellation">Is not passed to a turn that runs.</param>
+    /// <param name="pause">Returns the pause before the next turn, which is measured by the machine's clock.</param>
+    /// <param name="cancellation">Ends the repetition. It does not interrupt a turn that is running.</param>
     public async Task RepeatAsync(
         ElasticThreads threads, WorkBudget budget, Func<(TimeSpan Usual, TimeSpan WhileIdle)> pause, Action turn,
         CancellationToken cancellation)
@@ -60,7 +60,7 @@ internal sealed class Scheduler : IDisposable
         }
     }
 
-    /// <summary>Ends the threads. All volumes have stopped.</summary>
+    /// <summary>Ends the threads. All volumes must have stopped.</summary>
     public void Dispose()
     {
         Branches.Dispose();

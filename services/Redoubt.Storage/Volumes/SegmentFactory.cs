@@ -32,8 +32,8 @@ internal static class SegmentFactory
         }
         catch
         {
-            // The process goes on, and may open the folder again. The log goes first: one that is half open must not get the ledger's
-            // last mark, for which a new file could replace one that has not been read yet.
+            // The process goes on, and may open the folder again. The log is closed before the ledger, which would write a last mark. In a
+            // half-open log, that could create a new file in place of one that has not been read yet.
             ledger.Log.Dispose();
             ledger.Dispose();
             applier?.Dispose();

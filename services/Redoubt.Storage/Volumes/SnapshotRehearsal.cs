@@ -14,7 +14,7 @@ internal static class SnapshotRehearsal
 
     public static async Task RunAsync(VolumeHost root, Peer self, CancellationToken cancellation)
     {
-        // Copies that start together rehearse one after the other.
+        // The pause grows with the copy's index, so that copies that start together rehearse one after the other.
         var pause = root.Options.Node.RehearseAfter * (1 + (self.Index / (double)root.Options.Shape.Copies));
         for (bool isDone = false; !isDone;)
         {
@@ -25,7 +25,7 @@ internal static class SnapshotRehearsal
                 await root.Snapshots.RehearseAsync(cancellation).ConfigureAwait(false);
                 isDone = true;
 
-                // The gRPC path too. A request without a name creates no snapshot.
+                // These calls warm up the gRPC path too. A request without a name creates no snapshot.
                 await self.Snapshots.ListAsync(new ListSnapshotsRequest { Volume = root.Id }, cancellationToken: cancellation)
                     .ConfigureAwait(false);
                 await self.Snapshots.CreateAsync(new CreateSnapshotRequest { Volume = root.Id }, cancellationToken: cancellation)

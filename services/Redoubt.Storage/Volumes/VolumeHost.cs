@@ -16,7 +16,7 @@ internal sealed class VolumeHost : IDisposable
     private readonly List<Task> _tasks = [];
 
     /// <summary>Opens the segments. Nothing runs before <see cref="Start"/>.</summary>
-    /// <param name="opened">Is called after each segment.</param>
+    /// <param name="opened">Is called after each segment has opened.</param>
     /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
     public VolumeHost(VolumeParts parts, Action? opened = null)
     {
@@ -67,13 +67,13 @@ internal sealed class VolumeHost : IDisposable
     /// <summary>The lists from which computes warm their caches.</summary>
     public WorkingSetFiles WorkingSets { get; }
 
-    /// <summary>The worker threads that are at work in it.</summary>
+    /// <summary>Counts the worker threads that are using this volume, so that it is not disposed under them.</summary>
     public Holds Workers { get; } = new();
 
-    /// <summary>Rounds of maintenance since it was opened. Only their thread writes it.</summary>
+    /// <summary>The number of maintenance rounds since the volume was opened. Only the maintenance thread writes it.</summary>
     public int Upkeeps { get; private set; }
 
-    /// <summary>In a branch: scrubs it in every round, and not only in its turn.</summary>
+    /// <summary>True while a branch is open for its scrub. It is then scrubbed in every round, and not only in its turn.</summary>
     public bool IsVisited { get; set; }
 
     private Scheduler Scheduler => Parts.Scheduler;
@@ -112,7 +112,7 @@ internal sealed class VolumeHost : IDisposable
         }
     }
 
-    /// <summary>Writes a segment's WAL and base backups until cancelled.</summary>
+    /// <summary>Archives a segment's WAL and base backups until it is cancelled.</summary>
     public Task RunAsync(SegmentArchive archive, CancellationToken cancellation) => Task.WhenAll(
         Task.Run(
             () => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, Segments.ConvertAll(s => s.Core), cancellation),
@@ -139,7 +139,7 @@ internal sealed class VolumeHost : IDisposable
         Maintained?.Invoke();
     }
 
-    /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
+    /// <exception cref="UnknownSegmentException">The id is of another volume, or of a group that this volume does not have.</exception>
     public Segment Find(SegmentId? id) => id is not null && id.Volume == Id && id.Group < (uint)Segments.Count
         ? Segments[(int)id.Group]
         : throw new UnknownSegmentException(
@@ -147,7 +147,7 @@ internal sealed class VolumeHost : IDisposable
 
     public void DropWriters() => Segments.ForEach(s => s.DropSessions());
 
-    /// <summary>Ends the appends that wait for space, for good.</summary>
+    /// <summary>Stops retrying the appends that fail, as on a full disk, for good. The volume is about to close.</summary>
     public void GiveUpAppends() => Segments.ForEach(s => s.Log.GiveUpRetries());
 
     /// <param name="timeout">How long to wait for the tasks.</param>

@@ -12,7 +12,7 @@ using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Volumes;
 
-/// <summary>What the segments of one volume share.</summary>
+/// <summary>The settings and services that all segments of one volume share.</summary>
 internal sealed record VolumeParts
 {
     public required VolumeOptions Options { get; init; }
@@ -25,10 +25,10 @@ internal sealed record VolumeParts
     /// <summary>Shared by the whole node.</summary>
     public required DiskWaits DiskWaits { get; init; }
 
-    /// <summary>What the volume's page stores gather in memory, all groups together.</summary>
+    /// <summary>The total size of the write buffers of the volume's page stores.</summary>
     public required long WriteBufferBytes { get; init; }
 
-    /// <summary>Only the root's are exported.</summary>
+    /// <summary>The volume's metrics. Only the root's are exported.</summary>
     public required StorageMetrics Metrics { get; init; }
 
     public required PeerSet Peers { get; init; }
@@ -37,7 +37,7 @@ internal sealed record VolumeParts
 
     public required DiskSpace Space { get; init; }
 
-    /// <summary>Its log files and segment files are written through it.</summary>
+    /// <summary>The disk through which log files and segment files are written.</summary>
     public required RealDisk Disk { get; init; }
 
     public required Scheduler Scheduler { get; init; }
@@ -51,16 +51,16 @@ internal sealed record VolumeParts
     /// <summary>A branch's logger adds the branch's name.</summary>
     public required ILogger Logger { get; init; }
 
-    /// <summary>What the volume is restored from, while that is needed.</summary>
+    /// <summary>The snapshot or base backup from which the volume is restored, while that is needed.</summary>
     public RestoreSource? Source { get; init; }
 
     /// <summary>False for a temporary branch, which fetches only the pages that are read.</summary>
     public bool CopiesSource { get; init; } = true;
 
-    /// <summary>Null without the setting, and for a temporary branch.</summary>
+    /// <summary>The history window; null if none is configured, and for a temporary branch.</summary>
     public Window.HistoryWindow? Window { get; init; }
 
-    /// <summary>Null: none is written.</summary>
+    /// <summary>The archive to which the root is written; null if there is none.</summary>
     public VolumeArchive? Archive { get; init; }
 
     /// <summary>For a branch: true while its WAL must stay until it is archived.</summary>
@@ -75,7 +75,7 @@ internal sealed record VolumeParts
     /// <summary>For a branch: the parent's segments by group, which it reads unless it has a <see cref="Source"/>.</summary>
     public IReadOnlyList<ParentSegment>? Parents { get; init; }
 
-    /// <summary>What one group's segment is made of. It creates the segment's folder.</summary>
+    /// <summary>Builds the inputs from which one group's segment is opened, and creates its folder.</summary>
     public SegmentInputs InputsOf(int group)
     {
         string folder = Path.Combine(Options.DataDir, $"group-{group}");

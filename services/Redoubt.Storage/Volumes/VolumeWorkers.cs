@@ -5,11 +5,11 @@ using Redoubt.Storage.Pacing;
 namespace Redoubt.Storage.Volumes;
 
 /// <summary>
-/// Three threads that serve volumes in turn: one applies WAL, one applies what reads wait for, and one maintains and scrubs. They start
-/// with the first volume. A shared node has several for reads, of which a volume occupies one at most.
+/// Three threads that serve volumes in turn. One applies WAL in the background, one applies the WAL that reads wait for, and one maintains
+/// and scrubs. They start with the first volume. A shared node has several threads for reads, of which a volume occupies one at most.
 /// </summary>
-/// <param name="logger">Gets the failures that are no volume's.</param>
-/// <param name="forBranches">The threads give way to those of the roots.</param>
+/// <param name="logger">Logs the failures that belong to no volume.</param>
+/// <param name="forBranches">If true, the threads have a lower priority than those of the roots.</param>
 internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILogger logger, bool forBranches) : IDisposable
 {
     private const int BranchNice = 5;
@@ -66,7 +66,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         _work.Set();
     }
 
-    /// <summary>No new turn begins for the volume.</summary>
+    /// <summary>Removes a volume, so that no new turn begins for it. A running turn goes on.</summary>
     public void Remove(VolumeHost volume)
     {
         lock (_gate)
@@ -75,7 +75,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         }
     }
 
-    /// <summary>A volume has WAL to apply.</summary>
+    /// <summary>Notes that a volume has WAL to apply.</summary>
     public void Kick(List<Segment> segments)
     {
         _work.Set();
@@ -84,14 +84,14 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
             _hurried.Set();
         }
 
-        // Enough has gathered: with twice as much the writer would wait, for a thread that sleeps.
+        // Enough WAL has gathered. With twice as much, the writer would have to wait for a thread that is sleeping.
         if (segments.Exists(static s => s.ApplyLag >= GatherBytes))
         {
             _awaited.Set();
         }
     }
 
-    /// <summary>A read waits for WAL to be applied.</summary>
+    /// <summary>Notes that a read waits for WAL to be applied, and wakes all applying threads.</summary>
     public void Hurry()
     {
         pauses.End();
@@ -100,7 +100,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         _work.Set();
     }
 
-    /// <summary>Does something with each volume, on the thread of maintenance.</summary>
+    /// <summary>Runs an action for each volume, which cannot close meanwhile. Call it on the maintenance thread.</summary>
     public void ForEach(Action<VolumeHost> action) => InTurn(Job.Upkeep, (entry, _) =>
     {
         action(entry.Volume);
@@ -127,7 +127,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         {
             if (!more || segment.HotPages > ManyHotPages)
             {
-                // Under load pages get hot together, by the thousand: while there is log, applying it comes first.
+                // Under load, thousands of pages need an image at once. While there is WAL to apply, only one is made in each turn.
                 more |= segment.CoalesceSome(more || othersHaveMore ? 1 : 16) && !segments.Exists(static s => s.IsApplyAwaited);
             }
 
@@ -179,7 +179,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         }
         finally
         {
-            // A thread that has passed by may have been woken for this volume.
+            // Another thread that skipped this volume meanwhile may have been woken for it, so one more turn is needed.
             more |= Interlocked.Exchange(ref entry.Visits, 0) > 1;
         }
 
@@ -194,7 +194,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         return thread;
     }
 
-    /// <summary>A failed turn is logged, and the work goes on a second later: everything depends on it.</summary>
+    /// <summary>Runs a thread's work, and restarts it a second after a failure, because all volumes depend on it.</summary>
     private void KeepRunning(string name, int nice, Action work)
     {
         if (nice != 0)
@@ -217,7 +217,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     }
 
     /// <summary>Gives each volume a turn. One that fails is left out of this job for a second, and the others go on.</summary>
-    /// <param name="turn">Gets whether an earlier volume has more to do, and returns whether this one has.</param>
+    /// <param name="turn">Is told whether an earlier volume has more to do, and returns whether this one has.</param>
     private bool InTurn(Job job, Func<Entry, bool, bool> turn)
     {
         bool more = false;
@@ -246,7 +246,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         return more;
     }
 
-    /// <remarks>Not inlined: the frame of a loop that never returns would keep closed volumes in memory.</remarks>
+    /// <remarks>It is not inlined, because the stack frame of a loop that never returns would keep closed volumes in memory.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool MayGather() => Volumes.All(static v => v.Segments.TrueForAll(static s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited));
 
@@ -256,7 +256,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         {
             if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested && MayGather())
             {
-                // A little log at a time costs as much as a lot: let it gather, unless a read waits.
+                // Applying a little WAL costs about as much as applying a lot, so WAL is left to gather unless a read waits.
                 _awaited.WaitOne(options.GatherFor);
             }
 
@@ -281,7 +281,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
         _hurried.Set();
     }
 
-    /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
+    /// <summary>The maintenance loop. It has background priority, like <see cref="Apply"/>.</summary>
     private void Upkeep()
     {
         long usualAt = 0;
@@ -295,7 +295,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
 
     private void MaintainAll(bool isUsual)
     {
-        // All volumes share the scrub rate of one.
+        // Each round scrubs only the volume whose last scrub is oldest, so all volumes together have the scrub rate of one.
         if (_entries.Where(entry => IsDue(entry, isUsual)).MinBy(static entry => entry.ScrubbedAt) is not { } scrubbed)
         {
             return;
@@ -320,7 +320,7 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     {
         { IsResting: true } => false,
 
-        // A busy neighbour does not raise the pace of an idle tenant.
+        // An idle tenant keeps its long pause, even if a busy neighbour makes the rounds come more often.
         var budget when budget.ChoosePause(UpkeepEvery, options.IdleUpkeepEvery) is var pause && pause > RetryEvery =>
             Environment.TickCount64 - entry.MaintainedAt >= pause.TotalMilliseconds,
         var budget => isUsual || !forBranches || budget.IsUrgent,
@@ -329,12 +329,12 @@ internal sealed class VolumeWorkers(NodeOptions options, IdlePauses pauses, ILog
     /// <summary>A volume with the times of its turns, in ms of <see cref="Environment.TickCount64"/>.</summary>
     private sealed class Entry(VolumeHost volume)
     {
-        /// <summary>Threads that have come to apply for reads. The first one does it.</summary>
+        /// <summary>The number of threads that have come to apply for this volume's reads. Only the first one does it.</summary>
         public int Visits;
 
         public VolumeHost Volume => volume;
 
-        /// <summary>By <see cref="Job"/>.</summary>
+        /// <summary>When each <see cref="Job"/> may run again after a failure.</summary>
         public long[] RetryAt { get; } = new long[(int)Job.Upkeep + 1];
 
         public long MaintainedAt { get; set; }

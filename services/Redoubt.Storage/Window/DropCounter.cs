@@ -14,10 +14,10 @@ internal sealed class DropCounter(TimeProvider time, TimeSpan pause)
 
     private (long At, TimeSpan Pause, ulong Applied, long Bytes) _counted;
 
-    /// <returns>The drops above <paramref name="start"/>; null if those of the last count still serve.</returns>
+    /// <returns>The LSN and size of each drop above <paramref name="start"/>, or null if the last count is still good enough.</returns>
     public List<(ulong Lsn, long Bytes)>? CountIfDue(PageStore store, ulong start, ulong applied)
     {
-        // Every drop comes with a cut, which the table has before the store has its rows.
+        // Every drop has a cut, and the cut table has it before the store has its rows. So without a newer cut there is no drop.
         ulong newest = store.Cuts.Newest;
         if (newest <= start)
         {
@@ -31,7 +31,7 @@ internal sealed class DropCounter(TimeProvider time, TimeSpan pause)
             return null;
         }
 
-        // A count that fails is repeated after the pause.
+        // This is set first, so that a count that fails is repeated only after the pause.
         _counted = (began, pause, 0, 0);
         var drops = DroppedPages.After(store, start);
         _counted = (began, pause + (time.GetElapsedTime(began) * TimeParts), applied, bytes);

@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Window;
 /// Tracks the start of a root's or a branch's history window, for all its groups (docs/decisions/0204). The start is the last commit
 /// older than the window, or later if a limit demands it. It never moves back. Thread-safe.
 /// </summary>
-/// <param name="disk">The volume's; a <see cref="BranchSpace"/> for a branch.</param>
+/// <param name="disk">The volume's disk space, which is a <see cref="BranchSpace"/> for a branch.</param>
 internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, WindowBudget budget)
 {
     private const int BranchParts = 4;
@@ -25,13 +25,13 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
 
     public WindowBudget Budget => budget;
 
-    /// <summary>So many frames of one group may be indexed in memory.</summary>
+    /// <summary>The most frames of one group that may be indexed in memory.</summary>
     public int MaxFrames => _frames / Parts;
 
     /// <summary>Each log file is open. Connections and page stores may have seven eighths of the descriptors.</summary>
     public int MaxFiles { get; init; } = Descriptors.Limit / 16;
 
-    /// <summary>Versions and WAL from here on are kept; 0: all are.</summary>
+    /// <summary>The LSN from which versions and WAL are kept; 0 if all are.</summary>
     public ulong Start => Volatile.Read(ref _start);
 
     /// <summary>True if it usually has the WAL of the primary's files anyway, so that holding that WAL takes no more space.</summary>
@@ -40,7 +40,7 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
     /// <summary>True while the disk is low: nothing is kept for the window then, even if maintenance fails to move its start.</summary>
     public bool IsSuspended => disk.Room.State >= DiskState.Low;
 
-    /// <summary>Bytes of WAL and old versions.</summary>
+    /// <summary>The bytes of WAL and old page versions that the window keeps.</summary>
     public long Bytes
     {
         get
@@ -53,7 +53,7 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
     }
 
     /// <summary>The limit that last moved the start, one of <see cref="HistoryLimits"/>; null: none has.</summary>
-    /// <remarks>A restart forgets it, so a window that is nearly as large as it may be counts as limited too.</remarks>
+    /// <remarks>A restart forgets the limit, so a window within a tenth of its size limit is reported as limited too.</remarks>
     public string? Limit => IsSuspended ? HistoryLimits.Space
         : Volatile.Read(ref _limit) ?? (IsNearlyFull ? HistoryLimits.Size : null);
 
@@ -124,7 +124,7 @@ internal sealed class HistoryWindow(VolumeOptions options, DiskSpace disk, Windo
 
     private long LogBytesFrom(ulong start) => _usage.Sum(usage => usage.LogBytes(start));
 
-    /// <summary>Moves the start to the first LSN that fits a limit, or to the end of the WAL.</summary>
+    /// <summary>Moves the start to the first LSN that fits a limit, found by binary search, or else to the end of the WAL.</summary>
     private void Yield(string limit, Func<ulong, ulong?> boundary, Func<ulong, bool> fits)
     {
         ulong end = _usage.Max(usage => usage.Applied), low = _start, high = end;

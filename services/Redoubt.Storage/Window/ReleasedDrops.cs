@@ -15,12 +15,12 @@ internal sealed class ReleasedDrops(TimeProvider time)
     /// <summary>The estimate. Any thread may read it.</summary>
     public long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>Looks for new drops above the horizon, now and then.</summary>
+    /// <summary>Adds the new drops above the horizon, if a count is due.</summary>
     public void Count(PageStore store, ulong horizon, ulong applied) =>
         _counter.CountIfDue(store, horizon, applied)?.ForEach(drop => _drops.TryAdd(drop.Lsn, (drop.Bytes, null)));
 
     /// <param name="released">No history needs what was dropped up to this LSN.</param>
-    /// <param name="freed">Collection has done all that it can up to this LSN.</param>
+    /// <param name="freed">Garbage collection has done all that it can up to this LSN.</param>
     public void Update(ulong released, ulong freed)
     {
         long bytes = 0;

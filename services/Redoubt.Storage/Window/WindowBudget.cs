@@ -22,10 +22,10 @@ internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
     /// <summary>What the windows of all branches take, open or closed.</summary>
     public long BranchBytes => _branches.Sum(branch => branch.Value);
 
-    /// <summary>How many branches take any.</summary>
+    /// <summary>The number of branches whose windows take any space.</summary>
     public int Branches => _branches.Count;
 
-    /// <summary>The root has all that the branches do not use of their part.</summary>
+    /// <summary>The root's limit: everything except what the branches use of their part.</summary>
     public long ForRoot => MaxBytes - Math.Min(BranchBytes, ForBranches);
 
     /// <summary>Bytes to free, if positive. Branches are low at one and a half times the root's threshold, which is later.</summary>
@@ -50,7 +50,7 @@ internal sealed class WindowBudget(VolumeOptions options, DiskSpace disk)
 
     public bool HasHistory(string volume) => _branches.ContainsKey(volume);
 
-    /// <summary>Records what a branch's window takes; 0 also for a branch that is gone.</summary>
+    /// <summary>Records the size of a branch's window. Pass 0 for a branch that is gone.</summary>
     public void Note(string volume, long bytes)
     {
         if (bytes > 0)

@@ -1,9 +1,9 @@
 namespace Redoubt.Storage.Witness;
 
 /// <summary>
-/// Measures how long a segment has heard nothing from a writer, which sends at least once a second. The operator takes it as proof that
-/// the writer's lease has expired, so it never overstates: it starts with the process, and the first <see cref="LongestBatch"/> that the
-/// segment spends on a batch (a slow or full disk) does not count. Thread-safe.
+/// Measures how long a segment has heard nothing from its writer, which sends at least once a second. The operator takes that as proof that
+/// the writer's lease has expired, so the measure never overstates. It begins with the process. The time that the segment itself spends on
+/// a batch, as on a slow or full disk, does not count, up to <see cref="LongestBatch"/>. Thread-safe.
 /// </summary>
 internal sealed class WriterSilence(TimeProvider time)
 {
@@ -18,17 +18,17 @@ internal sealed class WriterSilence(TimeProvider time)
     {
         get
         {
-            // In this order, because a batch that ends is heard before it is counted out.
+            // The batches are read first. A batch that ends updates the time before it lowers the count, so one of the two reads sees it.
             var busy = Volatile.Read(ref _batches) > 0 ? time.GetElapsedTime(Volatile.Read(ref _newestBatchAt)) : TimeSpan.MaxValue;
             var silent = time.GetElapsedTime(Volatile.Read(ref _heardAt));
             return TimeSpan.FromTicks(Math.Max(0, Math.Min(silent.Ticks, (busy - LongestBatch).Ticks)));
         }
     }
 
-    /// <summary>A writer got an epoch, had it confirmed, or opened its stream.</summary>
+    /// <summary>Notes that a writer has got an epoch, has had it confirmed, or has opened its stream.</summary>
     public void Heard() => Volatile.Write(ref _heardAt, time.GetTimestamp());
 
-    /// <summary>Bytes of a writer have arrived; it counts as heard until the result is disposed of.</summary>
+    /// <summary>Notes that a writer's batch has arrived. The writer counts as heard until the result is disposed.</summary>
     public Batch Serve()
     {
         Volatile.Write(ref _newestBatchAt, time.GetTimestamp());

@@ -74,7 +74,7 @@ internal sealed class BatchExchange(
         _wake.Release();
     }
 
-    /// <summary>Begins a transaction, unless it is held back. The rest of a split one never is.</summary>
+    /// <summary>Begins a transaction, or returns false if it is held back. The rest of a split transaction is never held back.</summary>
     public bool TryEnter(Lsn commit, long commitMicros)
     {
         lock (_gate)
@@ -181,7 +181,7 @@ internal sealed class BatchExchange(
             }
             else if (_handed is null && !_isInTransaction && _reached.Split is null)
             {
-                // Keepalives may never stop coming.
+                // Keepalives may never stop coming, so they no longer move the position once the run is finishing.
                 Reach(_isFinishing ? Lsn.Invalid : keepalive);
                 _isFinishing |= _reached.Lsn >= _finishAt;
                 bool hasMoved = _reached != (destination.Position.Lsn, destination.Position.Split);

@@ -36,7 +36,7 @@ internal sealed class DecodingRun(
         using var server = await reader.DecodeAsync(cancellation);
         destination.Position.RequireVolume(server.Volume);
 
-        // Once more, as the decoder may have waited for storage for any time.
+        // The history is checked again, because the decoder may have waited for storage for any length of time.
         await reader.RequireHistoryAsync(destination.Position, cancellation);
         slot.Found();
         await using var catalog = await server.OpenAsync(cancellation);

@@ -20,8 +20,9 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
     private readonly List<SqlTableName> _watched = TableFilter.Watched(stream);
     private readonly SnapshotRequests _requests = new(stream);
 
+    /// <summary>Returns the entry of the stream's state under which the change is published, and adopts the table if necessary.</summary>
     /// <param name="relation">The table at the time of the change.</param>
-    /// <param name="live">Its entry so far; null: none.</param>
+    /// <param name="live">The table's entry so far, or null if it has none.</param>
     /// <param name="describe">Gives the table's shape for a new entry.</param>
     /// <returns>Null if the change is not the stream's, or a requested snapshot replaces it.</returns>
     /// <exception cref="StreamException">The destination refuses the topic.</exception>
@@ -29,6 +30,8 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
         RelationMessage relation, TableState? live, Lsn commit, Func<Task<TableShape>> describe, CancellationToken cancellation)
     {
         var chain = ChainOf(relation);
+
+        // The chain runs from the table up to its root. Find the highest table in it that the stream's table list covers.
         int top = chain.FindLastIndex(link => _names.Means(link.Name));
         if (top < 0)
         {
@@ -40,13 +43,16 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
             return null;
         }
 
+        // The owner is the table after which the topic is named: that highest table, or else the changed table itself.
         var ownerChain = stream.PublishViaPartitionRoot ? chain[top..] : chain;
         var owner = ownerChain[0];
         uint? root = owner.Oid == relation.Id ? null : owner.Oid;
         var known = destination.State;
+
+        // The usual case: the table already feeds the right topic.
         if (live is not null && (live.Table, live.Root) == (chain[0].Name, root) && known.Tables[live.Topic].Table == owner.Name)
         {
-            // Until the list is in effect, IsInScope needs the former names.
+            // The entry gets its new ancestors only once the table list is in effect. Until then, IsInScope needs the former names.
             if (_names.HasNewBearer(live, relation.Ancestors) && known.Position!.Scope?.SequenceEqual(stream.Tables) == true)
             {
                 await destination.CommitAsync(null, state => state.Change([live], table => table.Under(chain[1..])), cancellation);
@@ -73,6 +79,8 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
         bool needsSnapshot = entry.IsLeaving || !Matches(entry.Layout, shape);
         entry = entry with { Key = [.. shape.KeyForms(stream.IncludeSchema)], IsLeaving = needsSnapshot };
         List<TableState> added = [entry];
+
+        // Unless the table is a partition that joins its root's live topic, the topic also needs an entry for its new owner.
         if (root is null || earlier is not { IsRetired: false } || earlier.Oid != root)
         {
             if (await destination.ObstacleAsync([topic], cancellation) is { } obstacle)
@@ -122,7 +130,10 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
         _ => owner with { IsLeaving = true, Requests = earlier.Requests, Hold = earlier.Hold, HasGap = earlier.HasGap },
     };
 
-    /// <summary>The table and its ancestors. If none has a listed name, a former one counts until another table takes it.</summary>
+    /// <summary>
+    /// The table, followed by its ancestors. If none of them has a listed name, a renamed one appears under its former listed name, until
+    /// another table takes that name.
+    /// </summary>
     private List<NamedRelation> ChainOf(RelationMessage relation)
     {
         List<NamedRelation> chain = [new(relation.Id, new SqlTableName(relation.Schema, relation.Name)), .. relation.Ancestors];
@@ -137,12 +148,15 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
             bearers.TryGetValue(link.Oid, out var name) && !taken.Contains(name) ? link with { Name = name } : link);
     }
 
+    /// <summary>Whether the table was retired after a failed event, and a requested snapshot will replace its changes.</summary>
     private bool IsReplaced(TableState? owner, uint oid) =>
         owner is { IsRetired: true, Hold: not null } && owner.Oid == oid && _requests.IsDue(owner, owner.Ancestors);
 
+    /// <summary>Whether the table belongs to an extension. A stream of all tables leaves such tables out.</summary>
     private async Task<bool> IsOfExtensionAsync(uint oid, CancellationToken cancellation) =>
         _names.MeansAll && await Catalog.TablesAsync(decoder, stream, cancellation, oid) is [{ IsOfExtension: true }, ..];
 
+    /// <summary>The entry of a newly adopted table, which is the first link of <paramref name="chain"/>.</summary>
     private async Task<TableState> NewEntryAsync(
         List<NamedRelation> chain, string topic, uint? root, Lsn commit, CancellationToken cancellation)
     {
@@ -166,8 +180,8 @@ internal sealed class TableAdoption(StreamDefinition stream, Destination destina
     }
 
     /// <summary>
-    /// Whether the layout shows no migration. It is later than the first change, so its types count only if an earlier snapshot has seen
-    /// the same.
+    /// Whether the layout shows no trace of a migration. The layout was read after the table's first change, so its enum and composite
+    /// types are trusted only if the snapshot of some table has seen the same versions.
     /// </summary>
     private bool IsUnmigrated(TableLayout layout) =>
         layout.Dropped == 0 && !layout.Columns.Any(column => column.HasMissing)

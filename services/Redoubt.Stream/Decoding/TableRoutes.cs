@@ -90,7 +90,7 @@ internal sealed class TableRoutes(
         uint oid = PgOutput.RelationOf(change.Span);
         await layouts.FollowAsync(decoder, cancellation);
 
-        // That also puts the new label into the events' schema.
+        // Routing again also puts the new label into the events' schema.
         await RouteAsync(oid, cancellation);
         if (HasUnknownLabel(change.Span, record) && _routes[oid] is { } route)
         {

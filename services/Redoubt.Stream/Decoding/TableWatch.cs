@@ -33,17 +33,23 @@ internal sealed class TableWatch(
     /// <summary>By <see cref="TableState.Id"/>: the position at which its table's last change has gone out.</summary>
     private Dictionary<string, Lsn> _ends = [];
 
-    /// <summary>By topic: the position from which it gets its new snapshot. The catalog is not watched on the way to a pin.</summary>
+    /// <summary>
+    /// By topic: the position from which the topic gets its new snapshot. The catalog is not watched while the run finishes at a pin.
+    /// </summary>
     private Dictionary<string, Lsn> _stale = [];
 
-    /// <summary>By partition and ancestors: the position from which its entry has them.</summary>
+    /// <summary>By a partition's id and its new ancestors: the position from which the partition's entry gets those ancestors.</summary>
     private Dictionary<string, Lsn> _moves = [];
     private List<CatalogTable> _catalog = [];
     private TableSelection? _selection;
 
     /// <summary>The state that <see cref="_selection"/> was made for. Its tables can change without new WAL.</summary>
     private StreamState? _selectedFor;
+
+    /// <summary>The LSN that the decoder had replayed when <see cref="_catalog"/> was read.</summary>
     private Lsn _replayed;
+
+    /// <summary>The publication still publishes some operations, so it can restrict updates. The next job changes that.</summary>
     private bool _isRestricting;
     private TimeSpan _readTime;
 
@@ -51,11 +57,13 @@ internal sealed class TableWatch(
     private Task<Admission?>? _job;
     private CancellationTokenSource? _jobEnd;
 
-    /// <summary>What the destination was last asked about, when, and its answer.</summary>
+    /// <summary>The topics that the destination was last asked about, the timestamp of that request, and the refusals by topic.</summary>
     private (string[] Topics, long At, Dictionary<string, StreamException> Refused) _asked = ([], 0, []);
 
+    /// <summary>The tables that are ready for their snapshot; null until a job has admitted some. It ends the decoding run.</summary>
     public Admission? Admission { get; private set; }
 
+    /// <summary>Waits until the next look at the catalog is due, or until the background job ends.</summary>
     public async Task PauseAsync(CancellationToken cancellation)
     {
         var pause = Task.Delay(TimeShare * _readTime > options.PollInterval ? TimeShare * _readTime : options.PollInterval, cancellation);
@@ -63,6 +71,10 @@ internal sealed class TableWatch(
         cancellation.ThrowIfCancellationRequested();
     }
 
+    /// <summary>
+    /// Looks at the catalog once. Retires the tables that have ended, notes the topics that need a new snapshot, and starts a background
+    /// job that adds tables to the publication or removes them.
+    /// </summary>
     public async Task LookAsync(NpgsqlConnection decoder, CancellationToken cancellation)
     {
         if (_job is { IsCompleted: true })
@@ -86,6 +98,8 @@ internal sealed class TableWatch(
         // A table may have been adopted since the catalog was read.
         var ended = selection.EndedIn(destination.State).FindAll(table => !table.IsAdopted || table.Since < _replayed);
         await RetireEndedAsync(ended, cancellation);
+
+        // The definition's table list takes effect once none of its tables waits for a snapshot.
         if (destination.Position.Scope?.SequenceEqual(_stream.Tables) != true && selection.NewIn(destination.State).Count == 0)
         {
             await destination.CommitAsync(
@@ -104,6 +118,7 @@ internal sealed class TableWatch(
 
     public async ValueTask DisposeAsync() => await EndJobAsync();
 
+    /// <summary>Selects the stream's tables. The catalog is read again only if the decoder has replayed more WAL.</summary>
     private async Task<TableSelection> ReadAsync(NpgsqlConnection decoder, CancellationToken cancellation)
     {
         var replayed = await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation);
@@ -125,7 +140,7 @@ internal sealed class TableWatch(
             _isRestricting = await Catalog.RestrictsAsync(decoder, _stream, cancellation);
             await layouts.FollowAsync(decoder, cancellation);
 
-            // The first reading fetches the catalog from storage.
+            // The first read fetches the catalog's pages from storage, so its duration says nothing about later reads.
             _readTime = _selection is null ? TimeSpan.Zero
                 : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
             _selection = null;
@@ -153,6 +168,7 @@ internal sealed class TableWatch(
         };
     }
 
+    /// <summary>The topics of these tables that the destination refuses, with the reasons. The answer is cached for a while.</summary>
     private async Task<Dictionary<string, StreamException>> RefusedAsync(List<WantedTable> added, CancellationToken cancellation)
     {
         string[] topics = WantedTable.TopicsOwnedBy(added);
@@ -175,7 +191,9 @@ internal sealed class TableWatch(
         return _asked.Refused;
     }
 
-    /// <summary>For each key, the end of the WAL when it was first seen.</summary>
+    /// <summary>
+    /// For each key, the end of the WAL when the key was first seen: its value in <paramref name="known"/>, or else the current end.
+    /// </summary>
     private async Task<Dictionary<string, Lsn>> EndsAsync(
         IReadOnlyCollection<string> keys, Dictionary<string, Lsn> known, CancellationToken cancellation)
     {
@@ -236,6 +254,7 @@ internal sealed class TableWatch(
     {
         try
         {
+            // A job without any tables only lifts the publication's restrictions, which UnpublishAsync does too.
             if (surplus.Count > 0 || added.Count == 0)
             {
                 await setup.UnpublishAsync(surplus, cancellation);

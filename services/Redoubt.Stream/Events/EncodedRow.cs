@@ -10,7 +10,7 @@ internal sealed class EncodedRow
 
     public ReadOnlySpan<byte> Json => _json.Written;
 
-    /// <summary>The values that do not fit their column's schema, by the column's place in the table. Mostly there is none.</summary>
+    /// <summary>The values that do not fit their column's schema, by the column's index in the table. It is usually empty.</summary>
     public IReadOnlyDictionary<int, ValueForm> Unusual => _unusual;
 
     public void Encode(RowLayout layout, ReadOnlySpan<byte> data, ReadOnlySpan<Field> fields)

@@ -26,7 +26,7 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
 
     /// <summary>Writes the one to three events of an insert, an update or a delete.</summary>
     /// <param name="table">Built from the table's last Relation message.</param>
-    /// <param name="change">Its number in the transaction, from 0.</param>
+    /// <param name="change">The number of the change in its transaction, from 0.</param>
     public void WriteChange(TableEncoder table, ReadOnlySpan<byte> message, ulong lsn, long change, EventBatch batch)
     {
         int count = table.Row.Columns.Length;
@@ -70,7 +70,7 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
             return;
         }
 
-        // An old identity also comes with a key that is merely stored out of line; it is no image of the row.
+        // Only REPLICA IDENTITY FULL gives an image of the old row. PostgreSQL also sends an old key that is merely stored out of line.
         char operation = kind == PgOutputKind.Insert ? 'c' : 'u';
         _envelope.Write(table, operation, key, old == OldTuple.Full ? _before : null, _after, lsn, index, batch);
     }

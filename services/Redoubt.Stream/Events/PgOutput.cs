@@ -42,8 +42,8 @@ internal static class PgOutput
     }
 
     /// <summary>Finds the values of an insert, an update or a delete of <paramref name="relation"/>.</summary>
-    /// <param name="before">One for each column; filled if the message has an old tuple.</param>
-    /// <param name="after">One for each column; filled unless it is a delete.</param>
+    /// <param name="before">Has an element for each column, and is filled if the message has an old tuple.</param>
+    /// <param name="after">Has an element for each column, and is filled unless the message is a delete.</param>
     public static OldTuple ReadChange(ReadOnlySpan<byte> message, uint relation, Span<Field> before, Span<Field> after)
     {
         var reader = OpenChange(message);

@@ -14,7 +14,7 @@ internal sealed record RelationMessage(uint Id, string Schema, string Name, char
     /// <summary>The partitioned tables that it was a partition of, from its parent upwards.</summary>
     public IReadOnlyList<NamedRelation> Ancestors { get; init; } = [];
 
-    /// <summary>Whether the WAL tells which row an update or a delete is of.</summary>
+    /// <summary>Whether the WAL identifies the row of an update or a delete.</summary>
     public bool HasIdentity => ReplicaIdentity == 'f' || Columns.Any(column => column.IsIdentity);
 
     public static RelationMessage Parse(ReadOnlySpan<byte> message)

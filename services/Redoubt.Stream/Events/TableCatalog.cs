@@ -123,7 +123,7 @@ internal sealed class TableCatalog
             }
         }
 
-        // The published part of a key is not unique.
+        // If a key column is not published, the other key columns are not unique, so the table counts as having no key.
         return isKeyWhole || table is null
             ? table
             : table with { Columns = [.. table.Columns.Select(c => (c.Column with { IsIdentity = false }, c.IsDropped))] };

@@ -40,13 +40,13 @@ internal sealed class TableEncoder
     /// <summary>Null when events carry no schema.</summary>
     public EventSchemas? Schemas { get; }
 
-    /// <summary>From the comma before <c>source</c> to the value of its <c>ts_ms</c>.</summary>
+    /// <summary>The JSON from the comma before <c>source</c> up to where the value of its <c>ts_ms</c> begins.</summary>
     public byte[] SourceStart { get; }
 
-    /// <summary>From the comma before <c>db</c> to the value of <c>sequence</c>.</summary>
+    /// <summary>The JSON from the comma before <c>db</c> up to where the value of <c>sequence</c> begins.</summary>
     public byte[] SourceDatabase { get; }
 
-    /// <summary>From the comma before <c>schema</c> to the value of <c>txId</c>.</summary>
+    /// <summary>The JSON from the comma before <c>schema</c> up to where the value of <c>txId</c> begins.</summary>
     public byte[] SourceTable { get; }
 
     private static byte[] Fragment(string json) => Encoding.UTF8.GetBytes(json);

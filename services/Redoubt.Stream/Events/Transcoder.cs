@@ -15,7 +15,7 @@ namespace Redoubt.Streaming.Events;
 /// at one character without an equivalent. So the stream reads bytes, and asks PostgreSQL about each character once. One that has no
 /// equivalent gets the substitutes of <see cref="LenientUtf8"/>. Not thread-safe; a result is valid until the next call.
 /// </summary>
-/// <param name="connection">Idle during each call, if <see cref="IsNeeded(NpgsqlConnection)"/>.</param>
+/// <param name="connection">A session for lookups. It must be idle during each call if <see cref="IsNeeded(NpgsqlConnection)"/>.</param>
 internal sealed class Transcoder(NpgsqlConnection connection)
 {
     /// <summary>The client encoding for which PostgreSQL converts nothing.</summary>
@@ -26,14 +26,14 @@ internal sealed class Transcoder(NpgsqlConnection connection)
     private const int MostKeptBytes = 16 << 20;
     private const int NoColumn = -1;
 
-    /// <summary>By encoding, and by a character's bytes as a big-endian number.</summary>
+    /// <summary>The process-wide cache of conversions: by encoding, and then by a character's bytes as a big-endian number.</summary>
     private static readonly ConcurrentDictionary<string, ConcurrentDictionary<uint, Equivalent>> Characters = new();
 
     private readonly string _encoding = EncodingOf(connection);
     private readonly ConcurrentDictionary<uint, Equivalent> _known = Characters.GetOrAdd(EncodingOf(connection), _ => new());
     private readonly Dictionary<uint, byte[]> _unknown = [];
 
-    /// <summary>By the place of its column: a character of the last result whose UTF-8 also stands for other bytes.</summary>
+    /// <summary>By column index: a character of the last result whose UTF-8 form also stands for other bytes of the database.</summary>
     private readonly Dictionary<int, uint> _ambiguous = [];
     private ArrayBufferWriter<byte> _output = new();
 
@@ -185,7 +185,7 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         }
     }
 
-    /// <summary>A line begins with its row's <c>ctid</c>, which is no column.</summary>
+    /// <summary>Converts lines of COPY. A line begins with its row's <c>ctid</c>, which does not count as a column.</summary>
     private void WriteLines(ReadOnlySpan<byte> text)
     {
         int place = NoColumn;
@@ -199,7 +199,7 @@ internal sealed class Transcoder(NpgsqlConnection connection)
         WriteText(text);
     }
 
-    /// <summary>In every server encoding, a byte below 0x80 is an ASCII character.</summary>
+    /// <summary>Converts one text. ASCII is copied: in every server encoding, a byte below 0x80 is an ASCII character.</summary>
     private void WriteText(ReadOnlySpan<byte> text, int place = NoColumn)
     {
         if (_encoding == Raw)

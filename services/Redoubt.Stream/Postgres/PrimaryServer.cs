@@ -13,7 +13,7 @@ internal sealed class PrimaryServer(StreamOptions options)
 {
     private const int WakeTimeoutSeconds = 150;
 
-    /// <summary>The superuser. The reader knows its name when a user has changed that.</summary>
+    /// <summary>The name of the superuser. If a user has renamed that role, the reader reports the new name.</summary>
     public string User { get; set; } = "postgres";
 
     /// <summary>Opens a session in the stream's database, or in <paramref name="database"/>. It wakes a sleeping cluster.</summary>
@@ -31,14 +31,14 @@ internal sealed class PrimaryServer(StreamOptions options)
             }
             catch (StreamException failure) when (failure.IsTransient)
             {
-                // The primary's own answer says more.
+                // The next attempt reports the primary's own error, which says more than the gateway's.
             }
 
             return await OpenIfAwakeAsync(cancellation, database);
         }
     }
 
-    /// <exception cref="StreamException">It fails, as it does while the cluster sleeps.</exception>
+    /// <exception cref="StreamException">The connection fails, as it does while the cluster sleeps.</exception>
     public Task<NpgsqlConnection> OpenIfAwakeAsync(CancellationToken cancellation, string? database = null) =>
         ConnectAsync(options.Primary, database, 10, cancellation);
 
@@ -71,7 +71,7 @@ internal sealed class PrimaryServer(StreamOptions options)
             var connection = await Sessions.OpenAsync(server.RequireProof(options.ServerTlsDir), cancellation);
             if (connection.PostgresParameters.GetValueOrDefault("in_hot_standby") == "on")
             {
-                // It shows no slots, which must not be taken for their loss.
+                // A standby shows no slots, which must not be mistaken for the loss of the stream's slot.
                 await connection.DisposeAsync();
                 throw new StreamException(StreamReasons.DatabaseUnavailable, "The stream waits until its cluster is the primary again.");
             }

@@ -10,8 +10,8 @@ namespace Redoubt.Streaming.Postgres;
 internal static class Sessions
 {
     /// <summary>
-    /// Startup settings, which override those of the configuration, the database and the role. Snapshots and decoding get the same, so that
-    /// a value has one text.
+    /// Startup settings, which override those of the configuration, the database and the role. Snapshots and decoding get the same
+    /// settings, so that both print a value in the same way.
     /// </summary>
     private static readonly (string Name, string Value)[] Settings =
     [
@@ -56,7 +56,7 @@ internal static class Sessions
     /// </summary>
     public static async Task<List<string?[]>> QueryAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation)
     {
-        // A batch's statement is sent as it is. Npgsql would search a command's for placeholders, also in users' names.
+        // Npgsql sends the statement of a batch as it is. In a plain command it would look for placeholders, even inside users' names.
         await using var batch = new NpgsqlBatch(connection) { BatchCommands = { new NpgsqlBatchCommand(sql) } };
         await using var reader = await batch.ExecuteReaderAsync(cancellation);
         return (await new Transcoder(connection).RowsAsync(reader, cancellation)).ConvertAll(row => Array.ConvertAll(row, TextOf));

@@ -16,12 +16,12 @@ internal sealed class Destination(IEventSink sink, StreamState stored, Action<St
     private volatile StreamState _state = stored;
     private ExceptionDispatchInfo? _failure;
 
-    /// <summary>The committed state, never more.</summary>
+    /// <summary>The state of the last successful commit.</summary>
     public StreamState State => _state;
 
     public StreamPosition Position => _state.Position ?? throw new InvalidOperationException("The stream has not begun.");
 
-    /// <param name="sink">Not open yet; it stays the caller's.</param>
+    /// <param name="sink">A sink that is not open yet. The caller disposes of it.</param>
     /// <param name="committed">Called after each commit, with its duration.</param>
     public static async Task<Destination> OpenAsync(
         IEventSink sink, StreamDefinition stream, Action<StreamState, EventBatch, TimeSpan> committed, CancellationToken cancellation) =>
@@ -53,7 +53,7 @@ internal sealed class Destination(IEventSink sink, StreamState stored, Action<St
         }
     }
 
-    /// <summary>Why one of the topics cannot take the snapshot of its table; null: nothing is known against them.</summary>
+    /// <summary>Returns the reason why one of the topics cannot take a snapshot of its table, or null if no obstacle is known.</summary>
     public async Task<StreamException?> ObstacleAsync(IEnumerable<string> topics, CancellationToken cancellation)
     {
         using var turn = await _turn.EnterAsync(cancellation);

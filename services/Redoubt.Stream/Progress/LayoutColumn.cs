@@ -11,7 +11,7 @@ namespace Redoubt.Streaming.Progress;
 /// </param>
 internal sealed record LayoutColumn(int Number, string Name, string Type, string Revision)
 {
-    // pg_type.dat
+    // The OIDs of these types, from pg_type.dat.
     private const uint Text = 25, Varchar = 1043, Varbit = 1562, Numeric = 1700;
 
     /// <summary><c>VARHDRSZ</c>, which the modifier of a numeric includes, and the bits of its scale (numeric.c).</summary>
@@ -28,7 +28,7 @@ internal sealed record LayoutColumn(int Number, string Name, string Type, string
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsEnum { get; init; }
 
-    /// <summary>With <see cref="IsEnum"/>, the keys of its labels in <see cref="TableLayout.Types"/>, between spaces.</summary>
+    /// <summary>For an enum column, the keys of its labels in <see cref="TableLayout.Types"/>, separated by spaces.</summary>
     public string? Labels { get; init; }
 
     /// <summary>Equal for two types only if a stored value has the same JSON in both. A limit of length is no part of it.</summary>

@@ -24,12 +24,12 @@ internal sealed record StreamPosition
     /// <summary>Every transaction whose commit record begins before it is in the destination.</summary>
     public required Lsn Lsn { get; init; }
 
-    /// <summary>The part that the destination has of the transaction that commits at <see cref="Lsn"/>; null: nothing.</summary>
+    /// <summary>How much the destination has of the transaction that commits at <see cref="Lsn"/>; null if it has none of it.</summary>
     public ChangeCursor? Split { get; init; }
 
     /// <summary>
-    /// A record that ends at or after all WAL that the destination has something of, by a change or by a snapshot. Null at first: a
-    /// volume that has the slot has the WAL up to there.
+    /// Identifies the volume's history by one WAL record, which ends at or after every change and snapshot in the destination. The first
+    /// position has none, because a volume that has the slot also has the WAL up to that position.
     /// </summary>
     public WalFingerprint? Fingerprint { get; init; }
 

@@ -8,13 +8,13 @@ namespace Redoubt.Streaming.Progress;
 /// </summary>
 internal sealed record TableLayout
 {
-    /// <summary><c>relfilenode</c>. A rewrite gives another, as do <c>TRUNCATE</c> and <c>VACUUM FULL</c>.</summary>
+    /// <summary><c>relfilenode</c>, which changes with a rewrite, a <c>TRUNCATE</c> or a <c>VACUUM FULL</c>.</summary>
     public required uint File { get; init; }
 
-    /// <summary><c>relnatts</c>.</summary>
+    /// <summary><c>relnatts</c>: the number of columns, dropped ones included.</summary>
     public required int Attributes { get; init; }
 
-    /// <summary>How many of those are dropped.</summary>
+    /// <summary>The number of dropped columns.</summary>
     public required int Dropped { get; init; }
 
     /// <summary>OID of the primary key's constraint; 0: none.</summary>

@@ -37,15 +37,15 @@ internal sealed record TableState
     public IReadOnlyList<string> Key { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// The LSN of its snapshot. Its changes count in transactions whose commit record begins there or later. For an adopted table, it is
-    /// the commit of its first change.
+    /// The LSN of the table's snapshot. Transactions whose commit record begins there or later are published as changes. For an adopted
+    /// table, it is the commit LSN of the first change.
     /// </summary>
     public required Lsn Since { get; init; }
 
     /// <summary>An adopted table's inserts less its deletes so far; null for any other table.</summary>
     public long? NetRows { get; init; }
 
-    /// <summary>Its changes go out, but no snapshot has established yet which rows it had before them.</summary>
+    /// <summary>The table's changes are published, but no snapshot has established yet which rows it had before them.</summary>
     [JsonIgnore]
     public bool IsAdopted => NetRows is not null;
 
@@ -53,19 +53,19 @@ internal sealed record TableState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LacksOldRows { get; init; }
 
-    /// <summary>Its size at <see cref="Since"/>.</summary>
+    /// <summary>The table's size in blocks at <see cref="Since"/>.</summary>
     public long Blocks { get; init; }
 
     /// <summary>What the snapshot has yet to send.</summary>
     public IReadOnlyList<BlockRange> Ranges { get; init => field = value ?? []; } = [];
 
-    /// <summary>Its topic needs a new snapshot, as after a migration. Its changes still go out.</summary>
+    /// <summary>The table is marked: its topic needs a new snapshot, as after a migration. Its changes are still published.</summary>
     public bool IsLeaving { get; init; }
 
-    /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>
+    /// <summary>The table gets no more events. The entry stays, because the topic's next table must begin with a truncate event.</summary>
     public bool IsRetired { get; init; }
 
-    /// <summary>Set up to format 2: some of its changes have no events.</summary>
+    /// <summary>Some changes of the table have no events. Only states up to format 2 set it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasGap { get; init; }
 
@@ -82,10 +82,10 @@ internal sealed record TableState
     /// <summary>The enum labels that its layout has got since its snapshot, by key, and where the WAL ended then. Null: none.</summary>
     public IReadOnlyDictionary<string, Lsn>? NewLabels { get; init; }
 
-    /// <summary>Set up to format 2: the commit from which on some of its changes have no events; null: none.</summary>
+    /// <summary>The commit LSN from which some changes of the table have no events, or null. Only states up to format 2 set it.</summary>
     public Lsn? Until { get; init; }
 
-    /// <summary>The requests that its snapshot has served; null: none.</summary>
+    /// <summary>The snapshot requests of the stream's definition that the table's snapshot has served, or null.</summary>
     public IReadOnlyList<string>? Requests { get; init; }
 
     /// <summary>OID of the partitioned table whose topic it feeds; null: the topic is its own.</summary>

@@ -64,7 +64,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         return (position.WithOptionsOf(_stream) with { Scope = tables.Count == 0 ? _stream.Tables : null }, tables);
     }
 
-    /// <summary>For a stream without tables whose decoder cannot go on: admits those that the primary's catalog has.</summary>
+    /// <summary>Admits the tables in the primary's catalog. It serves a stream that has no tables and whose decoder cannot go on.</summary>
     public async Task<Admission> AdmitAllAsync(StreamState state, CancellationToken cancellation)
     {
         TableSelection selection;
@@ -127,7 +127,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         return new Admission(admitted, from) { Layouts = layouts };
     }
 
-    /// <summary>A locked table is left for the next call.</summary>
+    /// <summary>Removes tables from the publication. A locked table is left for the next call.</summary>
     public async Task UnpublishAsync(IReadOnlyList<CatalogTable> tables, CancellationToken cancellation)
     {
         await using var connection = await primary.OpenAsync(cancellation);
@@ -151,7 +151,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
                 member.HasInvalidName ? $"DO $$BEGIN EXECUTE '{drop}' || {member.Oid}::oid::regclass; END$$" : drop + member.Name.Quoted,
                 cancellation);
 
-            // Until it was locked, the name could come to mean another table.
+            // Before the statement locked the table, its name could have passed to another table. The transaction is then rolled back.
             if (await FindAsync(connection, table.Oid, cancellation) is { Membership: 0 })
             {
                 await transaction.CommitAsync(cancellation);
@@ -163,7 +163,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     /// <summary>Drops the slot and the publication, as far as they exist.</summary>
     public async Task DropAsync(CancellationToken cancellation)
     {
-        // The database may be gone, or have another name, which the slot knows.
+        // The stream's database may be dropped or renamed. Any database shows the slot, and with it the current name.
         foreach (string database in new[] { _stream.Database, "postgres", "template1" })
         {
             string? home;
@@ -263,7 +263,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     {
         if (table.Kind == 'p')
         {
-            // It has no rows of its own.
+            // A partitioned table has no rows of its own.
             return table;
         }
 
@@ -276,7 +276,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
             await RequirePublicationAsync(connection, cancellation);
             await connection.QueryAsync($"ALTER PUBLICATION {_name} ADD TABLE ONLY {name.Quoted}", cancellation);
 
-            // Only now does a lock keep its name.
+            // Read the table again, because only the lock of that statement keeps it from being renamed.
             now = await FindAsync(connection, table.Oid, cancellation);
         }
 

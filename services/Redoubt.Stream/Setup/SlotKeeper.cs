@@ -76,7 +76,7 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
                 advances = 0;
             }
 
-            // An open transaction holds the restart LSN back, for as long as it likes.
+            // An open transaction can hold the restart LSN back for any time, so the pause doubles, up to 64 intervals.
             var pause = options.AdvanceInterval * (1 << Math.Clamp(advances - PromptAdvances + 1, 0, 6));
             if (restart >= goal || (advances >= PromptAdvances && Stopwatch.GetElapsedTime(advancedAt) < pause))
             {
@@ -112,7 +112,7 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
         var restart = await connection.LsnAsync($"SELECT restart_lsn {slot}", cancellation);
         if (restart < goal)
         {
-            // A slot restarts only at such a record, and an idle primary writes none.
+            // The restart LSN moves only to a record of running transactions, and an idle primary writes none.
             await connection.LsnAsync("pg_log_standby_snapshot()", cancellation);
         }
 

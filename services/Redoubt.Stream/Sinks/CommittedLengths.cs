@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace Redoubt.Streaming.Sinks;
 
 /// <summary>
-/// The file that tells consumers how much of each file is committed. It is replaced after each commit is durable, and is not synced:
-/// it may be behind the state file, and is never ahead.
+/// Writes committed.json, which tells consumers how many bytes of each event file are committed. The file is replaced after each commit is
+/// durable, and is not synced: it may be behind the state file, but never ahead.
 /// </summary>
 internal sealed class CommittedLengths(string folder)
 {
@@ -47,7 +47,7 @@ internal sealed class CommittedLengths(string folder)
         }
         catch (Exception e) when (e is FileNotFoundException or JsonException or InvalidOperationException or FormatException)
         {
-            // A power failure can leave it empty.
+            // A power failure can leave the file empty.
             return false;
         }
     }

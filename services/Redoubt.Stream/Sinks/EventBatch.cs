@@ -28,7 +28,7 @@ internal sealed class EventBatch
 
     public ReadOnlyMemory<byte> ValueOf(in BatchedEvent item) => Bytes.WrittenMemory.Slice(item.Offset + item.KeyLength, item.ValueLength);
 
-    /// <summary>Removes all events but the first <paramref name="count"/>, of which there must be more.</summary>
+    /// <summary>Keeps only the first <paramref name="count"/> events. The batch must have more events than that.</summary>
     public void Rewind(int count)
     {
         _end = _events[count].Offset;

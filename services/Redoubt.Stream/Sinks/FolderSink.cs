@@ -163,7 +163,7 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
         }
         catch (IOException e) when (e.HResult == WouldBlock)
         {
-            // Throws when the holder is another stream, which no waiting cures.
+            // Loading throws if the folder belongs to another stream. That is the better error, because no retry can cure it.
             _ = _state.Load();
             throw new StreamException(StreamReasons.DestinationUnavailable, $"Another process is writing to the folder '{folder}'.", e);
         }

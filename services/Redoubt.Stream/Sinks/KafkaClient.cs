@@ -205,7 +205,7 @@ internal sealed class KafkaClient : IKafkaClient
         _producer.Dispose();
     }
 
-    /// <summary>The error of a record that failed only because its transaction had.</summary>
+    /// <summary>Whether a record has failed only because its transaction had already failed.</summary>
     private static bool IsConsequence(Error error) =>
         error.Code is ErrorCode.Local_PurgeQueue or ErrorCode.Local_PurgeInflight or ErrorCode.Local_State;
 
@@ -253,7 +253,7 @@ internal sealed class KafkaClient : IKafkaClient
             }
             catch (KafkaException e)
             {
-                // The report of the record that caused it may follow those of the purged ones.
+                // The delivery report of the record that caused the failure may follow those of the purged records.
                 _ = _producer.Flush(Slice);
                 (topic, partition, error) = _failed is { } cause && !IsConsequence(cause.Error)
                     ? (cause.Topic, cause.Partition.Value, cause.Error)

@@ -13,7 +13,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     /// <summary>A broker that restarts its listener, or a dropped connection, is no reason to start over.</summary>
     private static readonly TimeSpan AllDownTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>When each facility may warn again. It outlives the client, since every retry makes a new one.</summary>
+    /// <summary>The tick count at which each log facility may warn again. It is static, because every retry makes a new client.</summary>
     private static readonly ConcurrentDictionary<string, long> QuietUntil = new(StringComparer.Ordinal);
 
     private static readonly string[] Disconnections = ["disconnected", "transport failure", "timed out", "unexpected eof", "reset by peer"];
@@ -24,7 +24,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     private long _progressAt = settings.Time.GetTimestamp();
     private TimeSpan _timeout = settings.Timeout;
 
-    /// <summary>A call begins, or a broker has answered: earlier connection errors no longer count.</summary>
+    /// <summary>Restarts the timeout, because a call begins or a broker has answered. Earlier connection errors no longer count.</summary>
     /// <param name="allowance">How much longer than usual the next answer may take.</param>
     public void Progress(TimeSpan allowance = default)
     {
@@ -68,7 +68,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     }
 
     /// <summary>Throws if the broker has refused or the wait has timed out. Called between slices without progress.</summary>
-    /// <param name="doing">What waits, as a verb phrase.</param>
+    /// <param name="doing">The operation that waits, as a verb phrase such as "commit a transaction".</param>
     public void ThrowIfHopeless(string doing, Error? error, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -81,7 +81,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
         {
             string cause = (error is { IsBrokerError: true } ? error.Reason : _last ?? error?.Reason) ?? "timed out";
 
-            // A listener that wants TLS or SASL hangs up on a client without, and does not say why.
+            // A listener that requires TLS or SASL hangs up on a client that does not use them, and does not say why.
             bool hangsUp = cause.Contains("Disconnected", StringComparison.Ordinal);
             throw new StreamException(
                 StreamReasons.DestinationUnavailable,
@@ -105,7 +105,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
                 : $"Kafka at {settings.Brokers} has failed to {doing} ({Tidy(error.Reason)}).");
     }
 
-    /// <summary>Text of librdkafka or a broker, fit for the middle of a sentence.</summary>
+    /// <summary>Cleans a message of librdkafka or a broker, so that it fits into the middle of a sentence.</summary>
     public static string Tidy(string text) => Noise().Replace(text.ReplaceLineEndings(" "), "").Trim().TrimEnd('.');
 
     /// <summary>Timings, which would make every retry's message a new one, and advice about librdkafka's own settings.</summary>
@@ -117,7 +117,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     /// <summary>What a person must do about an error; null when it may pass by itself.</summary>
     private string? AdviceFor(Error error) => error.Code switch
     {
-        // With TLS 1.3 the broker's verdict on the client's certificate comes after the handshake, as an error of the transport.
+        // With TLS 1.3, the broker rejects a client certificate after the handshake, so that arrives as an error of the transport.
         ErrorCode.Local_Ssl or ErrorCode.Local_Transport
             when Has(error, "alert") && (Has(error, "certificate") || Has(error, "unknown ca")) =>
             $"give it a '{KafkaTarget.CertificateFile}' and '{KafkaTarget.KeyFile}' that the broker trusts",

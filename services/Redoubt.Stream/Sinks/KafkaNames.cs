@@ -9,7 +9,7 @@ internal static class KafkaNames
 {
     public const string PositionHeader = "redoubt.position";
 
-    /// <summary>The length of the value of <see cref="PositionHeader"/>.</summary>
+    /// <summary>The length of the value of <see cref="PositionHeader"/>: twice 16 hex digits, and a hyphen.</summary>
     public const int PositionBytes = 33;
 
     private const int LongestTopic = 249;
@@ -20,7 +20,7 @@ internal static class KafkaNames
     /// <summary>Derived from the prefix, not the stream's id, so that only one of two new streams with one prefix can commit.</summary>
     public static string TransactionalId(string prefix) => $"redoubt-{prefix}";
 
-    /// <summary>Equal for two names that a broker does not let exist together: it does not tell a period from an underscore.</summary>
+    /// <summary>A key that is equal for two names that cannot exist together, because a broker treats a dot like an underscore.</summary>
     public static string CollisionKey(string topic) => topic.Replace('.', '_');
 
     /// <summary>Writes LSN and index as 16 hex digits each with a hyphen between, so that positions sort as text.</summary>
@@ -31,7 +31,7 @@ internal static class KafkaNames
         _ = position.Index.TryFormat(header[17..], out _, "X16", CultureInfo.InvariantCulture);
     }
 
-    /// <exception cref="StreamException">Kafka would not take the name. One that it takes is also a safe name for a file.</exception>
+    /// <exception cref="StreamException">Kafka would reject the name. A valid topic name is also a safe file name.</exception>
     public static void CheckTopic(string topic)
     {
         if (topic is "" or "." or ".." || topic.Length > LongestTopic

@@ -3,13 +3,13 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>librdkafka's configuration for a stream, with the credentials that its secrets folder has now.</summary>
+/// <summary>Builds librdkafka's configuration for a stream, with the credentials that are in its secrets folder at that time.</summary>
 internal sealed class KafkaSettings
 {
-    /// <summary>More than a record batch adds to the key and value of its only record.</summary>
+    /// <summary>An upper bound of what a record batch with one record adds to that record's key and value.</summary>
     private const int FramingBytes = 1024;
 
-    /// <summary>The most that a record batch of several records has.</summary>
+    /// <summary>The size limit of a record batch that has several records.</summary>
     private const int FullBatchBytes = 1_000_000;
 
     private const int SmallestBatchBytes = 16 << 10;
@@ -58,7 +58,7 @@ internal sealed class KafkaSettings
                 _common.SslCertificatePem = Required(KafkaTarget.CertificateFile, "A client certificate");
                 _common.SslKeyPem = Required(KafkaTarget.KeyFile, "A client certificate");
 
-                // Without one, OpenSSL would ask a terminal for the passphrase of an encrypted key.
+                // Without a password, OpenSSL would ask a terminal for the passphrase of an encrypted key.
                 _common.SslKeyPassword = "none";
             }
         }
@@ -98,7 +98,7 @@ internal sealed class KafkaSettings
         // librdkafka does not split a batch that the broker finds too large.
         BatchSize = Math.Clamp(_maxEventBytes, SmallestBatchBytes, FullBatchBytes),
 
-        // A flush does not linger. So batches are full, and a commit's state records travel together.
+        // A flush sends at once. So a long linger time only fills the batches, and keeps a commit's state records together.
         LingerMs = 500,
         QueueBufferingMaxKbytes = (32 << 10) + (_maxEventBytes >> 10),
         EnableBackgroundPoll = false,
@@ -120,7 +120,7 @@ internal sealed class KafkaSettings
         QueuedMaxMessagesKbytes = 8 << 10,
     };
 
-    /// <summary>For a client whose questions about a topic make the broker create it.</summary>
+    /// <summary>The configuration of a client whose metadata request for a topic makes the broker create that topic.</summary>
     public AdminClientConfig AutoCreator() => new(Common()) { AllowAutoCreateTopics = true };
 
     private static StreamException Refused(string message, Exception? cause = null) =>

@@ -121,7 +121,7 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
         }
         catch (JsonException)
         {
-            // Shown as it is.
+            // A key that is not JSON is shown as it is.
         }
 
         return UserText.Quote(Encoding.UTF8.GetString(key.Span));

@@ -40,7 +40,7 @@ internal sealed class KafkaState(string topic, Guid stream)
 
     public string Topic => topic;
 
-    /// <summary>Takes the topic's next record.</summary>
+    /// <summary>Applies the topic's next record to the values and their checksum.</summary>
     public void Fold(string key, byte[] value)
     {
         if (key == CommitKey)
@@ -124,15 +124,15 @@ internal sealed class KafkaState(string topic, Guid stream)
     public StreamException Lost(string how) =>
         new(StreamReasons.PositionLost, $"The state topic '{topic}' {how}: create the stream again with another prefix.");
 
-    /// <summary>Null for a topic that has had no event.</summary>
+    /// <summary>The number of partitions that the topic's keys are spread over; null for a topic that has had no event.</summary>
     public int? PartitionsOf(string eventTopic) =>
         (_changes.GetValueOrDefault(PartitionsPrefix + eventTopic) ?? _values.GetValueOrDefault(PartitionsPrefix + eventTopic))
             is { Length: > 0 } count ? int.Parse(count, CultureInfo.InvariantCulture) : null;
 
-    /// <summary>Goes into the next commit.</summary>
+    /// <summary>Removes the topic's number of partitions with the next commit.</summary>
     public void ForgetPartitions(string eventTopic) => _changes[PartitionsPrefix + eventTopic] = [];
 
-    /// <summary>Goes into the next commit.</summary>
+    /// <summary>Stores the topic's number of partitions with the next commit.</summary>
     public void SetPartitions(string eventTopic, int count) =>
         _changes[PartitionsPrefix + eventTopic] = Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture));
 

@@ -65,7 +65,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
     {
         string doing = $"list the offsets of topic '{topic}'";
 
-        // In this order, a partition that retention empties meanwhile counts as empty.
+        // The latest offsets are read first, so a partition that retention empties in between counts as empty.
         return _hasController && SumOf(OffsetSpec.Latest()) > SumOf(OffsetSpec.Earliest());
 
         long SumOf(OffsetSpec end)

@@ -12,8 +12,8 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
     private const int UsualReplicas = 3;
 
     /// <summary>
-    /// A start reads the open segment, and a marker for each commit of the last <c>delete.retention.ms</c>.
-    /// Some hosted services allow no smaller segments. The first setting is required.
+    /// The settings of the state topic. They keep a start fast, because a start reads the topic's open segment and a marker for each commit
+    /// of the last <c>delete.retention.ms</c>. Some hosted services allow no smaller segments. Only the first setting is required.
     /// </summary>
     private static readonly KeyValuePair<string, string>[] StateSettings =
     [
@@ -119,7 +119,7 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
         return null;
     }
 
-    /// <summary>Makes a topic that has rejected a record batch as too large take all of the stream's.</summary>
+    /// <summary>Raises the size limit of a topic that has rejected a record batch, so that it takes every batch of the stream.</summary>
     /// <returns>What a person must do; null: the topic takes them now.</returns>
     public string? TryRaiseLimit(string topic, CancellationToken cancellationToken)
     {
@@ -211,7 +211,7 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
             _ => $"create it with {TopicSettings.MaxMessageBytesName}={BatchLimitText}.",
         });
 
-    /// <summary>With one broker, the state topic's warning stands for all.</summary>
+    /// <summary>Warns of an unexpected number of replicas. With a single broker, only the state topic gets the warning.</summary>
     private void CheckReplicas(string topic, TopicLayout layout)
     {
         if (_target.ReplicationFactor is { } wanted)

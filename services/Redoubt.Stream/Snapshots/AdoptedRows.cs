@@ -14,7 +14,7 @@ namespace Redoubt.Streaming.Snapshots;
 internal static class AdoptedRows
 {
     /// <param name="pin">A session at the pin, up to which the changes are committed.</param>
-    /// <returns>The <see cref="TableState.Id"/> of each table for which it is proved.</returns>
+    /// <returns>The <see cref="TableState.Id"/> of each table that needs no snapshot.</returns>
     public static async Task<HashSet<string>> CompleteAsync(
         NpgsqlConnection pin, StreamDefinition stream, StreamState state, Admission admission, Dictionary<uint, TableLayout> layouts,
         CancellationToken cancellation)

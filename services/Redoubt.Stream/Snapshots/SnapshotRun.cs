@@ -20,7 +20,7 @@ namespace Redoubt.Streaming.Snapshots;
 /// </summary>
 internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, Destination destination, StreamStatus status, ILogger logger)
 {
-    /// <summary>A lock is a prepared transaction's, which never ends at a pin.</summary>
+    /// <summary>A lock at a pin belongs to a prepared transaction, which never ends there. So a wait for a lock must time out.</summary>
     private static readonly (string, string)[] Settings = [("enable_tidscan", "on"), ("lock_timeout", "10s")];
 
     private readonly StreamDefinition _stream = options.Definition;
@@ -30,7 +30,8 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
     /// <summary>Takes the snapshot of <paramref name="admission"/>, or goes on with an unfinished one, and leaves no pin.</summary>
     public async Task RunAsync(Admission? admission, CancellationToken cancellation)
     {
-        // The catalog at a pin never changes, so only the decoder would see that a table gets a name whose topic is free.
+        // If the destination refuses a topic, give up the snapshot. A rename of the table could cure that, but the catalog at a pin never
+        // changes, so only the decoder would see the rename.
         var topics = Unfinished.Select(table => table.Topic).Union(WantedTable.TopicsOwnedBy(admission?.Tables ?? []));
         if (await destination.ObstacleAsync(topics, cancellation) is not null)
         {
@@ -38,6 +39,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             admission = null;
         }
 
+        // Use the pin of an unfinished snapshot, or the one at which decoding has ended, or else make a new one.
         var pin = Unfinished.FirstOrDefault()?.Since ?? admission?.Pin;
         if (pin is null && admission is { Tables.Count: > 0 })
         {
@@ -100,6 +102,10 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             new SnapshotWorker(options, destination, pin).RunAsync(server.Address(Settings), ranges, token);
     }
 
+    /// <summary>
+    /// Commits the plan: an entry with block ranges for each admitted table, and a truncate event for each topic that begins anew. An
+    /// adopted table whose changes contain all its rows gets no ranges.
+    /// </summary>
     private async Task PlanAsync(
         NpgsqlConnection connection, Lsn pin, Admission admission, TableSelection selection, CancellationToken cancellation)
     {
@@ -114,17 +120,21 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         var state = destination.State;
         var complete = await AdoptedRows.CompleteAsync(connection, _stream, state, admission, layouts, cancellation);
 
-        // A table that has changed since its admission is found again by the decoder. Partitions wait for their root.
+        // Keep the tables that are unchanged since their admission; the decoder finds the others again. Partitions are planned only if
+        // their root is planned too, or is settled, which means that it has its snapshot.
         var present = selection.Wanted.Select(wanted => (wanted.Identity, wanted.Topic)).ToHashSet();
         var settled = selection.Wanted.Where(wanted => wanted.Root is null && wanted.EntryIn(state) is not null)
             .Select(wanted => wanted.Topic).ToHashSet(StringComparer.Ordinal);
         var topics = admission.Tables.Where(wanted => present.Contains((wanted.Identity, wanted.Topic))).GroupBy(wanted => wanted.Topic)
             .Where(topic => topic.Any(wanted => wanted.Root is null) || settled.Contains(topic.Key)).ToList();
 
-        // Rows that follow their table's changes need a truncate event before them, and so a snapshot of the whole topic.
+        // A topic is mixed if a table has sent changes and still needs its rows. Those rows need a truncate event before them, and so a
+        // snapshot of the whole topic. If only partitions were admitted, the topic is postponed and marked for that snapshot.
         var mixed = topics.Where(topic => topic.Any(wanted => wanted.LiveIn(state) is { } entry && !complete.Contains(entry.Id)))
             .Select(topic => topic.Key).ToHashSet(StringComparer.Ordinal);
         var postponed = topics.Where(topic => mixed.Contains(topic.Key) && topic.All(wanted => wanted.Root is not null)).ToList();
+
+        // A renewed topic begins anew, with a snapshot of all its tables.
         var renewed = topics.Except(postponed).SelectMany(topic => topic)
             .Where(wanted => wanted.Root is null && (mixed.Contains(wanted.Topic) || !complete.Contains(wanted.Topic)))
             .Select(wanted => wanted.Topic).ToHashSet(StringComparer.Ordinal);
@@ -170,7 +180,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
 
         var unproved = planned.FindAll(table => !admission.Proves(table));
 
-        // Without another table, nothing before the pin is of interest.
+        // If the stream has no other table, no change before the pin matters, and the position jumps to the pin.
         await destination.CommitAsync(
             truncates,
             _ => state.With(planned.Where(table => !renewed.Contains(table.Topic) && complete.Contains(table.Id)))

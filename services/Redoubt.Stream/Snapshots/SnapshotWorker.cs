@@ -16,7 +16,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
     private readonly EventEncoder _encoder = new();
     private readonly EventBatch _batch = new();
 
-    /// <summary>The last row of each range in the batch; null: the range is finished.</summary>
+    /// <summary>For each range that the batch has rows of, the <c>ctid</c> of the last such row; null if the range is finished.</summary>
     private readonly Dictionary<(string Id, long EndBlock), long?> _progress = [];
     private byte[] _text = new byte[64 << 10];
 

@@ -31,7 +31,7 @@ internal sealed class LagClock
         _samples.Add((end, now));
     }
 
-    /// <summary>No commit before <paramref name="lsn"/> is missing in the destination.</summary>
+    /// <summary>Records that the destination has every commit before <paramref name="lsn"/>.</summary>
     public void Reached(Lsn lsn)
     {
         _done = lsn > _done ? lsn : _done;

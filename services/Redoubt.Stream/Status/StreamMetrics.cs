@@ -45,7 +45,7 @@ public sealed class StreamMetrics
             new HistogramConfiguration { Buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10] });
     }
 
-    /// <summary>These metrics and no others.</summary>
+    /// <summary>A registry with only these metrics, without the library's default ones.</summary>
     public CollectorRegistry Registry { get; } = Metrics.NewCustomRegistry();
 
     internal Counter Events { get; }

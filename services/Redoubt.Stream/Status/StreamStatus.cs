@@ -46,7 +46,7 @@ internal sealed class StreamStatus
     /// <summary>Events that this process has committed.</summary>
     public long Events => Interlocked.Read(ref _events);
 
-    /// <summary>The last that the destination is known to have committed.</summary>
+    /// <summary>The last state that the destination is known to have committed.</summary>
     public StreamState State => Volatile.Read(ref _state);
 
     public StreamPosition? Position => State.Position;
@@ -56,7 +56,7 @@ internal sealed class StreamStatus
 
     public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
 
-    /// <summary>What tables that are to be added wait for; null: nothing.</summary>
+    /// <summary>Shows what new tables are waiting for; null when they no longer wait.</summary>
     public void WaitFor(string? sentence) => Change(() => _wait = sentence);
 
     public void Fail(StreamException problem) => Change(() =>
@@ -109,7 +109,7 @@ internal sealed class StreamStatus
         }
     }
 
-    /// <param name="reached">No commit before it is missing in the destination.</param>
+    /// <param name="reached">The destination has every commit before this LSN.</param>
     /// <param name="oldestMicros">Commit time of the oldest decoded transaction that is missing, in Unix time; null: none.</param>
     public void Decoded(Lsn reached, long? oldestMicros)
     {

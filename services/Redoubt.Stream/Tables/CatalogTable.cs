@@ -5,10 +5,10 @@ namespace Redoubt.Streaming.Tables;
 /// <summary>The catalog facts that decide whether a stream can publish a user's relation.</summary>
 internal sealed record CatalogTable(uint Oid, SqlTableName Name)
 {
-    /// <summary><c>relkind</c>.</summary>
+    /// <summary><c>relkind</c>: 'r' for a table, 'p' partitioned, 'f' foreign, 'v' a view and 'm' a materialized view.</summary>
     public char Kind { get; init; } = 'r';
 
-    /// <summary>The partitioned table that it is a partition of; 0: none.</summary>
+    /// <summary>The OID of the partitioned table that this is a partition of, or 0.</summary>
     public uint Parent { get; init; }
 
     public bool IsUnlogged { get; init; }

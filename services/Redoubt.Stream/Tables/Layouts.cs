@@ -19,7 +19,7 @@ internal static class Layouts
             UNION ALL SELECT xmin FROM pg_publication_rel) versions
         """;
 
-    /// <summary>A cheap value that stays the same while the result of <c>ReadAsync</c> does.</summary>
+    /// <summary>A cheap digest of the catalogs. While it stays the same, the result of <c>ReadAsync</c> does too.</summary>
     public static Task<string?> StampAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         connection.ValueAsync(Stamp, cancellation);
 

@@ -6,7 +6,11 @@ using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Tables;
 
-/// <summary>Selects the tables of a catalog that a stream's definition covers, and compares them with the stream's state.</summary>
+/// <summary>
+/// Selects the tables of a catalog that a stream's definition covers, and compares them with the stream's state. A covered table is wanted
+/// (it feeds a topic), held (it has a problem and gets no snapshot until that is fixed), or excluded (a stream of all tables leaves it
+/// out). The members of a topic are its owner, followed by the partitions that feed it.
+/// </summary>
 internal sealed class TableSelection
 {
     private readonly StreamDefinition _stream;
@@ -47,6 +51,8 @@ internal sealed class TableSelection
         var published = state.Tables.Values.Select(table => table.Table).ToHashSet();
         var live = state.Live.Where(table => !table.IsAdopted).Select(table => (table.Oid, table.Root)).ToHashSet();
         var named = catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid, published)).OfType<WantedTable>().ToList();
+
+        // Group the covered tables by topic, with the owner first, and drop the groups that a flaw holds or excludes.
         List<List<WantedTable>> topics =
         [
             .. named.GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
@@ -67,7 +73,9 @@ internal sealed class TableSelection
     /// <summary>Tables that are not <see cref="Wanted"/>, and so get no snapshot.</summary>
     public IReadOnlyList<HeldTable> Held => _held;
 
-    /// <summary>The error that keeps a new stream from beginning, while its user is there to decide; null: none.</summary>
+    /// <summary>
+    /// The error that keeps a new stream from beginning, or null. It is strict, because the user is present to fix the tables.
+    /// </summary>
     public StreamException? Refusal
     {
         get
@@ -87,10 +95,12 @@ internal sealed class TableSelection
     };
 
     /// <summary>Tables that need a snapshot, and whose topic and OID are free for it.</summary>
-    /// <param name="due">Those of <see cref="StaleIn"/> whose time has come.</param>
+    /// <param name="due">The topics of <see cref="StaleIn"/> that may get their new snapshot now.</param>
     public List<WantedTable> NewIn(StreamState state, IReadOnlySet<string>? due = null)
     {
         var (ended, stale) = (EndedIn(state), StaleIn(state));
+
+        // A topic waits while an ended table still sends its last changes under the same topic or OID.
         var busyOids = ended.Select(table => table.Oid).ToHashSet();
         var busyTopics = ended.Select(table => TopicNames.CollisionKey(table.Topic)).ToHashSet(StringComparer.Ordinal);
         return
@@ -104,7 +114,7 @@ internal sealed class TableSelection
         ];
     }
 
-    /// <summary>Topics that go on, and need a new snapshot: after a migration, or on request.</summary>
+    /// <summary>The topics whose changes continue, but which need a new snapshot after a migration or on request.</summary>
     public HashSet<string> StaleIn(StreamState state) =>
     [
         .. _wanted.Where(wanted => wanted.EntryIn(state) is { } entry && (entry.IsLeaving || _requests.IsDue(entry, wanted.Ancestors)))
@@ -120,7 +130,9 @@ internal sealed class TableSelection
         return [.. state.Live.Where(table => !continued.Contains(table.Id) && !waiting.Contains((table.Oid, table.Table, table.Root)))];
     }
 
-    /// <summary>Partitions that go on in their topic under another listed table or name, with their ancestors.</summary>
+    /// <summary>
+    /// The partitions that stay in their topic, but have a listed ancestor that their entry lacks; each with its current ancestors.
+    /// </summary>
     public List<(TableState Entry, List<NamedRelation> Ancestors)> MovedIn(StreamState state) =>
     [
         .. from wanted in _wanted
@@ -179,7 +191,7 @@ internal sealed class TableSelection
 
     private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) => _names.Means(name) || ancestors.Any(_names.Means);
 
-    /// <summary>Why the destination or the events so far prevent a topic's next snapshot; null: they do not.</summary>
+    /// <summary>Why the destination or the events so far prevent a topic's next snapshot; null if nothing does.</summary>
     private HeldTable? HoldOf(List<WantedTable> members, StreamState state, IReadOnlyDictionary<string, StreamException>? refused)
     {
         var owner = members[0];
@@ -208,13 +220,15 @@ internal sealed class TableSelection
                 + "the rows that were deleted then; empty their copy and request a new snapshot of it, or stop skipping truncates.");
         }
 
-        // A snapshot after each update would never end, and one without the former key would be needed twice.
+        // Hold a table without a replica identity if it has had an update or a delete, or has had a key before. It would need a new
+        // snapshot after each update, or another one as soon as its key is back.
         var keyless = members.Find(member =>
             LacksIdentity(member.Table) && member.LiveIn(state) is { LacksOldRows: true } or { Key.Count: > 0 });
         return keyless is null ? null : HeldFor(owner.Table.Name, TableFlaw.NoIdentity(keyless.Table.Name));
     }
 
-    /// <returns>Without a topic yet; null if the definition does not mean it.</returns>
+    /// <summary>The table with its ancestors and its root, if the definition covers it.</summary>
+    /// <returns>A table whose topic is not chosen yet, or null.</returns>
     private WantedTable? Named(CatalogTable table, Dictionary<uint, CatalogTable> byOid, HashSet<SqlTableName> published)
     {
         var ancestors = new List<CatalogTable>();
@@ -226,7 +240,8 @@ internal sealed class TableSelection
         var names = ancestors.ConvertAll(ancestor => ancestor.Name);
         var root = _stream.PublishViaPartitionRoot ? ancestors.FindLast(ancestor => IsNamed(ancestor.Name, [])) : null;
 
-        // A partitioned table has no rows of its own, so its snapshot empties the topic of an earlier table with its name.
+        // A partitioned table counts if it is the root that owns a topic. Without root topics, it counts only if an earlier table had its
+        // name: it has no rows of its own, so its snapshot then empties that table's topic.
         bool isOfTopic = table.Kind != 'p' || (_stream.PublishViaPartitionRoot ? root is null : published.Contains(table.Name));
         return isOfTopic && IsNamed(table.Name, names)
             ? new WantedTable(table, "", names, root?.Oid) { AncestorOids = ancestors.ConvertAll(ancestor => ancestor.Oid) }
@@ -243,7 +258,10 @@ internal sealed class TableSelection
         return members.FindAll(member => !flaws.Exists(flaw => flaw.Table == member.Table.Name));
     }
 
-    /// <summary>A flaw holds a table that is named or has consumers. Another is excluded, so a scratch table raises no alert.</summary>
+    /// <summary>
+    /// Decides what a flaw does to a topic. It holds a table that the list names or that has had events. Any other table is only excluded,
+    /// so that a scratch table raises no alert.
+    /// </summary>
     /// <param name="members">The tables of one topic, its owner first.</param>
     /// <param name="isPublished">Whether a table of the owner's name has had events.</param>
     /// <returns>False when they are excluded or held.</returns>
@@ -251,6 +269,8 @@ internal sealed class TableSelection
     {
         var owner = members[0].Table;
         var flaw = members.Select(member => TableFlaw.Of(member.Table, owner)).FirstOrDefault(found => found is not null);
+
+        // A flaw without a remedy is in the nature of the relation, as with a view.
         bool isNeverLogged = flaw is { Remedy: null } && owner.Kind != 'p';
         if (_names.MeansAll && ((isNeverLogged && !(isPublished && owner.Kind == 'r')) || owner.IsOfExtension))
         {

@@ -9,7 +9,7 @@ internal static class BenchRounds
     /// <summary>The share of steal time from which a report warns.</summary>
     private const double NotableSteal = 0.01;
 
-    /// <summary>Runs each round, given its number from 0, and merges their reports.</summary>
+    /// <summary>Calls <paramref name="run"/> with the number of each round, from 0, and merges the rounds' reports.</summary>
     public static async Task<BenchReport> RunAsync(int rounds, Func<int, Task<BenchReport>> run)
     {
         var began = MachineTime.Now();

@@ -24,7 +24,7 @@ internal abstract class Measurement(BenchRun run)
         return Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    /// <summary>Ends the benchmark with a bug report, unless the condition holds.</summary>
+    /// <summary>Unless the condition holds, ends the benchmark with an error that asks the user to report a bug.</summary>
     protected static void Require(bool condition, string otherwise)
     {
         if (!condition)
@@ -45,7 +45,7 @@ internal abstract class Measurement(BenchRun run)
 
     protected T Value<T>(BenchOption<T> option) => run.Value(option);
 
-    /// <summary>Whether any of these parts is to run.</summary>
+    /// <summary>Whether any of these parts of the benchmark is selected to run (<c>--part</c>).</summary>
     protected bool Has(params string[] parts) => parts.Any(run.Parts.Contains);
 
     /// <summary>Runs the chosen parts, in the order of the arguments.</summary>

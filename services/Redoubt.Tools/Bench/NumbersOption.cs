@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>An option that takes numbers from 1 to <paramref name="Most"/>, with commas between them.</summary>
+/// <summary>A command-line option that takes a comma-separated list of numbers from 1 to <paramref name="Most"/>.</summary>
 internal sealed record NumbersOption(string Name, string Description, int[] Default, int Most, params string[] Parts)
     : BenchOption<int[]>(Name, Description, Parts)
 {
@@ -40,7 +40,7 @@ internal sealed record NumbersOption(string Name, string Description, int[] Defa
         return new Numbers([.. numbers]);
     }
 
-    /// <summary>The reference shows the default as it is written.</summary>
+    /// <summary>Wraps the array, so that the generated reference shows a default as <c>100,5120</c>.</summary>
     private sealed record Numbers(int[] Values)
     {
         public override string ToString() => string.Join(',', Values);

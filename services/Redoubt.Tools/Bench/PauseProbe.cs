@@ -6,8 +6,8 @@ using Redoubt.Postgres.Queries;
 namespace Redoubt.Tools.Bench;
 
 /// <summary>A client that commits single rows during a switchover or a cutover, and measures its longest pause.</summary>
-/// <param name="connection">Where it begins. It is opened if it is closed.</param>
-/// <param name="fallbacks">Connection strings that it tries in turn after an error. Without any, an error ends the benchmark.</param>
+/// <param name="connection">The connection on which the probe begins. It is opened if it is closed.</param>
+/// <param name="fallbacks">Connection strings to try in turn after an error. Without any, an error ends the benchmark.</param>
 internal sealed class PauseProbe(NpgsqlConnection connection, params string[] fallbacks)
 {
     public const string Table = "CREATE TABLE commits (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY)";
@@ -52,7 +52,7 @@ internal sealed class PauseProbe(NpgsqlConnection connection, params string[] fa
         return longest;
     }
 
-    /// <summary>Whether a server has every row that was acknowledged.</summary>
+    /// <summary>Whether a server has every row that was acknowledged, and no id was acknowledged twice.</summary>
     public async Task<bool> IsCompleteAsync(string server, CancellationToken cancellation)
     {
         long[] stored = await BenchSql.QueryAsync<long[]>(server, "SELECT array_agg(id) FROM commits", cancellation);

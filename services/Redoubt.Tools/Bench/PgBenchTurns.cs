@@ -2,10 +2,10 @@ using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>A pgbench that is paused between its turns, so that thousands of clients log in only once.</summary>
+/// <summary>One pgbench process that is suspended between its measurements, so that its thousands of clients log in only once.</summary>
 internal sealed class PgBenchTurns(PgBenchRun run) : IDisposable
 {
-    /// <summary>Waits until all clients have logged in and run, and pauses them.</summary>
+    /// <summary>Waits until all clients have logged in and are running, and then suspends pgbench.</summary>
     /// <exception cref="CliException">pgbench has failed.</exception>
     public async Task LogInAsync(CancellationToken cancellation)
     {
@@ -13,13 +13,13 @@ internal sealed class PgBenchTurns(PgBenchRun run) : IDisposable
         ProcessTree.Pause(run.Pid);
     }
 
-    /// <summary>Lets it run for some seconds, and returns its transactions a second.</summary>
+    /// <summary>Resumes pgbench for some seconds, and returns its transactions per second.</summary>
     /// <exception cref="CliException">pgbench has failed.</exception>
     public async Task<double> RunAsync(int seconds, CancellationToken cancellation)
     {
         ProcessTree.Resume(run.Pid);
 
-        // The first report covers the pause, and the second the rest of a second in which the clients set off.
+        // Two progress reports are skipped. The first covers the suspension, and the second the partial second after it.
         await NextReportAsync(cancellation);
         double began = (await NextReportAsync(cancellation)).AtSeconds, last = began, transactions = 0;
         for (int i = 0; i < seconds; i++)
@@ -39,7 +39,7 @@ internal sealed class PgBenchTurns(PgBenchRun run) : IDisposable
     {
         var report = await run.ProgressAsync(cancellation).FirstAsync(cancellation);
 
-        // pgbench goes on after it has lost a client.
+        // pgbench keeps running after it has lost a client, so its output must be checked for errors.
         if (run.LastLine.Contains("error:", StringComparison.OrdinalIgnoreCase))
         {
             throw new CliException($"pgbench failed: {run.LastLine}");

@@ -92,7 +92,7 @@ internal sealed partial class RedoBench(BenchRun run) : Measurement(run)
     [GeneratedRegex(@"redo done at \S+ system usage: CPU: user: ([0-9.]+) s, system: ([0-9.]+) s, elapsed: ([0-9.]+) s")]
     private static partial Regex RedoDone();
 
-    /// <summary>Measures the stopped primary's WAL. <paramref name="start"/> has its data from before that WAL.</summary>
+    /// <summary>Measures the stopped primary's WAL. <paramref name="start"/> has the primary's data from before that WAL.</summary>
     private async Task MeasureAsync(StockPostgres primary, StockPostgres start, string scratch)
     {
         var version = Version;

@@ -9,7 +9,7 @@ using Redoubt.Protocol.V1;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>The storage copies of a benchmark's cluster: which pages they hold, and when they are at rest.</summary>
+/// <summary>Observes the storage copies of a benchmark's cluster: which pages they hold, and when they are idle.</summary>
 internal sealed class StorageCopies(BenchCluster cluster)
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
@@ -22,7 +22,7 @@ internal sealed class StorageCopies(BenchCluster cluster)
     /// <summary>Bytes of each copy's page store on its disk.</summary>
     public long[] PageBytes() => [.. Members.Select(copy => RepairBench.PagesIn(copy.DataDir))];
 
-    /// <summary>The copies that hold relation pages, and which.</summary>
+    /// <summary>The copies that hold relation pages, each with the part of the pages that it holds.</summary>
     public async Task<List<(string Name, Partitions Pages)>> HoldersAsync(CancellationToken cancellation)
     {
         var states = await UntilAsync("answer", _ => true, cancellation);
@@ -50,7 +50,7 @@ internal sealed class StorageCopies(BenchCluster cluster)
         await UntilAsync("flush their pages", states => states.All(state => state.Flushed >= end), cancellation, pauseMs: 500);
     }
 
-    /// <summary>Waits until no page store has changed its size for a while: no flush or compaction runs.</summary>
+    /// <summary>Waits until no page store has changed its size for a while, which means that no flush or compaction is running.</summary>
     public async Task QuietAsync(CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
@@ -69,9 +69,9 @@ internal sealed class StorageCopies(BenchCluster cluster)
         }
     }
 
-    /// <summary>Waits until all copies answer, with states of the first group that meet a condition.</summary>
-    /// <param name="what">What they are to do, for the error.</param>
-    /// <param name="condition">Gets the states by copy.</param>
+    /// <summary>Polls the segments of the first protection group, until all copies answer and their states meet a condition.</summary>
+    /// <param name="what">What is awaited, completing the error "The storage copies did not".</param>
+    /// <param name="condition">Gets the states in the order of the copies.</param>
     /// <param name="pauseMs">The pause between two polls.</param>
     public async Task<SegmentState[]> UntilAsync(
         string what, Func<SegmentState[], bool> condition, CancellationToken cancellation, int pauseMs = 50)

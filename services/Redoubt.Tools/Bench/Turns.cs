@@ -10,7 +10,7 @@ internal static class Turns
     public static IEnumerable<TSide> InOrder<TSide>(IEnumerable<TSide> sides, int round) => round % 2 == 0 ? sides : sides.Reverse();
 
     /// <summary>Gives each side a turn in every round.</summary>
-    /// <returns>By side, then by round.</returns>
+    /// <returns>The results, indexed by side and then by round.</returns>
     public static async Task<List<T>[]> TakeAsync<TSide, T>(
         List<TSide> sides, int rounds, Func<TSide, int, Task<T>> turn, Action<int>? announce = null)
     {

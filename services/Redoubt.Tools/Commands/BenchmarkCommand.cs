@@ -83,7 +83,7 @@ internal sealed class BenchmarkCommand : Command
         }
     }
 
-    /// <summary>An option that this benchmark lacks has its default.</summary>
+    /// <summary>Reads the common options. An option that this benchmark does not offer gets its default.</summary>
     private BenchOptions ReadOptions(ParseResult parsed, TextWriter progress)
     {
         var spec = new ClusterSpec
@@ -97,7 +97,7 @@ internal sealed class BenchmarkCommand : Command
             PageShards = parsed.GetValue(_pageShards) ?? 1,
         };
 
-        // Before any server starts: the baseline may be the first.
+        // The options are validated before any server starts. The baseline may start first, and would not check them.
         spec.Validate();
         return new BenchOptions(spec.Postgres, spec.Copies, spec.Groups, progress.WriteLine)
         {
@@ -109,7 +109,7 @@ internal sealed class BenchmarkCommand : Command
         };
     }
 
-    /// <summary>The parts that run. An option that none of them uses gets a warning.</summary>
+    /// <summary>The parts to run: those that <c>--part</c> names, or all. An option that none of them uses gets a warning.</summary>
     private string[] ReadParts(ParseResult parsed)
     {
         var part = Own<ChoiceOption>(ChoiceOption.PartName);

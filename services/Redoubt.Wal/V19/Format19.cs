@@ -1,8 +1,8 @@
 namespace Redoubt.Wal.V19;
 
 /// <summary>
-/// PostgreSQL 19: a checkpoint says whether logical decoding is on, multixact offsets are 64 bits wide, and prune records set bits of the
-/// visibility map.
+/// The constants and field offsets of PostgreSQL 19's WAL and control file. In this version a checkpoint says whether logical decoding is
+/// on, multixact offsets are 64 bits wide, and prune records set bits of the visibility map.
 /// </summary>
 internal sealed class Format19 : VersionFormat
 {

@@ -8,7 +8,7 @@ namespace Redoubt.WebConsole.Advice;
 /// <summary>Judges a cluster's health, and advises what to do about each problem.</summary>
 internal sealed class Verdict
 {
-    /// <summary>The threshold of the alert RedoubtReplicaLags.</summary>
+    /// <summary>A replica that lags more is reported. It is the threshold of the alert RedoubtReplicaLags.</summary>
     private const double MostLagMs = 10_000;
 
     private readonly ClusterView _cluster;
@@ -28,7 +28,7 @@ internal sealed class Verdict
 
     private int Complete => _storage.Count - _incomplete.Count;
 
-    /// <summary>At least one finding. The first is the verdict, and none is worse.</summary>
+    /// <summary>Returns at least one finding. The first is the verdict, and none has a higher severity.</summary>
     public static IReadOnlyList<Finding> Of(ClusterView cluster, CommandStyle style, RecentLoad load) =>
         new Verdict(cluster, style).Findings(load);
 
@@ -66,7 +66,7 @@ internal sealed class Verdict
             new Finding(Severity.Notice, Sentence($"{_name} serves, but not everything about it is known", reason))));
         found.AddRange(_cluster.Warnings.Select(text => new Finding(Severity.Warning, Sentence(text), "The status has more:", "status")));
 
-        // That a cluster does not serve comes first, whatever else is wrong.
+        // If the cluster serves, the worst finding comes first. If it does not, that fact stays first, and gets the worst severity.
         found = serves ? [.. found.OrderByDescending(finding => finding.Severity)]
             : [found[0] with { Severity = found.Max(finding => finding.Severity) }, .. found.Skip(1)];
         return
@@ -191,7 +191,7 @@ internal sealed class Verdict
         }
     }
 
-    /// <summary>The zone whose copies are the incomplete ones, if there are other zones.</summary>
+    /// <summary>The name of a zone, if exactly its copies are incomplete and other zones have copies too; otherwise null.</summary>
     private string? LostZone() => _incomplete is [{ Zone: { } zone }, ..] && Complete > 0
         && _storage.Where(copy => copy.Zone == zone).SequenceEqual(_incomplete) ? zone : null;
 

@@ -13,35 +13,35 @@ public sealed record ClusterView
 
     public int? Postgres { get; init; }
 
-    /// <summary>The writer's epoch.</summary>
+    /// <summary>The epoch under which the primary has opened the volume.</summary>
     public long? Epoch { get; init; }
 
-    /// <summary>Volume durable LSN.</summary>
+    /// <summary>The volume durable LSN (VDL), up to which a write quorum has the WAL.</summary>
     public string? DurableLsn { get; init => field = Reported.Lsn(value); }
 
-    /// <summary>Copies of the WAL.</summary>
+    /// <summary>The number of storage copies that hold the WAL.</summary>
     public required int Copies { get; init; }
 
-    /// <summary>Copies that a commit needs.</summary>
+    /// <summary>The number of copies that must have a commit.</summary>
     public required int WriteQuorum { get; init; }
 
     /// <summary>The primary, the replicas, the gateways and every storage process, also those that do not run.</summary>
     public required IReadOnlyList<MemberView> Members { get; init; }
 
-    /// <summary>Null: the cluster has no address now.</summary>
+    /// <summary>How an application connects; null if the cluster has no address now.</summary>
     public ConnectionView? Connection { get; init; }
 
     public IReadOnlyList<PoolReport> Pools { get; init; } = [];
 
     public IReadOnlyList<StreamView> Streams { get; init; } = [];
 
-    /// <summary>The refusal to list <see cref="Streams"/>; null: they are listed.</summary>
+    /// <summary>The error that prevented listing <see cref="Streams"/>; null if they were listed.</summary>
     public string? StreamsProblem { get; init; }
 
     /// <summary>When an operator last reconciled the cluster, if that is too long ago. The status may be that old.</summary>
     public DateTimeOffset? UnattendedSince { get; init; }
 
-    /// <summary>The status describes an earlier spec.</summary>
+    /// <summary>The operator has not yet reported on the latest change of the spec, so the status describes an earlier one.</summary>
     public bool IsOutdated { get; init; }
 
     /// <summary>Null: the cluster has no archive.</summary>

@@ -5,7 +5,7 @@ namespace Redoubt.WebConsole.Model;
 /// <summary>A process or a pod of a cluster, as the console shows it.</summary>
 public sealed record MemberView
 {
-    /// <summary>As <c>logs</c> takes it.</summary>
+    /// <summary>Its name, as the command <c>logs</c> takes it.</summary>
     public required string Name { get; init; }
 
     public required string Role { get; init; }
@@ -15,15 +15,15 @@ public sealed record MemberView
 
     public string? Message { get; init; }
 
-    /// <summary>Null: it has none, as a local compute.</summary>
+    /// <summary>Its availability zone; null if it has none, as a local compute.</summary>
     public string? Zone { get; init; }
 
     public string? Node { get; init; }
 
-    /// <summary>Starts after the first.</summary>
+    /// <summary>How often it has been started again.</summary>
     public int Restarts { get; init; }
 
-    /// <summary>Storage: up to where it has the WAL. A replica: up to where it has replayed it.</summary>
+    /// <summary>The LSN up to which a storage process has the WAL, or up to which a replica has replayed it.</summary>
     public string? Lsn { get; init => field = Reported.Lsn(value); }
 
     /// <summary>Durable WAL that a replica has not replayed.</summary>
@@ -35,9 +35,9 @@ public sealed record MemberView
     /// <summary>The time or LSN that a point-in-time replica shows.</summary>
     public string? AsOf { get; init; }
 
-    /// <summary>Clients of a gateway.</summary>
+    /// <summary>The number of a gateway's client sessions.</summary>
     public int? Sessions { get; init; }
 
-    /// <summary>Free space of storage.</summary>
+    /// <summary>The free space of a storage process.</summary>
     public DiskReport? Disk { get; init; }
 }

@@ -26,10 +26,10 @@ internal sealed class ConsoleApi : IAsyncDisposable
         _load = new LoadWatch((query, stop) => source.ReadLoadAsync(null, query, stop), TimeProvider.System, _stop.Token);
     }
 
-    /// <summary>Runs a first request, so that its code is compiled while the user opens the address.</summary>
+    /// <summary>Runs a first request, so that the JIT compiles its code while the user opens the address.</summary>
     public void WarmUp() => _ = StatusAsync(hasFindings: true);
 
-    /// <summary>An exception of the source becomes an error reply with its message.</summary>
+    /// <summary>Answers one request. An exception of the source becomes an error reply with the exception's message.</summary>
     public async Task<Reply> AnswerAsync(string path, QueryValues query, CancellationToken cancellation)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);

@@ -23,7 +23,7 @@ public sealed class ConsoleServer : IAsyncDisposable
         Url = url;
     }
 
-    /// <summary>The page's address. The token is in its fragment, which a browser sends to nobody.</summary>
+    /// <summary>The page's address. The access token is in the URL's fragment, which a browser does not send to any server.</summary>
     public string Url { get; }
 
     /// <summary>Runs <c>console</c>: prints the URL as the first line of standard output, and serves until it is cancelled.</summary>
@@ -36,11 +36,11 @@ public sealed class ConsoleServer : IAsyncDisposable
         await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Returns once it listens.</summary>
-    /// <param name="port">0: any free one.</param>
+    /// <summary>Starts the server, and returns once it listens.</summary>
+    /// <param name="port">The port on 127.0.0.1; 0 takes any free one.</param>
     public static async Task<ConsoleServer> StartAsync(IConsoleSource source, int port, CancellationToken cancellation)
     {
-        // The empty builder reads no variable and no file, so nothing can add an address or a log.
+        // The empty builder reads no environment variable and no settings file, so nothing can add a listening address or a log.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -69,7 +69,7 @@ public sealed class ConsoleServer : IAsyncDisposable
         return new ConsoleServer(application, api, $"{application.Urls.Single()}/#token={token}");
     }
 
-    /// <summary>Waits until a history command that runs has cleaned up.</summary>
+    /// <summary>Stops the server. It first waits until a running history command has cleaned up.</summary>
     public async ValueTask DisposeAsync()
     {
         await _api.StopAsync();

@@ -35,7 +35,7 @@ internal sealed class LoadWatch(Func<LoadQuery, CancellationToken, Task<LoadRepo
         }
     }
 
-    /// <summary>Waits only briefly for a result. It returns an empty one rather than a stale one.</summary>
+    /// <summary>Returns a recent result, and waits only briefly for one. If there is none by then, it returns an empty result.</summary>
     public async Task<RecentLoad> PeekAsync()
     {
         _ = ReadAsync();
@@ -47,7 +47,7 @@ internal sealed class LoadWatch(Func<LoadQuery, CancellationToken, Task<LoadRepo
         return Current() ?? new();
     }
 
-    /// <summary>Uses the wall clock, which also runs while a laptop is suspended.</summary>
+    /// <summary>The age of the latest result. It uses the wall clock, which also runs while a laptop is suspended.</summary>
     private TimeSpan Age() => (time.GetUtcNow() - _last.At).Duration();
 
     private RecentLoad? Current()

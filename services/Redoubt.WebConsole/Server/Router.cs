@@ -34,7 +34,7 @@ internal sealed class Router(string token, ConsoleApi api)
         string host = request.Headers.Host.ToString(), path = request.Path.Value ?? "";
         int port = context.Connection.LocalPort;
 
-        // Another site can make its own name resolve to 127.0.0.1, but its requests still carry that name.
+        // This stops DNS rebinding: another site can make its own name resolve to 127.0.0.1, but its requests still carry that name.
         if (host.Split(':')[0] is not ("127.0.0.1" or "localhost") || (request.Host.Port ?? 80) != port
             || (request.Headers.Origin.Count > 0 && request.Headers.Origin != $"http://{host}"))
         {

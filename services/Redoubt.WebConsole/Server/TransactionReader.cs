@@ -11,7 +11,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
 {
     private const int PageSize = 50, MostDiffRows = 100, LongestDiff = 200_000;
 
-    /// <summary>The limit of a command's output. A transaction may have changed gigabytes.</summary>
+    /// <summary>A command is stopped once its output exceeds this, because a transaction may have changed gigabytes.</summary>
     private const int MostBytes = 8 << 20;
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -29,7 +29,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
         };
         var (all, outcome) = await ListAsync(request, cancellation);
 
-        // A text that finds nothing as a table's name may be a part of one.
+        // If no table has exactly this name, the text is tried as a part of a name.
         bool matchesPart = false;
         if (request.Table is not null && all is not [_, ..]
             && await ListAsync(request with { MatchesPart = true }, cancellation) is { All: [_, ..] } byPart)
@@ -43,7 +43,7 @@ internal sealed class TransactionReader(IConsoleSource source) : IDisposable
             throw new CliException(LastNote(outcome));
         }
 
-        // The first transaction of the next page is that page's inclusive upper bound.
+        // The extra transaction is the first of the next page, so its time is that page's inclusive upper bound.
         string? older = all.Count > PageSize ? all[^1].GetProperty("time").GetString() : null;
 
         // On the last page, the command's note says where the history begins, or why older transactions are not known.

@@ -19,10 +19,10 @@ internal sealed class UndoExcerpt
     /// <summary>Each table's columns in their order. A browser moves a row's member such as <c>2024</c> to the front.</summary>
     public Dictionary<string, string[]> Columns { get; } = [];
 
-    /// <summary>A lower bound unless <see cref="IsCounted"/>.</summary>
+    /// <summary>The number of rows. It is only a lower bound unless <see cref="IsCounted"/>.</summary>
     public long RowCount { get; private set; }
 
-    /// <summary>The first rows that have changed since.</summary>
+    /// <summary>The first rows that are in conflict, because they have changed since.</summary>
     public List<JsonElement> Conflicts { get; } = [];
 
     /// <inheritdoc cref="RowCount"/>
@@ -34,7 +34,7 @@ internal sealed class UndoExcerpt
     /// <summary>Whether the document was read to its end.</summary>
     public bool IsWhole { get; private set; }
 
-    /// <summary>Whether the counts are of all rows. If not, a count of no conflicts proves nothing.</summary>
+    /// <summary>Whether the counts cover all rows. If not, a conflict count of 0 does not prove that there are none.</summary>
     public bool IsCounted { get; private set; }
 
     /// <param name="json">The document, or its beginning.</param>
@@ -97,7 +97,7 @@ internal sealed class UndoExcerpt
                 RowCount = reader.GetInt64();
                 break;
             case "conflictCount":
-                // It follows rowCount.
+                // This member follows rowCount in the document, so both counts are known now.
                 ConflictCount = reader.GetInt64();
                 IsCounted = true;
                 break;

@@ -88,7 +88,7 @@ void check_callbacks(void)
 
 static int is_level(int level, const char *name) { return !strcmp(pg.error_severity(level), name); }
 
-/* After shared_preload_libraries, in the data directory. */
+/* The shmem_request_hook. It runs after shared_preload_libraries are loaded, with the data directory as the working directory. */
 static void on_request(void)
 {
     const char *version = pg.GetConfigOption("server_version_num", 0, 0);
@@ -106,7 +106,7 @@ static void on_startup(void)
 
 #define FIND(name) check_symbol(ESSENTIAL, &pg.name, #name)
 
-/* No library is loaded yet, so these hooks are the last of their chains. */
+/* Installs the hooks. No library is loaded yet, so there are no previous hooks to call. */
 void checks_start(void)
 {
     if (!(FIND(shmem_request_hook) && FIND(shmem_startup_hook) && FIND(GetConfigOption) && FIND(error_severity))) return;

@@ -8,7 +8,7 @@
 
 #include "patch.h"
 
-/* As in dlsym.h: older images lack the newer version. */
+/* Binds to the old version of the symbol, because the glibc of older images lacks the new one (as in dlsym.h). */
 #if defined(__x86_64__)
 __asm__(".symver dladdr1, dladdr1@GLIBC_2.3.3");
 #elif defined(__aarch64__)

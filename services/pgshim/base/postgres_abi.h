@@ -20,7 +20,7 @@ struct abi_tag { struct abi_locator rlocator; int forknum; uint32_t blkno; };
 #define ABI_INIT_FORKNUM 3
 #define ABI_INVALID_PROC_NUMBER (-1)
 
-/* storage/buf_internals.h: BufferDescPadded. Since 19 the state has 64 bits, of which these are the lower. */
+/* storage/buf_internals.h: BufferDescPadded. Since PostgreSQL 19 the state has 64 bits, and "state" is the lower half. */
 struct abi_buffer { struct abi_tag tag; int buf_id; uint32_t state; char rest[36]; };
 #define ABI_BM_VALID (1u << 24)
 #define ABI_BUF_STATE_GET_USAGECOUNT(state) ((state) >> 18 & 15)

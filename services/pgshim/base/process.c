@@ -52,7 +52,7 @@ int is_interrupted(const char *path, int64_t since)
     return *holdoff_count + *cancel_holdoff_count + *critical_sections == 0 || now_ms() - since >= INTERRUPT_POLL_MS;
 }
 
-/* With a barrier pending, PostgreSQL would also close files under the caller. */
+/* Interrupts are not processed while a barrier is pending, because PostgreSQL would then also close files that the caller is using. */
 void obey_interrupt(void)
 {
     if (*holdoff_count + *cancel_holdoff_count + *critical_sections == 0 && !*barrier_pending) process_interrupts();

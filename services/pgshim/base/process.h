@@ -26,13 +26,13 @@ static inline int serves_client(void) { return client_port && *client_port; }
 /* Exits if the postmaster is dead. No agent will answer then: it kills PostgreSQL before it restarts, and PostgreSQL dies with it. */
 void leave_if_orphaned(void);
 
-/* Whether a wait for this file, begun at that now_ms(), should end because the session was cancelled or terminated. */
+/* Whether a wait for this file should end because the session was cancelled or terminated. `since` is the wait's start, by now_ms(). */
 int is_interrupted(const char *path, int64_t since);
 
-/* After is_interrupted: raises PostgreSQL's own error where that is safe, and returns elsewhere. */
+/* Call it after is_interrupted. It raises PostgreSQL's own error where that is safe, and otherwise returns. */
 void obey_interrupt(void);
 
-/* Returns whether it was read. */
+/* Reads the beginning of global/pg_control. Returns whether that succeeded. */
 int read_control_file(struct abi_control_file *control);
 
 #pragma GCC visibility pop

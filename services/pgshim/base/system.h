@@ -40,8 +40,8 @@ static inline ssize_t sys_send(int fd, const void *buf, size_t n, int flags) { r
 static inline int sys_fstat(int fd, struct stat *st) { return (int) syscall(SYS_fstat, fd, st); }
 
 /*
- * Fills only st_ino and st_size. From Linux 6.13 on, a look at a file's times makes its next write update them, through the journal.
- * struct statx has the inode at 32 and the size at 40.
+ * Like fstat, but fills only st_ino and st_size. It avoids asking for the file's times: from Linux 6.13 on, that makes the next write
+ * update them, through the journal. struct statx has the inode at byte 32 and the size at byte 40, and 0x300 is STATX_INO | STATX_SIZE.
  */
 static inline int sys_fsize(int fd, struct stat *st)
 {
@@ -88,7 +88,7 @@ static inline void die_with(int error, const char *what, const char *name)
     die(what, name);
 }
 
-/* Returns what follows the digits. Without any, the value is 0. */
+/* Parses decimal digits, and returns a pointer to what follows them. Without any digit, the value is 0. */
 static inline const char *parse_decimal(const char *p, uint32_t *value)
 {
     for (*value = 0; *p >= '0' && *p <= '9'; p++) *value = *value * 10 + (uint32_t) (*p - '0');

@@ -32,7 +32,7 @@ struct cache_page
     uint32_t writeback_sleeps;                       /* agent: 1 while it sleeps on this word */
 };
 
-/* NULL if the disk is no cache. */
+/* The shared page. It is NULL without REDOUBT_SHIM_CACHE; the disk then never counts as full. */
 extern struct cache_page *cache;
 
 void map_cache(const char *path);

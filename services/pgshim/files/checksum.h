@@ -20,7 +20,7 @@ static inline uint64_t word_at(const char *bytes)
 
 static inline int is_zeros(const char *page) { return word_at(page) == 0 && memcmp(page, page + 8, PAGE - 8) == 0; }
 
-/* CRC-32C of the CRC-32Cs of the page's quarters, which the processor computes side by side. */
+/* Returns the CRC-32C of the CRC-32Cs of the page's four quarters, which the CPU computes in parallel. */
 static inline WITH_CRC uint32_t sum_of(const char *page)
 {
     uint64_t a = 1, b = 2, c = 3, d = 4;

@@ -22,7 +22,7 @@ static const uint8_t *states;
 
 /* ---- names ---- */
 
-/* Accepts only what PostgreSQL prints for an OID, since any other spelling is another file. */
+/* Parses an OID, and returns what follows it, or NULL. It accepts only PostgreSQL's spelling, since any other names another file. */
 static const char *parse_number(const char *p, uint32_t *number)
 {
     uint64_t value = 0;
@@ -46,7 +46,7 @@ static int parse_name(const char *p, struct deferred_entry *key)
     return 0;
 }
 
-/* Returns what follows a database's folder, or NULL. */
+/* Parses base/DATABASE or pg_tblspc/TABLESPACE/VERSION/DATABASE into the key. Returns what follows that folder, or NULL. */
 static const char *parse_folder(const char *path, struct deferred_entry *key)
 {
     const char *p = after(path, "base/");
@@ -77,7 +77,7 @@ static int find_folder(int dir, const char *path, const char *end, struct deferr
     return rest && !*rest;
 }
 
-/* Each start lists all names, and snprintf would take most of that time. */
+/* Replaces snprintf, which would take most of the time when PostgreSQL lists all names at each start. */
 static char *print_number(char *to, uint32_t number)
 {
     if (number >= 10) to = print_number(to, number / 10);
@@ -154,7 +154,7 @@ long entry_in_folder(struct deferred_range folder, const char *name)
     return parse_name(name, &key) ? find_entry(&key) : NOT_LISTED;
 }
 
-/* The list has the owner and the mode of a relation file. */
+/* Makes up the status of a file that does not exist yet. The list's own file has the right owner and mode. */
 void deferred_stat(long entry, struct stat *st)
 {
     *st = list_stat;
@@ -187,7 +187,7 @@ static int drop_file(int root, const char *path)
     return syscall(SYS_unlinkat, root, path, 0) == 0 || errno == ENOENT;
 }
 
-/* The mapping is read-only, so that no stray write changes a length. */
+/* Clears the entry's state by a write to the list's file. The mapping is read-only, so that no stray write changes a length. */
 static int mark_settled(int root, long entry)
 {
     int fd = sys_openat(root, list_path, O_WRONLY | O_CLOEXEC, 0);

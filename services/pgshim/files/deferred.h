@@ -20,16 +20,16 @@ struct deferred_header
     char version_folder[24]; /* of a tablespace, such as PG_17_202406281 */
 };
 
-/* A fork of one segment. */
+/* One file: a fork of a relation that has only one segment. */
 struct deferred_entry { uint32_t tablespace, database, relation, fork, blocks; };
 
-/* The entries of one database's folder. */
+/* The entries of one database's folder, from first up to but not including end. */
 struct deferred_range { long first, end; };
 
-/* The list is in shared memory. In a program that the server has started, this creates all files. */
+/* Maps the list. In a program that the server has started, it also creates all deferred files. */
 void deferred_start(const char *list);
 
-/* These preserve errno. A relative path starts at dir, as for openat. */
+/* These find the entry of a file, or the entries of a folder, and preserve errno. A relative path starts at dir, as for openat. */
 long deferred_file(int dir, const char *path); /* NOT_LISTED also if it is settled */
 struct deferred_range deferred_folder(int dir, const char *path);
 long entry_in_folder(struct deferred_range folder, const char *name);

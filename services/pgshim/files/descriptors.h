@@ -1,4 +1,4 @@
-/* The kind and name of each open file. */
+/* The table of open files: the kind and the name of each, indexed by descriptor. */
 #ifndef PGSHIM_DESCRIPTORS_H
 #define PGSHIM_DESCRIPTORS_H
 #include "lengths.h"
@@ -33,7 +33,7 @@ static inline int is_scratch(int fd) { return kind_of(fd) == TRACKED_SCRATCH; }
 /* Whether the page map describes the file. */
 static inline int has_pages(int fd) { return kind_of(fd) == TRACKED_PAGES || is_scratch(fd); }
 
-/* Where has_pages() holds. Negative after the file was unlinked. */
+/* The file's length according to the page map; negative after it was unlinked. Call it only if has_pages(fd). */
 static inline off_t length_of_file(int fd) { return length_in_map(fd_files[fd].id, fd_files[fd].serial); }
 
 /* The path relative to the data directory if the page map describes such a file; otherwise NULL. */

@@ -47,7 +47,7 @@ static uint64_t add_file(struct file_id id, const char *path, off_t length)
 
 int enter_file(const char *path, off_t length) { return look_up(file_id(path)).serial || add_file(file_id(path), path, length) ? 0 : -1; }
 
-/* Reads go by the map, so only other programs would notice a failure. */
+/* Gives a file on the disk the length that the map has. A failure is ignored: reads go by the map, so only other programs would notice. */
 static void restore_length(int fd, const char *path, off_t found, off_t length)
 {
     int to = writable(fd);
@@ -156,7 +156,7 @@ int repair_file(const char *path, off_t found)
     return 1;
 }
 
-/* The entry is read without its lock, so only the hold proves what it is. */
+/* Copies a file's path, and returns whether it has one. The caller found the entry without a lock, so it is looked up again under one. */
 static int copy_name(const struct map_entry *entry, char *name)
 {
     struct map_hold hold = map_enter(entry->id, NUMBER_FILE);

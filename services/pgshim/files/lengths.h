@@ -15,7 +15,7 @@ uint64_t open_in_map(int fd, const char *path);
 int enter_file(const char *path, off_t length);
 void remove_file(struct file_id id);
 
-/* Negative if the file with that serial number was unlinked. */
+/* Returns the file's length; negative if the file with that serial number was unlinked. */
 off_t length_in_map(struct file_id id, uint64_t serial);
 
 /* Both need the file's lock. note_length follows a write that has extended the file. resize_file returns 0 or -1; new pages are absent. */
@@ -25,7 +25,7 @@ int resize_file(int fd, struct file_id id, off_t length);
 /* Removes a file from the map, because a new file has its name now. */
 void forget_file(const char *path);
 
-/* Like unlink. */
+/* Like unlink, but also removes the file from the map. */
 int unlink_in_map(const char *path);
 
 /* Makes an empty file if the map has one that the file system lacks. Returns whether it is there then. Preserves errno. */
@@ -37,7 +37,7 @@ int recreate_if_mapped(const char *path);
  */
 int repair_file(const char *path, off_t found);
 
-/* Brings back the files of the map that a folder lacks. It reads the whole map. */
+/* Recreates the files that the map has in this folder and the file system lacks. It scans the whole map. */
 void repair_folder(const char *folder);
 
 /* A descriptor that can write the file, which the caller closes if it is not fd. PostgreSQL opens SLRU files read-only. */

@@ -9,7 +9,7 @@
 char *lock_slots;
 uint64_t lock_slot_mask;
 
-/* Every read of a page takes a lock, and getpid is a system call. */
+/* The process ID is cached, because every read of a page takes a lock, and getpid is a system call. */
 static uint32_t own_pid;
 
 static void note_pid(void) { own_pid = (uint32_t) getpid(); }
@@ -22,7 +22,7 @@ static void lock_slow(uint32_t *word, uint32_t me)
         uint32_t seen = __atomic_load_n(word, __ATOMIC_RELAXED);
         if (seen == 0)
         {
-            /* Others may wait too: keep the flag, at worst one needless wake. */
+            /* Other processes may still be asleep, so the lock is taken with WAITERS. At worst that costs one needless wake. */
             if (__atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) return;
             continue;
         }

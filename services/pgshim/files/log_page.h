@@ -5,7 +5,7 @@
 
 #pragma GCC visibility push(hidden)
 
-/* The two sides write to separate cache lines. */
+/* The word before a colon says which side writes the field. The two sides write to separate cache lines. */
 struct log_page
 {
     uint32_t magic, version;                          /* agent: LOG_MAGIC, 1 */
@@ -29,7 +29,7 @@ struct log_page
     uint64_t commit_marks[224];                       /* PostgreSQL: see state/commits.c */
 };
 
-/* NULL on a standby. */
+/* The shared page; NULL on a standby. */
 extern struct log_page *log_page;
 
 void map_log_page(const char *path);
@@ -40,7 +40,7 @@ static inline int is_storage_full(void) { return log_page && __atomic_load_n(&lo
 uint64_t newest_commit_end(void);
 void note_commit_end(uint64_t end);
 
-/* NULL without the page. */
+/* Returns the array commit_marks and its length; NULL without the shared page. */
 uint64_t *commit_marks(int *count);
 
 #pragma GCC visibility pop

@@ -74,7 +74,7 @@ static int back_more(void)
     return result == 0;
 }
 
-/* Returns 0 if there is no memory. */
+/* Takes an entry from the free list, or one that was never used. Returns its index, or 0 if there is no memory. */
 static uint32_t allocate(uint32_t number, uint32_t next)
 {
     uint32_t index;
@@ -89,7 +89,7 @@ static uint32_t allocate(uint32_t number, uint32_t next)
     return index;
 }
 
-/* Returns the entry's former successor. */
+/* Puts an entry on the free list, and returns its former successor. */
 static uint32_t release(uint32_t index)
 {
     uint32_t next = map_entries[index].next;

@@ -3,8 +3,8 @@
  * (PageMap.cs). Only the map says what a file holds; holes merely give space back.
  *
  * It is a hash table with chains. A chunk of 16 pages has an entry while any of them is local or has something to remember, and a file has
- * one from its first open. An entry is used under its bucket's lock, which is never held across I/O. The order of locks is: a file's,
- * a bucket's, the allocator's.
+ * one from its first open. An entry is used under its bucket's lock, which is never held across I/O. Locks are taken in this order: a
+ * file's, a bucket's, the allocator's.
  */
 #ifndef PGSHIM_MAP_H
 #define PGSHIM_MAP_H
@@ -16,10 +16,10 @@
 #define RUNS_OF_ENTRY 15
 #define NO_USE UINT32_MAX
 
-/* A page's sum is one of these, or its checksum. */
+/* A page's sum is SUM_ABSENT if the page is not local, SUM_ZEROS if it is all zeros, and otherwise its checksum. */
 enum { SUM_ABSENT, SUM_ZEROS };
 
-/* An entry's number is one of these, or that of its chunk. */
+/* An entry's number is that of its chunk, or marks it as a file's entry, an extra entry of a file or chunk, or a free entry. */
 #define NUMBER_FILE 0xFFFFFFFDu
 #define NUMBER_EXTRA 0xFFFFFFFEu
 #define NUMBER_FREE 0xFFFFFFFFu
@@ -30,7 +30,7 @@ struct __attribute__((packed)) file_id { uint64_t low; uint32_t high; };
 /* Consecutive tuples of a page whose command IDs grow by one step, which is mostly 0. The slot is free while count is 0. */
 struct command_run { uint32_t page : 4, first : 12, count : 12, is_combo : 1, step : 3, command; };
 
-/* In a run with this first tuple, the command is a B-tree page's cycle ID. */
+/* A run whose `first` has this value describes no tuples. Its `command` is a B-tree page's cycle ID. */
 #define CYCLE_RUN 4095
 
 struct map_entry
@@ -114,7 +114,7 @@ void map_exit(const struct map_hold *hold);
 struct map_entry *map_create(struct map_hold *hold);
 struct map_entry *map_add_extra(struct map_entry *entry);
 
-/* Makes pages of a chunk absent, as those beyond the end of a file are. With all of them the entry goes, also a file's. */
+/* Makes the pages of a bitmap absent, and forgets all about them. UINT16_MAX removes the whole entry, which may also be a file's. */
 void map_clear(struct map_hold *hold, uint16_t pages);
 
 /* Notes that bytes were written for pages of a chunk. */

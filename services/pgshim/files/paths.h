@@ -18,7 +18,7 @@ const char *path_of(int fd, char *path, size_t capacity);
 /* Returns the path if it names a relation file or an SLRU file; otherwise NULL. */
 const char *tracked_path(const char *path);
 
-/* For a path that tracked_path has accepted. */
+/* Whether the file is a relation's main fork. The path must be one that tracked_path has accepted. */
 int is_main_fork_path(const char *path);
 
 /* A temporary file or relation: base/pgsql_tmp/…, base/5/t3_16400, or the same in a tablespace. */
@@ -30,10 +30,10 @@ int is_spill_path(const char *path);
 /* The LSN of the first byte of a WAL file, or 0 for any other file. No WAL file begins at 0. */
 uint64_t log_file_start(const char *path);
 
-/* Parses n upper-case digits; returns whether there are that many. */
+/* Parses n upper-case hexadecimal digits; returns whether there are that many. */
 int parse_hex(const char *p, int n, uint64_t *value);
 
-/* Returns NULL if there is no digit. */
+/* Returns what follows the leading digits, or NULL if there is no digit. */
 static inline const char *skip_digits(const char *p)
 {
     if (*p < '0' || *p > '9') return NULL;

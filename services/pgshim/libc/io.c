@@ -37,7 +37,7 @@ ssize_t shim_read(int fd, void *buf, size_t count)
     return got > 0 && sys_lseek(fd, off + got, SEEK_SET) < 0 ? -1 : got;
 }
 
-/* The check of _FORTIFY_SOURCE. */
+/* Returns the count, or aborts if it exceeds the buffer's size, as glibc's functions for _FORTIFY_SOURCE do. */
 static size_t within(size_t count, size_t size)
 {
     if (count > size) abort();
@@ -54,8 +54,8 @@ EXPORT ssize_t preadv(int fd, const struct iovec *iov, int n, off_t off) { retur
 EXPORT ssize_t preadv64(int fd, const struct iovec *iov, int n, off64_t off) { return shim_preadv(fd, iov, n, off); }
 
 /*
- * PostgreSQL takes a relation's size from SEEK_END, so the map answers: a file that was cut from outside would hide rows. Holes are hidden,
- * because a program that skips them, such as cp, would lose their pages.
+ * PostgreSQL takes a relation's size from SEEK_END. The page map answers that, because a file that was cut from outside would hide rows.
+ * SEEK_DATA and SEEK_HOLE report no holes, because a program that skips holes, such as cp, would lose the absent pages.
  */
 off_t shim_lseek(int fd, off_t off, int whence)
 {
@@ -127,7 +127,7 @@ EXPORT ssize_t copy_file_range(int in, off64_t *in_off, int out, off64_t *out_of
                 : shim_write(out, buffer + at, (size_t) (got - at));
             if (put < 0)
             {
-                /* What was read but not written is unread again. */
+                /* Moves the input's position back over the bytes that were read but not written. */
                 if (!in_off) { int saved = errno; sys_lseek(in, at - got, SEEK_CUR); errno = saved; }
                 return total > 0 ? total : -1;
             }

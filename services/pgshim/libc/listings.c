@@ -85,8 +85,8 @@ static struct dirent *next_entry(DIR *stream)
 }
 
 /*
- * A base backup or a copy of a database would leave out a file that was deleted from outside. The postmaster only cleans up, and pg_notify
- * is listed too often.
+ * Recreates the files of a folder that were deleted from outside, because a base backup or a copy of a database would leave them out. The
+ * postmaster is exempt because it lists folders only to clean up, and pg_notify because it is listed too often.
  */
 static void repair_listed(const char *path)
 {

@@ -24,7 +24,7 @@ static int open_pages(int dir, const char *path, int flags, mode_t mode)
     const char *rel = mapped_name(dir, path);
     int fd;
     if (!rel) return settle_and_open(dir, path, flags, mode);
-    /* A write of a part of a page reads the rest. */
+    /* A write-only file is opened for reading too, because a write of a part of a page must read the rest. */
     if ((flags & O_ACCMODE) == O_WRONLY) flags = (flags & ~O_ACCMODE) | O_RDWR;
     if (flags & O_CREAT) recreate_if_mapped(rel);
     fd = settle_and_open(dir, path, flags, mode);
@@ -49,7 +49,7 @@ EXPORT int open64(const char *path, int flags, ...) { MODE_OF(flags) return open
 EXPORT int __open_2(const char *path, int flags) { return open_file(path, flags, 0); }
 EXPORT int __open64_2(const char *path, int flags) { return open_file(path, flags, 0); }
 
-/* PostgreSQL names no file relative to a folder other than its working directory. */
+/* A path relative to another folder is passed on as empty. PostgreSQL uses none, and for other programs track_file finds the real path. */
 static int open_at(int dir, const char *path, int flags, mode_t mode)
 {
     int fd = open_pages(dir, path, flags, mode);

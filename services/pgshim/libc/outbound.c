@@ -59,7 +59,7 @@ static char copy_id[40], allowed[MAX_LIST], own_folder[sizeof (struct sockaddr_u
 static int own_port;
 static char *last_refusal; /* of the EPERM that PostgreSQL is about to report */
 
-/* A name service may itself connect. */
+/* Set during getaddrinfo, because a name service may itself call connect. */
 static __thread __attribute__((tls_model("initial-exec"))) int is_resolving;
 
 /* ---- destinations ---- */
@@ -76,7 +76,7 @@ static char *split_entry(char *entry, int *port)
     return entry + 1;
 }
 
-/* Returns the port. An IPv4 address is mapped, so that both spellings of it compare equal. */
+/* Extracts the address, and returns the port. An IPv4 address is mapped to IPv6, so that both spellings of it compare equal. */
 static int address_of(const struct sockaddr *from, struct in6_addr *address)
 {
     const struct sockaddr_in *v4 = (const void *) from;
@@ -108,7 +108,7 @@ static int resolves_to(const char *host, const struct in6_addr *wanted)
     return found;
 }
 
-/* Whether the exceptions have a folder or, without one, an address and its port. */
+/* Whether the exceptions allow the folder or, if that is NULL, the address and port. */
 static int is_listed(const char *folder, const struct in6_addr *address, int port)
 {
     char list[MAX_LIST], *rest, *host;

@@ -14,8 +14,8 @@
 #include "../wal/kept_files.h"
 
 /*
- * A standby must not promote itself (pg_promote(), pg_ctl promote), because its writes would be only on its own disk. Such a promotion
- * begins a new timeline, and Redoubt's WAL has only the first.
+ * Ends the process if a standby creates the first WAL file of a new timeline, which means that it is promoting itself (pg_promote(), pg_ctl
+ * promote). Its writes would then be only on its own disk. Redoubt's WAL has only timeline 1.
  */
 static void stay_standby(const char *to)
 {
@@ -36,7 +36,7 @@ static uint32_t *lock_log_file(const char *path)
     return word;
 }
 
-/* PostgreSQL renames no file of pages. After another program has, none of its pages is local. */
+/* Removes a renamed file from the page map. PostgreSQL renames no relation or SLRU file, but another program may. */
 static void forget_pages(const char *path)
 {
     const char *rel = mapped_name(AT_FDCWD, path);

@@ -7,7 +7,7 @@
 #include "../base/dlsym.h"
 #include "../base/environment.h"
 
-/* PostgreSQL's POSIX shared memory, /PostgreSQL.N, is a file in the agent's folder. */
+/* PostgreSQL's POSIX shared memory, /PostgreSQL.N, becomes a file in the agent's folder. Returns whether the name is redirected so. */
 static int memory_path(char *out, size_t capacity, const char *name)
 {
     if (!*memory_folder || strncmp(name, "/PostgreSQL.", 12) || strchr(name + 1, '/')) return 0;

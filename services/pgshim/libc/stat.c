@@ -10,7 +10,7 @@ static int stat_repaired(int dir, const char *path, struct stat *st, int flags)
     return (int) syscall(SYS_newfstatat, dir, path, st, flags);
 }
 
-/* On both architectures, struct stat and struct stat64 are the kernel's. */
+/* On x86-64 and AArch64, struct stat and struct stat64 both have the kernel's layout, so one function serves all variants. */
 static int stat_at(int dir, const char *path, void *st, int flags)
 {
     long entry = deferred_file(dir, path);
@@ -19,7 +19,7 @@ static int stat_at(int dir, const char *path, void *st, int flags)
     return 0;
 }
 
-/* Named for the assembler, because the headers of glibc before 2.33 define some of these names inline. */
+/* Defines a replacement. It gets its symbol's name by __asm__, because the headers of glibc before 2.33 define some of these inline. */
 #define REPLACE(name, parameters, dir, flags) \
     EXPORT int shim_##name parameters __asm__(#name); \
     int shim_##name parameters { return stat_at(dir, path, st, flags); }
@@ -31,7 +31,7 @@ REPLACE(lstat64, (const char *path, void *st), AT_FDCWD, AT_SYMLINK_NOFOLLOW)
 REPLACE(fstatat, (int dir, const char *path, void *st, int flags), dir, flags)
 REPLACE(fstatat64, (int dir, const char *path, void *st, int flags), dir, flags)
 
-/* What a program calls that was built with those headers. */
+/* A program that was built with those older headers calls these instead. */
 #define UNUSED __attribute__((unused))
 REPLACE(__xstat, (UNUSED int version, const char *path, void *st), AT_FDCWD, 0)
 REPLACE(__xstat64, (UNUSED int version, const char *path, void *st), AT_FDCWD, 0)
@@ -40,7 +40,7 @@ REPLACE(__lxstat64, (UNUSED int version, const char *path, void *st), AT_FDCWD, 
 REPLACE(__fxstatat, (UNUSED int version, int dir, const char *path, void *st, int flags), dir, flags)
 REPLACE(__fxstatat64, (UNUSED int version, int dir, const char *path, void *st, int flags), dir, flags)
 
-/* GetNewRelFileNumber takes any failure to mean that the number is free. */
+/* GetNewRelFileNumber takes any failure of access to mean that a file number is free, so deferred and deleted files must seem to exist. */
 EXPORT int access(const char *path, int mode)
 {
     const char *rel = mapped_name(AT_FDCWD, path);

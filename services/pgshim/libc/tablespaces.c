@@ -13,7 +13,7 @@ static int is_tablespace(const char *path)
     return end && *end == 0;
 }
 
-/* For example PG_17_202406281. PostgreSQL has just made such a folder at the LOCATION. */
+/* Prints the name of a tablespace's version folder, such as PG_17_202406281. Returns whether it could. */
 static int name_version_folder(char *out, size_t capacity)
 {
     struct abi_control_file control;

@@ -19,6 +19,7 @@
 
 #define FIELD(page, name) half_at((page) + offsetof(struct abi_page, name))
 
+/* Reads 16 bits. */
 static uint16_t half_at(const char *bytes)
 {
     uint16_t half;
@@ -32,7 +33,7 @@ static uint32_t item_count(const char *page)
     return lower < sizeof (struct abi_page) || lower > PAGE ? 0 : (lower - (uint32_t) sizeof (struct abi_page)) / sizeof (struct abi_item);
 }
 
-/* Returns the tuple's offset, or 0 if the item has none. */
+/* Copies the header of the tuple at a line pointer. Returns the tuple's offset, or 0 if the item has no tuple. */
 static uint32_t read_tuple(const char *page, uint32_t index, struct abi_tuple *tuple)
 {
     struct abi_item item;
@@ -42,7 +43,10 @@ static uint32_t read_tuple(const char *page, uint32_t index, struct abi_tuple *t
     return item.lp_off;
 }
 
-/* Whether the transaction that inserted or deleted it may run. A locker uses no command ID, but a multixact hides who is in it. */
+/*
+ * Whether the transaction that inserted or deleted the tuple may still be running, and so may need its command ID. A multixact hides its
+ * members, so it counts as running unless it only locks the tuple.
+ */
 static int may_be_running(const struct abi_tuple *t, uint32_t oldest_running)
 {
     if (!(t->t_infomask & ABI_HEAP_XMIN_FROZEN) && (int32_t) (t->t_xmin - oldest_running) >= 0) return 1;
@@ -51,7 +55,7 @@ static int may_be_running(const struct abi_tuple *t, uint32_t oldest_running)
     return (int32_t) (t->t_xmax - oldest_running) >= 0;
 }
 
-/* Returns whether the tuple continues the run. */
+/* Adds a tuple to the run if it is the next item and its command ID continues the run's step. Returns whether it has. */
 static int extend_run(struct command_run *run, uint32_t item, uint32_t is_combo, uint32_t command)
 {
     uint32_t step = run->count == 1 ? command - run->command : run->step;
@@ -62,7 +66,10 @@ static int extend_run(struct command_run *run, uint32_t item, uint32_t is_combo,
     return 1;
 }
 
-/* Returns whether the runs describe the page. */
+/*
+ * Collects the command IDs that running transactions may need. Returns false if runs cannot describe the page: it has a speculative
+ * insertion, or too many runs.
+ */
 static int find_commands(const char *page, struct page_details *d)
 {
     uint32_t oldest_running = __atomic_load_n(&cache->oldest_running, __ATOMIC_RELAXED), items = item_count(page);
@@ -97,6 +104,8 @@ void find_details(int fd, const char *page, struct page_details *d)
 
     memcpy(&magic, page + SEQUENCE_SPECIAL, sizeof magic);
     d->lsn = lsn;
+
+    /* The size of the special space tells the kind of page: a heap page has none. */
     if (header.pd_special == PAGE)
     {
         /* A replica that skips records reads a page after the record that set its flag, and a skipped one may have cleared it. */
@@ -108,7 +117,7 @@ void find_details(int fd, const char *page, struct page_details *d)
     d->pinned = d->only || (header.pd_special == SEQUENCE_SPECIAL && magic == ABI_SEQ_MAGIC);
 }
 
-/* Command IDs get an entry only while enough shared memory is left for the entries that writes need. */
+/* Adds an extra entry for command runs, but only while enough shared memory is left for the entries that writes need. */
 static struct map_entry *add_runs(struct map_entry *entry)
 {
     if (page_map->free || page_map->top / 2 < cache->most_entries) return map_add_extra(entry);
@@ -119,6 +128,8 @@ static struct map_entry *add_runs(struct map_entry *entry)
 int save_details(struct map_entry *entry, uint32_t block, const struct page_details *d)
 {
     uint32_t page = block % CHUNK_PAGES, saved = 0;
+
+    /* Frees the page's old runs in all extra entries, and puts the new ones into free slots, adding entries as needed. */
     for (uint32_t index = entry->extra; index || saved < d->run_count;)
     {
         struct map_entry *extra = index ? &map_entries[index] : add_runs(entry);

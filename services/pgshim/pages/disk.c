@@ -49,7 +49,7 @@ void await_writeback(void)
     }
 }
 
-/* A read that does not wait would still queue the page at the disk. */
+/* Whether the kernel has the page in memory. It asks mincore, because even a read that does not wait would queue the page at the disk. */
 static int is_in_memory(int fd, off_t off)
 {
     long unit = sysconf(_SC_PAGESIZE);

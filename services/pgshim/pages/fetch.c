@@ -31,7 +31,7 @@
 struct request { uint32_t magic; uint16_t op, path_length; uint32_t first_block, count; uint64_t at_least; };
 struct reply { uint32_t status; uint16_t count, flags; };
 
-/* A forked child makes its own connection. */
+/* The connection, and the process that made it. A forked child must make its own. */
 static int agent_fd = -1;
 static pid_t agent_owner;
 
@@ -41,7 +41,7 @@ static void agent_close(void)
     agent_fd = -1;
 }
 
-/* 0 when connected. */
+/* Connects unless this process is connected. Returns 0, or -1 with errno. */
 static int agent_connect(void)
 {
     struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -124,7 +124,7 @@ static int ask_once(const char *path, uint32_t block, uint32_t count, uint64_t a
     if (agent_connect() || agent_send(path, message, make_request(message, OP_GET, path, block, count, at_least), deadline)
         || agent_wait(path, POLLIN, deadline))
         goto broken;
-    /* Nearly always one call gets all of it. */
+    /* One recvmsg nearly always gets the whole reply. `have` counts what has arrived, and the rest is read piece by piece. */
     for (uint32_t i = 0; i < count; i++) iov[1 + i] = (struct iovec) { pages[i], PAGE };
     have = (got = recvmsg(agent_fd, &parts, 0)) > 0 ? (size_t) got : 0;
     if (have < sizeof reply && agent_receive(path, (char *) &reply + have, sizeof reply - have, deadline)) goto broken;
@@ -161,7 +161,7 @@ static int ask_with_retries(const char *path, uint32_t block, uint32_t count, ui
         leave_if_orphaned();
         if (is_interrupted(path, start))
         {
-            /* PostgreSQL would repeat a read that ends with EINTR, and takes any other unusual number for a fault in itself. */
+            /* The error is EIO, because PostgreSQL would repeat a read after EINTR, and takes any unusual errno for an internal fault. */
             obey_interrupt();
             dprintf(2, "pgshim: stopped waiting for block %u of %s: the session was told to stop\n", block, path);
             errno = EIO;

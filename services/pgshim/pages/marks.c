@@ -1,7 +1,7 @@
 /*
  * The marks of a replica: an absent page must be read from storage at or after the last record that was skipped for its page.
  *
- * Pages share marks by a hash. A shared mark is a later record, at which the page is the same. Each protection group has its own marks,
+ * Pages share marks by a hash. A shared mark may be a later record, at which the page is the same. Each protection group has its own marks,
  * because the agent must name the end of one of the group's records when it reads.
  */
 #include "../base/system.h"
@@ -27,7 +27,7 @@ void marks_map(const char *path)
     sys_close(fd);
 }
 
-/* GroupRouter.GroupOf, for the main fork. */
+/* The protection group of a main fork's page, computed as in GroupRouter.GroupOf: a SplitMix64 hash of the relation and the stripe. */
 uint32_t marks_group(uint32_t relation, uint32_t block)
 {
     uint64_t x = (((uint64_t) relation << 32) ^ ((uint64_t) (block / STRIPE_BLOCKS) << 4)) + 0x9E3779B97F4A7C15ULL;

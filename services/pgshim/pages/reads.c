@@ -107,7 +107,7 @@ static int fetch_timed(int fd, uint32_t block, uint32_t count, uint64_t at_least
 {
     int64_t began = now_us();
     int result = fetch_pages(fd_paths[fd], block, count, at_least, pages);
-    /* The wait for a prefetch includes its write to the local disk. */
+    /* Only reads of one page are timed, and not those that waited for a prefetch, whose time includes a write to the local disk. */
     if (count == 1 && result != READ_AGAIN) note_miss(began);
     return result;
 }
@@ -207,7 +207,7 @@ static int read_parts(int fd, char *to, size_t length, off_t off)
     return 0;
 }
 
-/* Whole pages of consecutive buffers are read together. */
+/* Fills the buffers from an offset on. Whole pages are collected, even across buffers, and read together; the rest is read in parts. */
 static int read_buffers(int fd, const struct iovec *iov, off_t off, size_t length)
 {
     char *pages[MAX_BLOCKS];

@@ -13,7 +13,7 @@ int is_sealed_file(const char *path)
     return postmaster_pid && (ends_with(path, "/pg_internal.init") || (!strncmp(path, "pg_snapshots/", 13) && !ends_with(path, ".tmp")));
 }
 
-/* The caller frees it. Zeros follow it to the end of a page. */
+/* Reads a whole file into memory that the caller frees; NULL on failure. Zeros follow the contents to the end of a page. */
 static char *read_whole(int fd, size_t *length)
 {
     struct stat st;

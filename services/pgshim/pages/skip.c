@@ -25,6 +25,8 @@
 
 #define MAX_GAP 128             /* pages between the end of a file and a new page that is skipped */
 #define MAX_INDIVIDUAL_LOCKS 128
+
+/* A record's kind combines its resource manager and its operation in one number. */
 #define KIND(rmid, op) ((rmid) << 8 | (op))
 #define HEAP(op) KIND(ABI_RM_HEAP_ID, ABI_XLOG_HEAP_##op)
 #define HEAP2(op) KIND(ABI_RM_HEAP2_ID, ABI_XLOG_HEAP2_##op)
@@ -85,7 +87,10 @@ struct target
 
 /* ---- absent pages ---- */
 
-/* The locks of the buffer mapping are found by name, so that it does not matter how many others a build has before them. */
+/*
+ * Finds the buffer mapping's locks, which follow the individual locks; NULL if they are not as expected. They are checked by name, so it
+ * does not matter how many individual locks a build has.
+ */
 static struct abi_lock *find_mapping_locks(void)
 {
     struct abi_lock *locks = *pg.MainLWLockArray;
@@ -100,15 +105,16 @@ static struct abi_lock *mapping_lock(const struct target *t) { return &mapping_l
 
 static off_t offset_of(const struct target *t) { return (off_t) (t->tag.blkno % ABI_RELSEG_SIZE) * ABI_BLCKSZ; }
 
-/* The first page that is not in the file yet, or the page itself. */
+/* The block at the end of the file if the target lies beyond that end; otherwise the target's own block. */
 static uint32_t first_missing(const struct target *t)
 {
     return offset_of(t) <= t->size ? t->tag.blkno : t->tag.blkno - (uint32_t) ((offset_of(t) - t->size) / ABI_BLCKSZ);
 }
 
 /*
- * A new page beyond the end is absent if the file can grow by absent pages up to it. Those need a mark too, or they would be read as they
- * were before a truncation; and a mark must be a record of the page's group. An empty file may be a segment that is not in use.
+ * Whether the page is absent by the page map. A new page beyond the end of its file counts if the file can grow by absent pages up to it.
+ * The pages in that gap need a mark too, or they would be read as they were before a truncation. A mark must be a record of the page's
+ * protection group, so the gap must be in the target's group. An empty file does not grow, because it may be a segment that is not in use.
  */
 static int is_absent(struct target *t)
 {
@@ -123,7 +129,7 @@ static int is_absent(struct target *t)
     return state.sum == SUM_ABSENT;
 }
 
-/* Opened for each record: a descriptor that was kept could be that of a dropped relation. */
+/* Opens the target's file. That is done for each record, because a descriptor that was kept could be that of a dropped relation. */
 static int open_target(struct target *t)
 {
     char path[192], *folder = pg.GetDatabasePath(t->tag.rlocator.dbOid, t->tag.rlocator.spcOid);
@@ -156,8 +162,9 @@ static int add_lock(void **set, int *count, void *lock)
 }
 
 /*
- * Marks the pages if all of them are absent; seems_absent() has opened their files. Nobody else holds two of these locks at once, or waits
- * for one while holding another, so the order is free. The files' locks come first: queries need the mapping's far more often.
+ * Marks the pages if all of them are absent, and returns whether they were. seems_absent() has opened their files. No other process holds
+ * two of these locks at once, or waits for one while holding another, so any order is free of deadlocks. The files' locks come first,
+ * because queries need the buffer mapping's far more often.
  */
 static int try_mark(struct target *t, int count, uint64_t lsn)
 {
@@ -183,7 +190,7 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
     while (mapping_count > 0) pg.LWLockRelease(mappings[--mapping_count]);
     while (file_count > 0) unlock_word(files[--file_count]);
 
-    /* Recovery remembers the length of a relation. */
+    /* Recovery caches a relation's length, so that cache is dropped after a file has grown. */
     if (grown) pg.smgrrelease(pg.smgropen(t->tag.rlocator, ABI_INVALID_PROC_NUMBER));
     return absent;
 }
@@ -205,7 +212,10 @@ static void set_lsn(int buffer, uint64_t lsn)
 
 static int is_map(const struct abi_block *block) { return block->in_use && block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM; }
 
-/* Since 19, redo clears bits only in the map's pages that the record names, and visibilitymap_clear expects the page locked. */
+/*
+ * Clears a page's bits in the visibility map. Since 19, redo does that only in the map's pages that the record names, and
+ * visibilitymap_clear expects the page locked.
+ */
 static void clear_map(struct abi_reader *reader, const struct target *t, uint8_t bits)
 {
     void *relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
@@ -226,7 +236,10 @@ static void clear_map(struct abi_reader *reader, const struct target *t, uint8_t
     pg.FreeFakeRelcacheEntry(relation);
 }
 
-/* Newer releases name the map's pages in a record that clears bits, and give them its LSN. The bits are clear by now. */
+/*
+ * Gives the record's LSN to the visibility map pages that it names, as newer releases do in a record that clears bits. clear_map has
+ * cleared the bits by now.
+ */
 static void stamp_maps(struct abi_reader *reader)
 {
     for (int id = 0; id <= reader->record->max_block_id; id++)
@@ -261,7 +274,7 @@ static int makes_visible(const struct abi_record *record, int kind)
     return is_prune(kind) && flags_of((const void *) record->main_data) & ABI_XLHP_VM_ALL_VISIBLE;
 }
 
-/* The map's half of heap_xlog_visible. */
+/* The part of heap_xlog_visible that updates the visibility map (before 19). */
 static void set_map(struct abi_reader *reader, const struct target *t, const struct abi_heap_visible *visible)
 {
     int buffer = 0;
@@ -278,7 +291,7 @@ static void set_map(struct abi_reader *reader, const struct target *t, const str
     else if (buffer) pg.UnlockReleaseBuffer(buffer);
 }
 
-/* The map's half of heap_xlog_prune_freeze. */
+/* The part of heap_xlog_prune_freeze that updates the visibility map (since 19). */
 static void set_map_after_prune(struct abi_reader *reader, const struct target *t, const struct abi_heap_prune *prune)
 {
     uint8_t bits = ABI_VISIBILITYMAP_ALL_VISIBLE | (prune->flags & ABI_XLHP_VM_ALL_FROZEN ? ABI_VISIBILITYMAP_ALL_FROZEN : 0);
@@ -291,7 +304,7 @@ static void set_map_after_prune(struct abi_reader *reader, const struct target *
     if (buffer) pg.UnlockReleaseBuffer(buffer);
 }
 
-/* An update has its new page first and its old page last. */
+/* Does what a record does besides changing its pages (step 1 above). For an update, t[0] is the new page and the last is the old one. */
 static void do_side_effects(struct abi_reader *reader, int kind, const struct target *t, int count)
 {
     const void *data = reader->record->main_data;
@@ -330,7 +343,10 @@ static void do_side_effects(struct abi_reader *reader, int kind, const struct ta
 
 /* ---- records; each function returns false when PostgreSQL's redo must do all of the record ---- */
 
-/* All pages or none: queries must see a split, or the removal of a page, as one step. A record that reads no page is replayed. */
+/*
+ * Skips all pages of the record or none, because queries must see a split, or the removal of a page, as one step. A record that only
+ * initializes pages is replayed, since that fetches nothing.
+ */
 static int skip_whole(struct abi_reader *reader, int kind, struct target *t, int count)
 {
     int reads = 0;
@@ -353,7 +369,7 @@ static void replay_as(struct abi_reader *reader, int id, uint8_t info, void *dat
     reader->record = whole;
 }
 
-/* To its old page an update is a deletion, after which the tuple points to its successor. */
+/* Replays an update on its old page only: as a deletion, after which the tuple's t_ctid is pointed to its successor. */
 static void replay_old_page(struct abi_reader *reader, const struct abi_heap_update *update, uint32_t new_block)
 {
     uint8_t flags = update->flags & ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED ? ABI_XLH_DELETE_ALL_VISIBLE_CLEARED : 0;
@@ -364,7 +380,10 @@ static void replay_old_page(struct abi_reader *reader, const struct abi_heap_upd
     pg.XLogReadBufferForRedoExtended(reader, 1, ABI_RBM_NORMAL, 0, &buffer);
     if (!buffer) return;
 
-    /* Also if the page was read at the new page's mark: it must become dirty. Before the consistent point it may be newer still. */
+    /*
+     * The page must become dirty even if redo found it done, because it was read at the new page's mark. Before the consistent point the
+     * page may be newer than this record, and is then left alone.
+     */
     page = page_of(buffer);
     if (((uint64_t) page->xlogid << 32 | page->xrecoff) == reader->EndRecPtr)
     {
@@ -376,8 +395,9 @@ static void replay_old_page(struct abi_reader *reader, const struct abi_heap_upd
 }
 
 /*
- * An update across pages, a page at a time. Its transaction runs in every snapshot, so neither half changes what a query sees. The new page
- * is first, so that the old tuple leads to something. To that page it is an insertion, unless the new tuple inherits a lock.
+ * Handles an update across two pages one page at a time, so that either can be skipped. Its transaction is in progress in every snapshot,
+ * so neither half changes what a query sees. The new page comes first, so that the old tuple never points to nothing. For the new page the
+ * update is an insertion, unless the new tuple inherits a lock.
  */
 static int skip_update(struct abi_reader *reader, struct target *t)
 {
@@ -399,8 +419,8 @@ static int skip_update(struct abi_reader *reader, struct target *t)
 }
 
 /*
- * A downlink goes into a parent that is held. The child only loses a flag that queries ignore.
- * Its mark comes last; if it is held by then, PostgreSQL's redo finds the parent done.
+ * Handles the insertion of a downlink when the replica holds the parent but not the child. The child only loses a flag that queries ignore.
+ * Its mark comes last; if the child has been read by then, PostgreSQL's redo runs, and finds the parent done.
  */
 static int skip_child(struct abi_reader *reader, struct target *t)
 {
@@ -410,8 +430,9 @@ static int skip_child(struct abi_reader *reader, struct target *t)
 }
 
 /*
- * The flag may come without a new page LSN, so the page may be evicted before the read point has passed it: it is marked even when held.
- * The map's bits come last, so that no query trusts them while it can still read the page as it was.
+ * Handles a record that makes a page all-visible. The flag may come without a new page LSN, so the page may be evicted before the read
+ * point has passed the record. The page is therefore marked even if the replica holds it. The visibility map's bits come last, so that no
+ * query trusts them while it can still read the page as it was.
  */
 static int skip_visible(struct abi_reader *reader, int kind, struct target *t, int must_replay)
 {
@@ -430,7 +451,10 @@ static int skip_visible(struct abi_reader *reader, int kind, struct target *t, i
     return 1;
 }
 
-/* The agent has the same list (SkippedRecords.cs). In-place updates are not in it: they are to catalogs, and carry invalidations. */
+/*
+ * Skips the record if its kind allows that. The agent has the same list of kinds (SkippedRecords.cs). In-place updates are not in it,
+ * because they change catalogs and carry invalidations.
+ */
 static int skip(struct abi_reader *reader, int kind, struct target *t, int count, int must_replay)
 {
     const struct abi_heap_multi_insert *multi_insert = (const void *) reader->record->main_data;
@@ -486,7 +510,7 @@ static int try_skip(struct abi_reader *reader)
 
 /* ---- the wrappers, and what they assume ---- */
 
-/* A build that is laid out otherwise gets its own redo back. */
+/* Gives PostgreSQL its own redo functions back, because this build has other layouts than pgshim expects. */
 static void turn_off(void)
 {
     for (int rmid = ABI_RM_HEAP2_ID; rmid <= ABI_RM_BTREE_ID; rmid++) pg.RmgrTable[rmid].rm_redo = real_redo[rmid];
@@ -498,6 +522,7 @@ static void check_locks(void)
     if (!check_that(RECORD_SKIPPING, (mapping_locks = find_mapping_locks()) != NULL, "layout of the buffer mapping's locks")) turn_off();
 }
 
+/* Whether struct abi_record agrees with what PostgreSQL's own accessor says about this record. */
 static int knows_record(struct abi_reader *reader, int rmid)
 {
     const struct abi_record *record = reader->record;
@@ -566,7 +591,10 @@ static int knows_pages(void)
     return page.header.pd_lower == offsetof(struct abi_page, pd_linp) && page.header.pd_upper == ABI_BLCKSZ;
 }
 
-/* Before main(), so that the agent knows early. PostgreSQL refuses the data directory if marks->major is not its own. */
+/*
+ * Runs before main(), so that the agent learns early whether records are skipped. marks->major can be trusted, because PostgreSQL refuses
+ * the data directory if that is not its own version.
+ */
 void skip_start(void)
 {
     if (!(FIND(RmgrTable) && FIND(MainLWLockArray) && FIND(BufferBlocks) && FIND(standbyState) && FIND(GetLWLockIdentifier)

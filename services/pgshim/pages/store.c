@@ -29,7 +29,7 @@ static void not_kept(int fd, uint32_t count)
     is_logged = 1;
 }
 
-/* A drop needs no file lock, so each page is checked again. */
+/* Records written pages in the page map. A writer can drop a page without the file's lock, so each page is checked for changes again. */
 static void enter_pages(int fd, const struct fetched *f, uint32_t first, uint32_t count)
 {
     for (uint32_t i = first; i < first + count; i++)
@@ -67,7 +67,7 @@ static void write_run(int fd, const struct fetched *f, uint32_t first, uint32_t 
     if (done > 0) enter_pages(fd, f, first, (uint32_t) (done / PAGE));
 }
 
-/* Fills `now` with the present states. */
+/* Returns how many pages from the first on are still absent, and fills `now` with the present states. */
 static uint32_t still_absent(int fd, const struct fetched *f, struct page_state *now)
 {
     uint32_t absent = 0;

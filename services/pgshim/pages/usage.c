@@ -43,7 +43,7 @@ static int is_backend_type(const char *name)
     return 0;
 }
 
-/* No buffer has been used yet. */
+/* Checks the layouts that this file assumes, and turns reports off if they differ. No buffer has been used yet, so its values are known. */
 static void check_usage(void)
 {
     const volatile struct abi_buffer *second = *buffer_descriptors + 1;
@@ -70,7 +70,7 @@ void map_usage(const char *path)
     sys_close(fd);
 }
 
-/* By name, because the numbers differ between versions. Autovacuum, base backups and replay read for no client. */
+/* Goes by the type's name, because the numbers differ between versions. Autovacuum, base backups and replay read for no client. */
 static enum process_role role_named(const char *name)
 {
     if (!strcmp(name, "background writer")) return ROLE_BACKGROUND_WRITER;

@@ -1,9 +1,9 @@
 /*
- * Writes pages. details.c finds what the WAL does not have of a page, and disk.c decides whether the disk keeps up. The page is then
- * either kept, or dropped; in that case the map notes from which LSN on storage has it.
+ * Writes pages. details.c finds what the WAL does not have of a page, and disk.c decides whether the disk keeps up. The page is then either
+ * kept on the disk, or dropped: it is not written, and the page map notes from which LSN on storage has it.
  *
- * An absent page is one in storage, so a file never grows by absent pages: its new pages are zeros by the map. Where they could not be
- * dropped later, they are also written, so that a full disk fails the statement and not a checkpoint.
+ * An absent page is read from storage, so a file must not grow by absent pages: the map records new pages as zeros. If they could not be
+ * dropped later, the zeros are also written, so that a full disk fails the statement and not a checkpoint.
  *
  * While storage is nearly full, a large relation cannot grow: ENOSPC ends the statement. Commands that free space still work, because
  * TRUNCATE and VACUUM make small files, and DELETE and DROP write to existing pages.
@@ -35,6 +35,7 @@ struct change
     struct page_details details;
 };
 
+/* The arguments of await_eviction, kept across the retries of one write. The deadline is 0 before the first. */
 struct space_wait { int64_t deadline; uint32_t since; };
 
 static uint32_t *lock_of(int fd) { return lock_of_key(fd_files[fd].id.low); }
@@ -57,14 +58,17 @@ static int await_disk(int fd, off_t length)
     return await_free_space();
 }
 
-/* Growth that writes nothing needs no space now, but its pages may turn out to be pinned, as in a GIN index that is being built. */
+/*
+ * Waits only if the budget of free space is far overdrawn. Growth that writes nothing needs no space now, but its pages may turn out to be
+ * pinned, as in a GIN index that is being built.
+ */
 static int await_reserve(int fd, off_t length)
 {
     if (!cache || is_small(fd, length)) return 1;
     return __atomic_load_n(&cache->room, __ATOMIC_RELAXED) > -__atomic_load_n(&cache->low, __ATOMIC_RELAXED) / 2 || await_free_space();
 }
 
-/* After a failed write; hold no lock. Returns whether to try again. */
+/* Waits for eviction after a write has failed with ENOSPC, and returns whether to try again. The caller must hold no lock. */
 static int await_retry(struct space_wait *wait)
 {
     int may_retry;
@@ -100,7 +104,10 @@ static int undo_growth(int fd, off_t size)
     return -1;
 }
 
-/* Whether pages of zeros are only noted in the map. A short relation does not ask the agent while the disk keeps up. */
+/*
+ * Whether pages of zeros are only noted in the map, and not written. That holds for the main fork of a logged relation. A short relation
+ * writes them while the disk keeps up, which saves asking the agent whether it is logged.
+ */
 static int skips_zeros(int fd, off_t length, const struct page_state *state)
 {
     return fd_files[fd].is_main_fork && !(is_small(fd, length) && disk_takes(state)) && logged_since(fd) != UINT64_MAX;
@@ -108,6 +115,7 @@ static int skips_zeros(int fd, off_t length, const struct page_state *state)
 
 /* ---- growth ---- */
 
+/* Records the pages between two offsets as zeros in the map. is_stored says whether they were also written. */
 static int enter_zeros(int fd, off_t from, off_t to, int is_stored)
 {
     for (uint32_t block = (uint32_t) ((from + PAGE - 1) / PAGE); (off_t) block * PAGE < to;)
@@ -140,7 +148,7 @@ static int add_zeros(int fd, off_t size, off_t end, int is_stored)
     return 0;
 }
 
-/* It works in steps, so that earlier ones can be evicted and the file can outgrow the disk. */
+/* Extends a file with zeros. It works in steps, so that earlier steps can be evicted and the file can outgrow the disk. */
 static int grow(int fd, off_t length)
 {
     const struct page_state new_page = { 0 };
@@ -161,6 +169,7 @@ static int grow(int fd, off_t length)
 
 /* ---- pages ---- */
 
+/* Records a page's new state in the map: local if is_stored, and otherwise absent or zeros. Returns 0, or -1 with ENOSPC. */
 static int enter_page(int fd, const struct change *c, int is_stored)
 {
     uint64_t end = wal_end(), written_at = end ? end : 1;
@@ -169,7 +178,7 @@ static int enter_page(int fd, const struct change *c, int is_stored)
     int result = map_create(&hold) ? save_details(hold.entry, c->block, &c->details) : -1;
     if (result != 0 && hold.entry && is_stored)
     {
-        /* The map has no space for its command IDs. */
+        /* The map has no space for the page's command IDs, so the page is pinned as the only copy. */
         static const struct page_details only_here = { .pinned = 1, .only = 1 };
         result = save_details(hold.entry, c->block, &only_here);
         if (c->details.lsn > hold.entry->newest) hold.entry->newest = c->details.lsn;
@@ -188,7 +197,10 @@ static int enter_page(int fd, const struct change *c, int is_stored)
     return result;
 }
 
-/* Within the file, this needs neither its lock nor a system call. Outdated bytes stay on the disk until their space is needed. */
+/*
+ * Records a write without making it. Unless the file grows, that needs neither its lock nor a system call. The outdated bytes stay on the
+ * disk until their space is needed.
+ */
 static int drop_page(int fd, const struct change *c, off_t size)
 {
     int result = 0;
@@ -217,6 +229,7 @@ static int keep_page(int fd, const struct change *c, const struct page_state *st
     return result;
 }
 
+/* Drops the page if the disk is behind and storage has the page, and otherwise keeps it. `size` is the file's present length. */
 static int write_page(int fd, uint32_t block, const char *page, size_t length, off_t size)
 {
     struct change c;
@@ -282,6 +295,8 @@ int pages_ftruncate(int fd, off_t length)
     int result = 0;
     if (length < 0) { errno = EINVAL; return -1; }
     if (length >= size) return grow(fd, length);
+
+    /* A cut within a page truncates to that page's start, and writes the remaining bytes again, so that the page gets a new checksum. */
     if (length > start)
     {
         const char *last = read_whole_page(fd, (uint32_t) (start / PAGE));

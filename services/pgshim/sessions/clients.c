@@ -80,7 +80,7 @@ static int lease_holds(void)
     return 0;
 }
 
-/* libpq and OpenSSL inside PostgreSQL write to their clients with it. */
+/* PostgreSQL writes to its clients with send, with or without TLS, so this is where the lease is enforced. */
 EXPORT ssize_t send(int fd, const void *buf, size_t n, int flags)
 {
     if (!lease_holds()) { errno = ECONNRESET; return -1; }

@@ -44,7 +44,7 @@ static void after_analysis(void *parse_state, void *query, void *jumble)
 
 /* ---- the list ---- */
 
-/* SHOW rounds to six digits. */
+/* Adds a real with all its digits, because SHOW rounds to six. */
 static void add_real(struct abi_text *out, double value)
 {
     char text[32];
@@ -122,7 +122,7 @@ static int add_rows(struct abi_text *out, const char *query, void **kept)
     return 1;
 }
 
-/* All memory is the caller's context's. An error leaves through here as through any function of PostgreSQL. */
+/* The show hook of redoubt.session_state. All memory is in the caller's context, so an error needs no cleanup here. */
 static const char *show_state(void)
 {
     static void *state_plan, *temporary_plan;
@@ -161,7 +161,7 @@ static const char *show_state(void)
 
 /* ---- restoring ---- */
 
-/* As a startup option of the role that logged in, so it needs the same privilege. A value that the session has set stays in force. */
+/* Sets a default as a startup option of the login role would, with the same privilege. A value that the session has set stays in force. */
 static void restore_default(char *line)
 {
     char *name = next_field(&line), *value = next_field(&line);

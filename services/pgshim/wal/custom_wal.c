@@ -64,7 +64,7 @@ static void watch_transactions(void)
     is_watching = 1;
 }
 
-/* The oldest callback runs last, so it sees the records that an extension's callback writes. */
+/* Registers pgshim's callback before an extension's. The oldest callback runs last, so it sees the records that the extension's writes. */
 static void register_callback(transaction_callback callback, void *argument)
 {
     watch_transactions();
@@ -94,7 +94,7 @@ static void register_block(uint8_t id, uint32_t *file, int fork, uint32_t number
     note_block((struct block) { .file = { file[0], file[1], file[2] }, .fork = fork, .number = number, .page = page, .flags = flags });
 }
 
-/* The rule of RecordSplitter.RequireSupported. */
+/* Whether the record has blocks, and all are forced page images. RecordSplitter.RequireSupported applies the same rule. */
 static int has_only_images(void)
 {
     for (int i = 0; i < block_count; i++)

@@ -34,7 +34,7 @@ static ssize_t write_with_retries(int fd, const struct iovec *iov, int n, off_t 
     }
 }
 
-/* Only the agent clears its flag: a sync may come without a new write, just before the agent falls asleep. */
+/* Only the agent clears agent_sleeps, because a sync may come without a new write, just before the agent falls asleep. */
 static void wake_agent(void)
 {
     int saved = errno;
@@ -56,8 +56,8 @@ static void log_written(const char *bytes, uint64_t at, size_t length, uint64_t 
 }
 
 /*
- * Once the dirty blocks that ext4 has not placed yet exceed its free ones, each write waits until all are written. A full cache has few
- * free blocks, so WAL gets its place first. A failure only loses that.
+ * Allocates the WAL file's blocks a mebibyte ahead. With ext4's delayed allocation, once the dirty blocks without a place exceed the free
+ * ones, each write waits until all are written. A full cache has few free blocks, so WAL gets its place first. A failure is harmless.
  */
 static void allocate_ahead(int fd, uint64_t start, off_t off, size_t length)
 {
@@ -100,7 +100,7 @@ static void await_durable(uint32_t target)
         if (!sleeps) { __atomic_add_fetch(&log_page->sleepers, 1, __ATOMIC_SEQ_CST); sleeps = 1; continue; }
         clock_gettime(CLOCK_MONOTONIC, &until);
         until.tv_sec++;
-        /* The agent wakes the bits of the counts that have become durable. */
+        /* A sleeper waits on the bit of its count modulo 32, and the agent wakes only the bits of the counts that have become durable. */
         if (syscall(SYS_futex, &log_page->durable, FUTEX_WAIT_BITSET, durable, &until, NULL, 1u << target % 32) != 0 && errno == ETIMEDOUT)
             leave_if_orphaned();
     }

@@ -28,7 +28,7 @@ static int await_earlier(int64_t since)
     return 1;
 }
 
-/* Returns 0 if a page is missing. */
+/* Like pread, but returns 0 if a page of the range is missing, which shows as a magic number of zero. */
 static ssize_t read_earlier(int fd, void *buf, size_t count, off_t off)
 {
     for (off_t page = off / PAGE * PAGE; page < off + (off_t) count; page += PAGE)
@@ -56,7 +56,7 @@ static ssize_t read_kept(int fd, void *buf, size_t count, off_t off, uint64_t at
     return -1;
 }
 
-/* What a primary has evicted or discarded comes from storage, and so does what its disk has damaged. */
+/* Reads local WAL. A primary asks storage for what it has evicted or discarded, and for what its disk has damaged. */
 static ssize_t read_kept_or_stored(int fd, void *buf, size_t count, off_t off, uint64_t at)
 {
     ssize_t got = read_kept(fd, buf, count, off, at);

@@ -88,7 +88,7 @@ static void log_page(struct abi_locator file, int fork, uint32_t block, const un
     pg.UnlockReleaseBuffer(buffer);
 }
 
-/* Makes a sequence's next value write WAL. Returns whether that has changed the page. */
+/* If the page is a sequence's, clears its log_cnt, so that its next value writes WAL. Returns whether that has changed the page. */
 static int clear_log_count(union page *page)
 {
     static const int64_t none;
@@ -151,7 +151,7 @@ static void complete_copied(struct abi_locator from, struct abi_locator to, void
         {
             read_page(from, fork, block, strategy, &page);
             int is_first = fork == ABI_MAIN_FORKNUM && block == 0;
-            /* A metapage from before PostgreSQL 11 is all in the gap. */
+            /* A B-tree metapage from before PostgreSQL 11 has its contents in the gap, so it is logged again. */
             if (is_first && is_table_or_btree(&page))
             {
                 if (page.header.pd_lower == sizeof (struct abi_page)) log_page(to, fork, block, &page);
@@ -162,7 +162,7 @@ static void complete_copied(struct abi_locator from, struct abi_locator to, void
     }
 }
 
-/* Lists a database's files of one name pattern, in all tablespaces. There is at least one. */
+/* Lists a database's files of one name pattern, in all tablespaces. It raises an error if there is none. */
 static void list_files(uint32_t database, const char *name, glob_t *found)
 {
     char in_default[64], elsewhere[64];

@@ -63,10 +63,12 @@ size_t overlap_skip(uint64_t at, size_t length, int vectors)
     will_be_final = 0;
     if (!holds_lock()) return 0;
 
-    /* Behind that LSN the WAL buffers may hold other pages by now. */
+    /* If the write position had gone back, PostgreSQL would write WAL buffers again that may hold other pages by now. */
     check_that(ESSENTIAL, read_position(&positions->logWriteResult) >= flushes->published, "write position after a flush");
 
-    /* The rest of a short write: the start of its page was copied earlier. */
+    /*
+     * A write that begins within a page continues a short write. The start of that page was copied earlier, so `inserted` keeps its value.
+     */
     if (at % ABI_BLCKSZ == 0) inserted = read_position(&positions->logInsertResult);
     flushes->is_off = flushes->is_off
         || !check_that(COMMIT_OVERLAP, vectors == 1 && inserted + ABI_BLCKSZ > end && inserted >= flushes->final, "write of WAL");
@@ -89,9 +91,11 @@ uint64_t overlap_release(uint64_t written_end)
     uint64_t written, end;
     if (!holds_lock() || flushes->is_off) return 0;
     written = read_position(&positions->logWriteResult);
+
+    /* A flush that has reached the end of a WAL file keeps the lock. */
     if (written_end / ABI_DEFAULT_XLOG_SEG_SIZE != written / ABI_DEFAULT_XLOG_SEG_SIZE) return 0;
 
-    /* At least what XLogWrite was asked for: its callers wait for those insertions before they take the lock. */
+    /* This is at least what XLogWrite was asked for, because its callers wait for those insertions before they take the lock. */
     end = flushes->final > written ? flushes->final : written;
     flushes->waiting++;
     pg.LWLockRelease(write_lock);
@@ -114,8 +118,9 @@ void overlap_resume(uint64_t durable, int (*sync)(void))
 }
 
 /*
- * commit_delay pauses with the lock held. While flushes wait, each of them comes by for the lock twice, and the agent gathers their WAL.
- * The pause of a spinlock, which has a wait event of its own, must stay: PostgreSQL panics after a number of them.
+ * Whether this is the pause of commit_delay, and can be left out. That pause holds the lock, which each waiting flush needs twice, and the
+ * agent gathers their WAL anyway. The pause of a spinlock, which has a wait event of its own, must stay: PostgreSQL panics after a number
+ * of them.
  */
 static int is_needless(const struct timespec *pause)
 {
@@ -145,7 +150,10 @@ static struct abi_lock *find_write_lock(void)
     return NULL;
 }
 
-/* No header has XLogCtlData. Nobody uses it yet, so PostgreSQL is asked for positions that are put there briefly. */
+/*
+ * Finds the WAL positions in XLogCtlData, which no header describes. Nobody uses them yet, so the offset is verified by storing test values
+ * there and asking PostgreSQL's functions for them.
+ */
 static struct abi_wal_positions *find_positions(void)
 {
     _Bool found = 0;

@@ -5,10 +5,10 @@
 #include "../files/checksum.h"
 #include "../files/log_page.h"
 
-/* Four files of WAL. Older ones are usually discarded, and come from storage. */
+/* Checksums are kept for four files of WAL. Older files are usually discarded, and come from storage. */
 #define KNOWN_PAGES 8192
 
-/* By page number: its low 32 bits, then the page's sum, which is never 0. */
+/* A ring indexed by page number. An item has the number's low 32 bits in its upper half, and the page's sum, which is never 0, below. */
 static uint64_t *sums;
 
 void proofs_start(void)
@@ -53,7 +53,7 @@ static uint64_t records_end(const char *pages, uint64_t first, uint64_t final)
 
 void note_written(const char *bytes, uint64_t at, uint64_t final)
 {
-    /* The rest of a short write begins within a buffer. */
+    /* The rest of a short write begins within a page, whose start is still in the same buffer. */
     const char *pages = bytes - at % PAGE;
     uint64_t first = at / PAGE * PAGE, end = records_end(pages, first, final);
     if (end > log_page->records_end) __atomic_store_n(&log_page->records_end, end, __ATOMIC_RELEASE);
@@ -71,7 +71,7 @@ int is_damaged_log(int fd, const char *bytes, size_t length, uint64_t at)
         if (!known || known >> 32 != (uint32_t) (page / PAGE)) continue;
         if (is_whole && sum_of(bytes + (page - at)) == (uint32_t) known) continue;
 
-        /* The page may have been read before it was full. */
+        /* The caller may have read only a part of the page, or read it before it was full. So the whole page is read again and checked. */
         if (sys_pread(fd, whole, PAGE, (off_t) (page % LOG_FILE_SIZE)) != PAGE || sum_of(whole) != (uint32_t) known) return 1;
     }
     return 0;

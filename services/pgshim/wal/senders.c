@@ -54,7 +54,7 @@ static void drop_held(void)
     held = NULL;
 }
 
-/* The message continues the held one, if there is one. */
+/* Appends the message's data to the held message, which it continues. The held one takes its end of WAL and its time. */
 static void hold(const char *body, size_t length)
 {
     if (!held)
@@ -96,7 +96,7 @@ static void put_without_blocking(char type, const char *body, size_t length)
     send_held(vdl);
 }
 
-/* A connection may stream again, from anywhere. */
+/* CopyBothResponse begins a new stream, which may start at any LSN, so bytes held from an earlier one are dropped. */
 static int put_message(char type, const char *body, size_t length)
 {
     if (type == COPY_BOTH_RESPONSE) drop_held();

@@ -55,7 +55,7 @@ static uint8_t passed[SET_BITS / 8], ancestors_seen[SET_BITS / 8];
 static uint32_t rejected[REJECTED_SLOTS];
 static _Bool has_ancestor_changed, has_catalog_changed;
 
-/* By the place of a name in redoubt.stream_names. */
+/* For each name in redoubt.stream_names, its "holder": the OID of the table that has that name, or 0. */
 static uint32_t holders[MAX_NAMES];
 static int holder_count;
 
@@ -217,7 +217,7 @@ static void write_relation(void *out, uint32_t xid, struct abi_relation *relatio
 #define FIND(name) check_symbol(ESSENTIAL, &pg.name, #name)
 #define REDIRECT(function, replacement) check_that(ESSENTIAL, redirect_export(function, replacement), "symbol table")
 
-/* The stream takes the parameter as the proof that all of this is in place. */
+/* Defines the parameters only after pgoutput is redirected, because the stream takes their existence as the proof of that. */
 static void load_plugin(void)
 {
     plain_init = pg.load_external_function("pgoutput", "_PG_output_plugin_init", 1, NULL);
@@ -228,7 +228,7 @@ static void load_plugin(void)
                                   ABI_GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
 }
 
-/* pgoutput binds its symbols when it is loaded, and shared_preload_libraries may name it. */
+/* The redirects come before main(), because pgoutput binds its symbols when it is loaded, and shared_preload_libraries may name it. */
 void stream_output_start(void)
 {
     if (wal_local_from && FIND(DefineCustomStringVariable) && FIND(load_external_function) && FIND(GetPublicationByName)

@@ -6,7 +6,7 @@ using System.Text;
 namespace Redoubt.Compute.Gateways.Login;
 
 /// <summary>The TCP lines of a pg_hba.conf that PostgreSQL accepts, with the files that it includes (libpq/hba.c).</summary>
-/// <remarks><c>pg_hba_file_rules</c> cannot serve: it shows a quoted <c>"all"</c> as the keyword.</remarks>
+/// <remarks>The view <c>pg_hba_file_rules</c> cannot be used instead, because it shows a quoted <c>"all"</c> like the keyword.</remarks>
 internal sealed class HbaFile
 {
     private const int MaxDepth = 10; // CONF_FILE_MAX_DEPTH, utils/conffiles.h

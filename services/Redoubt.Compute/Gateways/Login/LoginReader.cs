@@ -6,12 +6,15 @@ using Redoubt.Postgres.Scram;
 namespace Redoubt.Compute.Gateways.Login;
 
 /// <summary>Reads how roles log in to one run of PostgreSQL: their verifiers, and the lines of the pg_hba.conf in force.</summary>
-/// <remarks>Names reach PostgreSQL as hexadecimal bytes, which is also how it compares a startup packet with pg_authid.</remarks>
+/// <remarks>Names go into the SQL as hexadecimal bytes. PostgreSQL, too, compares a startup packet with pg_authid byte by byte.</remarks>
 internal sealed class LoginReader(KeptSession session, string hbaPath)
 {
     private const int MaxNameBytes = 63; // NAMEDATALEN - 1
 
-    /// <summary>Authentication precedes the choice of a database, so its regular expressions see bytes: one character for each.</summary>
+    /// <summary>
+    /// SQL for an encoding with one character for each byte. PostgreSQL authenticates before it chooses a database, so the regular
+    /// expressions of pg_hba.conf match bytes, not characters.
+    /// </summary>
     private const string Bytewise = "(CASE getdatabaseencoding() WHEN 'UTF8' THEN 'LATIN1' ELSE 'SQL_ASCII' END)::name";
 
     private Loaded? _loaded;
@@ -25,11 +28,11 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // PostgreSQL keeps its rules too. If there are none yet, the next question reads again and reports the error.
+            // PostgreSQL keeps its old rules in this case too. If none were read yet, the next query reads again and reports the error.
         }
     }
 
-    /// <summary>How one name logs in, whether or not it is a role.</summary>
+    /// <summary>Reads how a user name logs in. A name that is no role gets an answer too.</summary>
     public async Task<RoleLogin> ReadAsync(string role, CancellationToken cancellation)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(role.Replace('\0', '\uFFFD'));
@@ -43,7 +46,10 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
 
     private static string Bytes(string text) => $"decode('{Convert.ToHexString(Encoding.UTF8.GetBytes(text))}', 'hex')";
 
-    /// <summary>A query for the index of a pattern and a name that matches it.</summary>
+    /// <summary>
+    /// Builds a query that returns a row (index of the pattern, name) for each match. <paramref name="names"/> is a query for the names as
+    /// bytea.
+    /// </summary>
     private static string Matching(string[] patterns, string names) => patterns.Length == 0 ? "SELECT WHERE false" : $"""
         SELECT p.i - 1, convert_from(n.name, 'SQL_ASCII')
           FROM unnest(ARRAY[{string.Join(", ", patterns.Select(Bytes))}]) WITH ORDINALITY p (pattern, i), ({names}) n (name)
@@ -52,11 +58,17 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
 
     private static string[] Patterns(IEnumerable<HbaToken> tokens) => [.. tokens.Select(t => t.Pattern).OfType<string>().Distinct()];
 
+    /// <summary>Converts seconds since 1970 to a time, clamped to what DateTimeOffset can hold.</summary>
     private static DateTimeOffset Time(string seconds) => DateTimeOffset.UnixEpoch.AddSeconds(
         Math.Clamp(seconds == "-Infinity" ? 0 : double.Parse(seconds, CultureInfo.InvariantCulture), 0, 250e9));
 
+    /// <summary>
+    /// Reads the logins of the rows of pg_authid that meet a condition. <paramref name="name"/> is null if all roles are wanted.
+    /// </summary>
     private async Task<Logins> ReadAsync(string condition, string? name, CancellationToken cancellation)
     {
+        // The first result is when the configuration was loaded. The second has each role's name, login right, password (null if it has
+        // expired) and time of expiry.
         var results = await session.QueryAsync(
             $"""
             SELECT extract(epoch FROM pg_conf_load_time());
@@ -67,6 +79,8 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
             cancellation).ConfigureAwait(false);
         var lines = await InForceAsync(results[0][0][0]!, cancellation).ConfigureAwait(false);
         var (groups, matches) = await ResolveAsync(lines, condition, name, cancellation).ConfigureAwait(false);
+
+        // A name that is no role gets a made-up row that cannot log in.
         List<string?[]> roles = name is not null && results[1].Count == 0 ? [[name, "f", null, null]] : results[1];
         return new Logins([.. roles.Select(Login)], Rules(null));
 
@@ -81,7 +95,10 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
             [.. lines.Select(line => line.For(role, role is null ? [] : groups[role], matches)).OfType<HbaRule>()];
     }
 
-    /// <summary>After a reload, the files are in force if they are older than the reload and have no error.</summary>
+    /// <summary>
+    /// Returns the lines that PostgreSQL is using. After a reload, the files on disk count only if they were written before the reload and
+    /// have no error. Otherwise the lines that were read earlier still apply.
+    /// </summary>
     private async Task<IReadOnlyList<HbaLine>> InForceAsync(string loadedAt, CancellationToken cancellation)
     {
         var known = _loaded;
@@ -108,7 +125,10 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
         return file.Lines;
     }
 
-    /// <summary>Memberships count as in <c>is_member_of_role_nosuper</c>: every grant, whatever its options.</summary>
+    /// <summary>
+    /// Asks PostgreSQL for the roles' memberships, and for the names that match the file's regular expressions. Memberships count as in
+    /// <c>is_member_of_role_nosuper</c>: every grant, whatever its options.
+    /// </summary>
     private async Task<(ILookup<string, string> Groups, PatternMatches Matches)> ResolveAsync(
         IReadOnlyList<HbaLine> lines, string condition, string? name, CancellationToken cancellation)
     {
@@ -134,6 +154,6 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
         static int Index(string?[] row) => int.Parse(row[0]!, CultureInfo.InvariantCulture);
     }
 
-    /// <param name="At"><c>pg_conf_load_time()</c> when that was last checked.</param>
+    /// <param name="At">The <c>pg_conf_load_time()</c> for which the file is known to be in force; empty if unchecked.</param>
     private sealed record Loaded(HbaFile File, string At);
 }

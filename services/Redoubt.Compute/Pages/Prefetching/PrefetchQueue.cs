@@ -36,14 +36,14 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
     private bool _hasFailed;
 
     /// <summary>
-    /// The number of units to fetch at once. One unit keeps a core busy if storage runs on it too, and more would only compete with their
-    /// reader. A unit from another machine spends most of its time waiting.
+    /// The number of units to fetch at once. If storage runs on this machine, one unit keeps a core busy, and more would only compete with
+    /// the query that reads them. A unit from another machine spends most of its time waiting.
     /// </summary>
     public static int UnitsFor(bool isStorageRemote) => Math.Max(2, Environment.ProcessorCount) * (isStorageRemote ? 2 : 1);
 
     /// <summary>Asks for pages that will probably be read soon.</summary>
     /// <param name="unit">A page whose block is a multiple of 64.</param>
-    /// <param name="pages">One bit for each page from there on.</param>
+    /// <param name="pages">A bit for each wanted page of the unit. Bit 0 is its first page.</param>
     public void Add(in PageKey unit, ulong pages)
     {
         lock (_gate)
@@ -130,7 +130,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, int units, PageM
 
     private static ulong BitOf(in ShimRequest read) => 1UL << (int)(read.First.Block % PageStream.MaxPages);
 
-    /// <summary>False if there is no thread at all.</summary>
+    /// <summary>Wakes an idle thread, or starts one if none is idle. Returns false if there is no thread at all.</summary>
     private bool TryWakeThread()
     {
         Monitor.Pulse(_gate);

@@ -10,14 +10,14 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// Decides what is fetched before PostgreSQL reads it: pages that PostgreSQL announces, those ahead of a scan, and the neighbours of a miss
 /// while the cache has spare room. For one thread at a time.
 /// </summary>
-/// <param name="mostAhead">Pages that scans may be read ahead.</param>
-/// <param name="hasSpareRoom">True while more pages evict nothing, and no disk is busy.</param>
+/// <param name="mostAhead">Returns how many pages may be read ahead for all scans together.</param>
+/// <param name="hasSpareRoom">Returns true while caching more pages would evict nothing, and no disk is busy.</param>
 internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<bool> hasSpareRoom) : IDisposable
 {
     private const uint Unit = PageStream.MaxPages;
     private readonly Scans _scans = new();
 
-    /// <summary>Null without a cache, and where prefetching is turned off.</summary>
+    /// <summary>Creates the prefetcher. Returns null if there is no cache, or if prefetching is turned off.</summary>
     public static Prefetcher? For(LocalCache? cache, PageFetcher fetcher, PageMetrics metrics, ILogger logger) =>
         cache is { Prefetches: true }
             ? new(

@@ -8,8 +8,8 @@ namespace Redoubt.Compute.Pages.Prefetching;
 /// thread at a time.
 /// </summary>
 /// <remarks>
-/// A reader whose pages are all in its file says nothing to the agent. Read-ahead therefore leaves out every 256th page, a marker, and the
-/// miss on a marker tells how far the reader has come.
+/// The agent does not see reads of pages that are already in their file. Read-ahead therefore leaves out every 256th page, called a marker.
+/// The miss on a marker shows how far the reader has come.
 /// </remarks>
 internal sealed class Scans
 {
@@ -29,7 +29,7 @@ internal sealed class Scans
     /// <summary>Records a miss of <paramref name="count"/> pages in a main fork.</summary>
     /// <param name="run">The result of <see cref="ReadRun.Follow"/> for the miss.</param>
     /// <param name="mostAhead">Pages that all scans together may be read ahead.</param>
-    /// <param name="now">Milliseconds.</param>
+    /// <param name="now">The current time in milliseconds.</param>
     /// <returns>The blocks to read ahead, perhaps none; null if the miss is no part of a scan.</returns>
     public (uint From, uint To)? Follow(in PageKey first, int count, int run, int mostAhead, long now)
     {
@@ -89,10 +89,10 @@ internal sealed class Scans
 
         public uint Start => start;
 
-        /// <summary>The end of its furthest miss.</summary>
+        /// <summary>The block after the scan's furthest miss.</summary>
         public uint Position { get; set; }
 
-        /// <summary>The end of what has been requested.</summary>
+        /// <summary>The block after the last one that was requested for read-ahead.</summary>
         public uint Frontier { get; set; }
 
         public long SeenAt { get; set; }

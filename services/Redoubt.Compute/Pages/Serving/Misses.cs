@@ -17,7 +17,7 @@ internal sealed class Misses(
     /// <summary>A reply of this many pages fits its socket's buffer, so a stopped process keeps no other waiting.</summary>
     private const int MostShared = 8;
 
-    /// <summary>Answers requests: one batch on this thread, and whatever cannot share its request on others.</summary>
+    /// <summary>Splits the requests into batches, and answers the last batch on this thread and the others on worker threads.</summary>
     public void Answer(List<ShimRequest> requests)
     {
         while (requests.Count > 0)
@@ -38,7 +38,7 @@ internal sealed class Misses(
         request is { OtherPath: null, Count: > 0 and <= MostShared, First.Fork: not Fork.FreeSpaceMap }
             and ({ AtLeast: 0 } or { First.Fork: Fork.Main });
 
-    /// <summary>Removes the first request, and those that can share a request with it.</summary>
+    /// <summary>Removes and returns the first read, along with those that can share a request to the same copy with it.</summary>
     private List<ShimRequest> TakeBatch(List<ShimRequest> requests)
     {
         var first = requests[0];

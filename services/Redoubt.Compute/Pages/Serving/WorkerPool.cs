@@ -3,8 +3,8 @@ using Redoubt.Protocol.Sockets;
 namespace Redoubt.Compute.Pages.Serving;
 
 /// <summary>
-/// Runs each job at once, on an idle thread or a new one. .NET's pool does not fit: these jobs block while storage is away, and its idle
-/// threads spin.
+/// Runs each job at once, on an idle thread or a new one. .NET's thread pool does not suit: these jobs block while storage is unreachable,
+/// and that pool's idle threads spin.
 /// </summary>
 internal sealed class WorkerPool(string name)
 {
@@ -12,7 +12,7 @@ internal sealed class WorkerPool(string name)
     private readonly Lock _gate = new();
     private readonly List<Worker> _idle = [];
 
-    /// <summary>Starts a thread; tests make it fail.</summary>
+    /// <summary>Replaces the start of a thread, so that tests can make it fail.</summary>
     public Action<Thread>? StartThread { get; set; }
 
     /// <summary>Returns false if no thread can be started. The job must handle its own exceptions.</summary>
@@ -23,7 +23,7 @@ internal sealed class WorkerPool(string name)
         {
             if (_idle.Count > 0)
             {
-                // The one that ran last has the warmest caches.
+                // The thread that ran last has the warmest CPU caches.
                 idle = _idle[^1];
                 _idle.RemoveAt(_idle.Count - 1);
                 idle.Job = job;

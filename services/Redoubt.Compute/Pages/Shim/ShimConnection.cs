@@ -38,7 +38,7 @@ internal sealed class ShimConnection(Socket socket)
     /// <summary>The process's latest sequential reads.</summary>
     public ReadRun Run { get; } = new();
 
-    /// <summary>Takes the requests that have come. The socket must be readable, and one thread at a time calls this.</summary>
+    /// <summary>Adds the complete requests that have arrived to the list. The socket must be readable. Not thread-safe.</summary>
     /// <returns>False if the process has gone or does not speak the protocol.</returns>
     public bool Receive(List<ShimRequest> requests)
     {
@@ -86,7 +86,7 @@ internal sealed class ShimConnection(Socket socket)
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // It has ended.
+            // The connection has ended already.
         }
     }
 

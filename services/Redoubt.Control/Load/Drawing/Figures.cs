@@ -5,7 +5,7 @@ namespace Redoubt.Control.Load.Drawing;
 /// <summary>How a drawn report writes numbers and times.</summary>
 internal static class Figures
 {
-    /// <summary>Average active sessions.</summary>
+    /// <summary>Formats a load in average active sessions: with two decimals below 100, and as a whole number from there on.</summary>
     public static string Sessions(double value) =>
         value is > 0 and < 0.005 ? "<0.01" : value.ToString(value < 100 ? "0.00" : "0", CultureInfo.InvariantCulture);
 
@@ -20,7 +20,7 @@ internal static class Figures
         var percent => string.Create(CultureInfo.InvariantCulture, $"{percent:0}%"),
     };
 
-    /// <summary>In its two largest units, such as <c>1h 5min</c>.</summary>
+    /// <summary>Formats a duration in its two largest units, such as <c>1h 5min</c>.</summary>
     public static string Length(double seconds)
     {
         long whole = Math.Max(1, (long)Math.Round(seconds));

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Load.Drawing;
 /// <summary>The stacked chart of a report with at least one point, and its two axes. A gap interrupts the time axis.</summary>
 internal sealed class LoadChart
 {
-    /// <summary>Columns left of the first point.</summary>
+    /// <summary>The width of the vertical axis and its labels, in columns.</summary>
     public const int Margin = 8;
 
     private const int Rows = 12, RowsPerTick = 3, TickWidth = 8, Day = 86400;
@@ -95,7 +95,7 @@ internal sealed class LoadChart
         return (eighths == 8 ? glyph : Eighths[eighths], style);
     }
 
-    /// <summary>Writes the name of each gap above it, where it fits and covers no replica's load.</summary>
+    /// <summary>Writes the name of each gap into a row above it, if the name fits there and hides no load, such as a replica's.</summary>
     private void NameGaps((char Glyph, string? Style)[] cells)
     {
         foreach (var gap in _report.Gaps)
@@ -118,12 +118,12 @@ internal sealed class LoadChart
         .Select(gap => (LoadGapReason?)gap.Reason)
         .FirstOrDefault(_report.Total[PointAt(column)] is null ? LoadGapReason.NotRecorded : null);
 
-    /// <summary>Steps are round times, so there may be fewer points than columns.</summary>
+    /// <summary>The index of the point that a column shows. Steps are round durations, so there may be fewer points than columns.</summary>
     private int PointAt(int column) => (int)((column + 0.5) * _report.Total.Count / _columns);
 
     private double ColumnOf(DateTimeOffset time) => (time - _report.From).TotalSeconds / SecondsPerColumn;
 
-    /// <summary>Round times by their column.</summary>
+    /// <summary>The labels of the time axis by column. They are at round times, far enough apart not to overlap.</summary>
     private SortedDictionary<int, string> Ticks()
     {
         double least = (TickWidth + 2) * SecondsPerColumn;

@@ -9,7 +9,7 @@ public sealed class LoadPage
 {
     private const int MostQueries = 10, MostBlockers = 5, MostGaps = 6, MostWaits = 3, MostAlsoBlocked = 2;
 
-    /// <summary>Where the texts of all lists begin.</summary>
+    /// <summary>The column at which the text of an entry begins, in all lists.</summary>
     private const int TextColumn = 18;
 
     private static readonly string Indent = new(' ', TextColumn);
@@ -33,7 +33,7 @@ public sealed class LoadPage
         return arguments.IsJson ? Json(report) : Draw(report, subject, screen);
     }
 
-    /// <param name="subject">Completes "Load of".</param>
+    /// <param name="subject">The words after "Load of" in the heading, such as the cluster's name.</param>
     public static string Draw(LoadReport report, string subject, Screen screen)
     {
         var page = new LoadPage(report, screen);

@@ -11,7 +11,7 @@ public sealed record Screen(int? Width, bool HasColor)
 {
     private const int Narrowest = 40, WidestChart = 160, ChartInPipe = 100;
 
-    /// <summary>The points that fit into the chart, for <see cref="LoadQuery.Points"/>.</summary>
+    /// <summary>How many points fit into the chart, for <see cref="LoadQuery.Points"/>.</summary>
     public int Points => Math.Clamp(Width ?? ChartInPipe, Narrowest, WidestChart) - LoadChart.Margin - 1;
 
     /// <param name="columns">What the terminal reports, which is 0 if it does not know; null without a terminal.</param>
@@ -38,7 +38,7 @@ public sealed record Screen(int? Width, bool HasColor)
                 ? string.Create(CultureInfo.InvariantCulture, $"\\u{rune.Value:x4}")
                 : UserText.Escape(rune.ToString());
 
-            // From the CJK radicals on, nearly everything takes two columns.
+            // From U+2E80 (the CJK radicals) on, nearly every character is two columns wide.
             columnsLeft -= rune.Value >= 0x2E80 ? Math.Max(2, shown.Length) : shown.Length;
             if (columnsLeft < 0)
             {
@@ -55,6 +55,6 @@ public sealed record Screen(int? Width, bool HasColor)
 
     internal string Dim(string text) => Styled("2", text);
 
-    /// <param name="style">The parameters of an SGR sequence; null: none.</param>
+    /// <param name="style">The parameters of an ANSI SGR escape sequence, such as "1" for bold; null: no style.</param>
     internal string Styled(string? style, string text) => HasColor && style is not null && text != "" ? $"\e[{style}m{text}\e[0m" : text;
 }

@@ -9,43 +9,43 @@ public sealed record DatabaseBranchSpec
     /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>
     [JsonPropertyName("cluster")] public string Cluster { get; init; } = "";
 
-    /// <summary>Name of the DatabaseBranch that it starts from; null: the cluster.</summary>
+    /// <summary>Name of the DatabaseBranch that this branch starts from; null: it starts from the cluster.</summary>
     [JsonPropertyName("parent")] public string? Parent { get; init; }
 
-    /// <summary>Name of a DatabaseSnapshot of the cluster.</summary>
+    /// <summary>Name of the cluster's DatabaseSnapshot at which the branch starts.</summary>
     [JsonPropertyName("snapshot")] public string? Snapshot { get; init; }
 
-    /// <summary>In PostgreSQL's notation.</summary>
+    /// <summary>The LSN at which the branch starts, in PostgreSQL's notation.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; init; }
 
-    /// <summary>RFC 3339.</summary>
+    /// <summary>The point in time at which the branch starts (RFC 3339).</summary>
     [JsonPropertyName("time")] public string? Time { get; init; }
 
-    /// <summary>A newer major version, to which the branch is upgraded; null: its parent's.</summary>
+    /// <summary>A newer major version, to which the branch is upgraded; null: the branch keeps its parent's version.</summary>
     [JsonPropertyName("postgresVersion")] public int? PostgresVersion { get; init; }
 
-    /// <summary>What <see cref="PostgresSpec.Image"/> is for a cluster, for <see cref="PostgresVersion"/>.</summary>
+    /// <summary>The user's PostgreSQL image for <see cref="PostgresVersion"/>, like a cluster's <see cref="PostgresSpec.Image"/>.</summary>
     [JsonPropertyName("postgresImage")] public string? PostgresImage { get; init; }
 
-    /// <summary>Each new value resets the branch once.</summary>
+    /// <summary>Any text. Each change of it resets the branch once.</summary>
     [JsonPropertyName("reset")] public string? Reset { get; init; }
 
-    /// <summary>Its lifetime from the creation or the last reset, such as <c>7d</c>; null: unlimited.</summary>
+    /// <summary>The branch's lifetime from its creation or its last reset, such as <c>7d</c>; null: unlimited.</summary>
     [JsonPropertyName("expiresAfter")] public string? ExpiresAfter { get; init; }
 
-    /// <summary>Whether expiry deletes the object too.</summary>
+    /// <summary>Whether the DatabaseBranch object is deleted too when the branch expires.</summary>
     [JsonPropertyName("deleteOnExpiry")] public bool DeleteOnExpiry { get; init; }
 
-    /// <summary>Limit of what it adds to one copy, a Kubernetes quantity of bytes.</summary>
+    /// <summary>The most space that the branch may add to one storage copy, as a Kubernetes quantity of bytes.</summary>
     [JsonPropertyName("maxSize")] public string MaxSize { get; init; } = "10Gi";
 
-    /// <summary>Whether it is archived in the cluster's object store; null: it is not.</summary>
+    /// <summary>Whether the branch is archived in the cluster's object store; null counts as false.</summary>
     [JsonPropertyName("backup")] public bool? Backup { get; init; }
 
     [JsonPropertyName("script")] public BranchScriptSpec? Script { get; init; }
 
     [JsonPropertyName("compute")] public BranchComputeSpec Compute { get; init; } = new();
 
-    /// <summary><see cref="ExpiresAfter"/> as a time; null without one.</summary>
+    /// <summary>The parsed <see cref="ExpiresAfter"/>; null if that is not set.</summary>
     public TimeSpan? Lifetime() => ExpiresAfter is null ? null : Duration.Parse(ExpiresAfter).Length;
 }

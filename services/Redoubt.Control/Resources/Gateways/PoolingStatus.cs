@@ -22,7 +22,7 @@ public sealed record PoolingStatus
     /// <summary>The sessions that have been pinned the longest.</summary>
     [JsonPropertyName("pinnedSessions")] public IReadOnlyList<PinnedSession>? PinnedSessions { get; init; }
 
-    /// <summary>One line for people.</summary>
+    /// <summary>The totals as one line of text.</summary>
     public string Summary() => string.Create(
         CultureInfo.InvariantCulture,
         $"Pooling: size {Size} for each database and role; {Waiting} waiting, {Pinned} pinned");

@@ -2,13 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>Whether the primary sleeps, and what an operator must remember about it.</summary>
+/// <summary>Whether the primary sleeps, and what the operator must remember about that between reconciliations.</summary>
 public sealed record SleepStatus
 {
-    /// <summary>Users set it on a cluster. Each new value asks the primary to sleep, once.</summary>
+    /// <summary>An annotation that users set on a cluster. Each new value asks the primary to sleep, once.</summary>
     public const string SleepAnnotation = "redoubt.dev/sleep";
 
-    /// <summary>Users set it on a cluster. Each new value wakes the primary, once.</summary>
+    /// <summary>An annotation that users set on a cluster. Each new value wakes the primary, once.</summary>
     public const string WakeAnnotation = "redoubt.dev/wake";
 
     /// <summary>The state in one word. It is always set: server-side apply turns an object that loses all its fields into null.</summary>
@@ -21,22 +21,22 @@ public sealed record SleepStatus
         _ => "Awake",
     };
 
-    /// <summary>UTC: when it fell asleep; null while it is awake.</summary>
+    /// <summary>When the primary fell asleep, UTC; null while it is awake.</summary>
     [JsonPropertyName("since")] public DateTime? Since { get; init; }
 
-    /// <summary>What keeps it from sleeping.</summary>
+    /// <summary>What keeps the primary from sleeping.</summary>
     [JsonPropertyName("keptAwakeBy")] public string? KeptAwakeBy { get; init; }
 
     /// <summary>What keeps the pod of a sleeping primary from being deleted.</summary>
     [JsonPropertyName("podKeptBy")] public string? PodKeptBy { get; init; }
 
-    /// <summary>The pod that is deleted because the primary sleeps. It is recorded before the deletion.</summary>
+    /// <summary>The pod that the operator deletes (releases) because the primary sleeps. It is recorded before the deletion.</summary>
     [JsonPropertyName("releasedPod")] public string? ReleasedPod { get; init; }
 
     /// <summary>Hash of the spec's generation and the passwords at that time.</summary>
     [JsonPropertyName("releasedWith")] public string? ReleasedWith { get; init; }
 
-    /// <summary>UTC: when the operator began to start a pod in place of the released one.</summary>
+    /// <summary>When the operator began to start a pod in place of the released one, UTC.</summary>
     [JsonPropertyName("wakingSince")] public DateTime? WakingSince { get; init; }
 
     /// <summary>The last value of <see cref="SleepAnnotation"/> that was handled.</summary>

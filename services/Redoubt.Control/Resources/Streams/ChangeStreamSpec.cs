@@ -8,10 +8,10 @@ public sealed record ChangeStreamSpec
     /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>
     [JsonPropertyName("cluster")] public string Cluster { get; init; } = "";
 
-    /// <summary>Null: the application's.</summary>
+    /// <summary>The database whose changes are published; null: the application's database.</summary>
     [JsonPropertyName("database")] public string? Database { get; init; }
 
-    /// <summary>Names as in SQL; null: all tables.</summary>
+    /// <summary>The tables to publish, named as in SQL; null: all tables.</summary>
     [JsonPropertyName("tables")] public IList<string>? Tables { get; init; }
 
     /// <inheritdoc cref="Streams.StreamDefinition.PublishViaPartitionRoot"/>
@@ -20,7 +20,7 @@ public sealed record ChangeStreamSpec
     /// <inheritdoc cref="Streams.StreamDefinition.SnapshotRequests"/>
     [JsonPropertyName("snapshotRequests")] public IDictionary<string, string>? SnapshotRequests { get; init; }
 
-    /// <summary>Null: the stream's name.</summary>
+    /// <summary>The prefix of the topics' names; null: the stream's name.</summary>
     [JsonPropertyName("topicPrefix")] public string? TopicPrefix { get; init; }
 
     /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
@@ -32,10 +32,10 @@ public sealed record ChangeStreamSpec
     /// <inheritdoc cref="Streams.StreamDefinition.SkipTruncates"/>
     [JsonPropertyName("skipTruncates")] public bool? SkipTruncates { get; init; }
 
-    /// <summary>Null with <see cref="Folder"/>.</summary>
+    /// <summary>The Kafka destination. A stream has either this or <see cref="Folder"/>.</summary>
     [JsonPropertyName("kafka")] public KafkaSpec? Kafka { get; init; }
 
-    /// <summary>Null with <see cref="Kafka"/>.</summary>
+    /// <summary>The folder destination. A stream has either this or <see cref="Kafka"/>.</summary>
     [JsonPropertyName("folder")] public StreamFolderSpec? Folder { get; init; }
 
     /// <summary>Requests and limits of the container that publishes.</summary>

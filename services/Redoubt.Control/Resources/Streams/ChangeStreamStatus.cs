@@ -6,16 +6,16 @@ namespace Redoubt.Control.Resources;
 /// <summary>The observed state of a change stream. The authoritative position is in its destination.</summary>
 public sealed record ChangeStreamStatus
 {
-    /// <summary>The phase of a stream whose slot is yet to be dropped.</summary>
+    /// <summary>The phase of a stream that is being deleted and whose slot is not dropped yet.</summary>
     public const string Deleting = "Deleting";
 
-    /// <summary>The condition that is true from half of the WAL that the slot may hold.</summary>
+    /// <summary>The condition that is true once the slot retains half of the WAL that it may retain.</summary>
     public const string SlotAtRisk = "SlotAtRisk";
 
-    /// <summary>One of <see cref="Streams.StreamStates"/> but the last, or <see cref="Deleting"/>.</summary>
+    /// <summary>One of <see cref="Streams.StreamStates"/> except <c>Dropped</c>, or <see cref="Deleting"/>.</summary>
     [JsonPropertyName("phase")] public string? Phase { get; init; }
 
-    /// <summary>The same as a sentence.</summary>
+    /// <summary>The phase, explained in a sentence.</summary>
     [JsonPropertyName("message")] public string? Message { get; init; }
 
     [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; init; }
@@ -23,27 +23,27 @@ public sealed record ChangeStreamStatus
     /// <summary><c>Ready</c> and <see cref="SlotAtRisk"/>.</summary>
     [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; init; }
 
-    /// <summary>The last position that it has reported.</summary>
+    /// <summary>The last position that the stream has reported: the LSN before which every commit is in the destination.</summary>
     [JsonPropertyName("position")] public string? Position { get; init; }
 
-    /// <summary>Null while it is not known.</summary>
+    /// <summary>The WAL between <see cref="Position"/> and the end of the log; null while that is not known.</summary>
     [JsonPropertyName("lagBytes")] public long? LagBytes { get; init; }
 
-    /// <summary>Rounded down; null while it is not known.</summary>
+    /// <summary>Age of the oldest commit that is not in the destination, rounded down; null while that is not known.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; init; }
 
-    /// <summary>Name of its replication slot and its publication.</summary>
+    /// <summary>Name of the stream's replication slot, and of its publication.</summary>
     [JsonPropertyName("slot")] public string? Slot { get; init; }
 
-    /// <summary>Its tables that are not excluded.</summary>
+    /// <summary>How many tables the stream has, without the excluded ones.</summary>
     [JsonPropertyName("tableCount")] public int? TableCount { get; init; }
 
-    /// <summary>The first hundred; those that do not stream come first.</summary>
+    /// <summary>At most 100 of the tables. Those that are not streaming come first.</summary>
     [JsonPropertyName("tables")] public IList<StreamTableStatus>? Tables { get; init; }
 
-    /// <summary>Its pod; null while it has none.</summary>
+    /// <summary>Name of the stream's pod; null while it has none.</summary>
     [JsonPropertyName("pod")] public string? Pod { get; init; }
 
-    /// <summary>Number of its newest pod; null: it never had one, and so has no slot.</summary>
+    /// <summary>The sequence number of the stream's newest pod; null: the stream has never had a pod, and so has no slot.</summary>
     [JsonPropertyName("podGeneration")] public long? PodGeneration { get; init; }
 }

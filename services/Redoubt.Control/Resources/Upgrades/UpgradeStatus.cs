@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Redoubt.Control.Resources;
 
-/// <summary>The last attempt at a major upgrade. Each id is recorded here before it is sent to storage.</summary>
+/// <summary>The last attempt at a major upgrade. The operator records each id here before it sends the id to storage.</summary>
 public sealed record UpgradeStatus
 {
     /// <summary>Reasons of the conditions <c>Degraded</c> and <c>MajorUpgrade</c>.</summary>
@@ -21,23 +21,23 @@ public sealed record UpgradeStatus
     /// <summary>Hash of the fields of the spec that the attempt was made for.</summary>
     [JsonPropertyName("request")] public string? Request { get; init; }
 
-    /// <summary>The temporary branch; null when storage has none.</summary>
+    /// <summary>Volume id of the temporary branch that is upgraded; null when storage has no such branch.</summary>
     [JsonPropertyName("branchVolumeId")] public string? BranchVolumeId { get; init; }
 
     [JsonPropertyName("findings")] public IList<UpgradeFindingStatus>? Findings { get; init; }
 
     [JsonPropertyName("expectedPauseSeconds")] public int? ExpectedPauseSeconds { get; init; }
 
-    /// <summary>The bootstrap superuser, as the rehearsal has reported it.</summary>
+    /// <summary>Name of the bootstrap superuser, as the rehearsal has reported it.</summary>
     [JsonPropertyName("superuser")] public string? Superuser { get; init; }
 
     /// <inheritdoc cref="Status.ComputeReport.CharIsSigned"/>
     [JsonPropertyName("charIsSigned")] public bool? CharIsSigned { get; init; }
 
-    /// <summary>Name of the DatabaseSnapshot that is taken in the pause.</summary>
+    /// <summary>Name of the DatabaseSnapshot that is taken while the upgrade pauses the cluster.</summary>
     [JsonPropertyName("snapshot")] public string? Snapshot { get; init; }
 
-    /// <summary>When a rehearsal or a pause that has not finished is abandoned, and the old version stays.</summary>
+    /// <summary>If the rehearsal or the pause has not finished by this time, it is abandoned and the old version stays.</summary>
     [JsonPropertyName("deadline")] public DateTime? Deadline { get; init; }
 
     /// <summary>Why the attempt has ended, in one sentence.</summary>

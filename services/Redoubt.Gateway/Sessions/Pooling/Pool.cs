@@ -7,8 +7,9 @@ using Redoubt.Postgres.Wire;
 namespace Redoubt.Gateway.Sessions.Pooling;
 
 /// <summary>
-/// The sessions that share backends (docs/internals/pooling.md). Every backend belongs to a session, which keeps it until another waits.
-/// On the loop only.
+/// The sessions that share backends (docs/internals/pooling.md). Every backend belongs to a session, which keeps it until another session
+/// waits. A member is in at most one of three lists: idle with a backend, queued for one, or parked without one. Use it only on the event
+/// loop.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token no handle.")]
 internal sealed class Pool(RoutePools pools, PoolKey key)
@@ -18,14 +19,21 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     // Members with a backend, longest idle first. One that has become busy since is dropped when its turn comes.
     private readonly LinkedList<PoolMember> _idle = new();
+
+    // Members that have a request and wait for a backend, in the order in which they are served.
     private readonly LinkedList<PoolMember> _queue = new();
 
     // Members without a backend, and without a request.
     private readonly LinkedList<PoolMember> _parked = new();
 
+    // Cancels the logins of the backends that are being opened.
     private CancellationTokenSource _opens = new();
     private int _members;
+
+    // Until this time on the loop's clock, a backend is opened only if the pool has none.
     private long _opensAfter;
+
+    // Keeps Serve from running recursively, because the sessions that it calls may call back.
     private bool _isServing;
 
     public PoolKey Key => key;
@@ -37,7 +45,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
     /// <summary>The backends that count towards the pool's size; pinned ones do not.</summary>
     public int Backends { get; private set; }
 
-    /// <summary>When PostgreSQL last admitted a backend for it, as a <see cref="Stopwatch"/> timestamp.</summary>
+    /// <summary>When PostgreSQL last admitted a backend for this pool, as a <see cref="Stopwatch"/> timestamp.</summary>
     public long GainedAt { get; private set; }
 
     public int Waiting => _queue.Count;
@@ -47,6 +55,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
 
     public long LongestWaitMs => _queue.First is { } first ? Now - first.Value.WaitingSince : 0;
 
+    /// <summary>Whether to open another backend: more sessions wait than backends are being opened, and the size allows one more.</summary>
     private bool WantsBackend => Opening < Math.Min(_queue.Count, pools.Size - Backends) && (Now >= _opensAfter || Backends == 0);
 
     /// <summary>Takes in a session with a backend that has just logged in.</summary>
@@ -148,7 +157,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         _opensAfter = Math.Max(_opensAfter, Now + PauseForLoginMs);
     }
 
-    /// <summary>Fails the requests that have waited since before a time.</summary>
+    /// <summary>Fails the requests that joined the queue before the time <c>before</c>. The limit is only for the error message.</summary>
     public void Expire(long before, long limitMs)
     {
         while (_queue.First?.Value is { } first && first.WaitingSince < before)
@@ -203,6 +212,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         list?.AddLast(member.Node);
     }
 
+    /// <summary>Updates whether the member is pinned, and whether its backend counts towards the pool's size.</summary>
     private void Recount(PoolMember member)
     {
         bool isPinned = member.Backend is not null && member.Obstacle is not null;
@@ -230,6 +240,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         return null;
     }
 
+    /// <summary>Takes the member's backend away, without closing it, and parks the member.</summary>
     private void Vacate(PoolMember member)
     {
         member.Backend?.Vacate();
@@ -287,7 +298,8 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
         catch (RefusedException e)
         {
-            // As a direct session outlives a changed password, this one may use the backends from before the change while they last.
+            // The lender's session ends only if the pool has no backend. A direct session outlives a changed password, so this one may go
+            // on using the backends from before the change.
             _opensAfter = Now + PauseAfterRefusalMs;
             if (Backends == 0 && lender.Node.List == _queue)
             {
@@ -308,6 +320,9 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         Serve();
     }
 
+    /// <summary>
+    /// Gives a newly opened backend to a session of this pool, moves the lender to the backend's pool, or closes the backend.
+    /// </summary>
     private void Adopt(PoolMember lender, Backend opened)
     {
         var route = lender.Session.Connector.Route;
@@ -342,6 +357,7 @@ internal sealed class Pool(RoutePools pools, PoolKey key)
         }
         else
         {
+            // Nobody can use the backend. If the lender still waits, the backend has other OIDs than the lender's session.
             backend.Socket.Send(Relay.Frames.Terminate);
             backend.Socket.Dispose();
             if (waits)

@@ -25,13 +25,13 @@ internal sealed class PoolMember(IPooledSession session, SessionImage image, Poo
 
     public PooledBackend? Backend { get; set; }
 
-    /// <summary>In one of the pool's lists, or in none.</summary>
+    /// <summary>The member's node, which is in one of the pool's lists or in none.</summary>
     public LinkedListNode<PoolMember> Node => field ??= new(this);
 
     /// <summary>What pins the session to its backend, as of the end of its last transaction.</summary>
     public Obstacle? Obstacle => permanentObstacle ?? Image.Obstacle;
 
-    /// <summary>Null unless it is pinned.</summary>
+    /// <summary>Since when the session has been pinned to its backend; null if it is not pinned.</summary>
     public DateTimeOffset? PinnedSince { get; set; }
 
     /// <summary>Whether its backend counts towards the pool's size.</summary>
@@ -40,19 +40,19 @@ internal sealed class PoolMember(IPooledSession session, SessionImage image, Poo
     /// <summary>Whether its connector is opening a backend for the pool.</summary>
     public bool IsOpening { get; set; }
 
-    /// <summary>Whether it has sent its backend a request.</summary>
+    /// <summary>Whether the session has sent a request since it got its present backend.</summary>
     public bool HasHadTurn { get; set; }
 
     /// <summary>When it joined the queue, on the loop's clock.</summary>
     public long WaitingSince { get; set; }
 
-    /// <summary>Whether it has reached the head of the queue, and its handover has failed.</summary>
+    /// <summary>Whether a handover has failed, so that the member goes back to the head of the queue.</summary>
     public bool IsRetrying => _failures > 0;
 
     /// <summary>Whether the session should come to rest soon, so that the next one gets its backend.</summary>
     public bool IsOverdue => Pool.Waiting > 0 && IsCounted && Pool.Now - _busySince >= TurnMs;
 
-    /// <summary>Whether another session may have its backend now.</summary>
+    /// <summary>Whether another session may have the backend now. A session that got it for a request first sends that request.</summary>
     public bool CanYield => IsCounted && Session.IsAtRest && (HasHadTurn || !Session.HasRequest);
 
     /// <summary>Sends the client's bytes to its backend, behind a handover if that has another state.</summary>

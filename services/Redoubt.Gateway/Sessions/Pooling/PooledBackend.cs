@@ -60,10 +60,10 @@ internal sealed class PooledBackend : ReportReader.IReceiver
 
     public FlushedWal Wal { get; }
 
-    /// <summary>What <c>pg_stat_activity</c> shows for it.</summary>
+    /// <summary>The process ID that <c>pg_stat_activity</c> shows for the backend, which is that of the session that it serves.</summary>
     public int ProcessId { get; private set; }
 
-    /// <summary>Whether it must be closed when its session gives it up.</summary>
+    /// <summary>Whether the backend must be closed, instead of handed over, when its session gives it up.</summary>
     public bool IsPrivate { get => field || IsCancelled; set; }
 
     /// <summary>Whether its session has sent a cancel request.</summary>
@@ -78,7 +78,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
     /// <summary>Whether the next request must go through <see cref="HandOver"/>.</summary>
     public bool NeedsHandover => _image is null || IsOutdated;
 
-    /// <summary>Whether its session has been to a replica since, and may have changed there.</summary>
+    /// <summary>Whether the session has used a replica since this backend last served it, so that its state may have changed.</summary>
     public bool IsOutdated { get; set; }
 
     /// <summary>Whether a handover is on its way. No other may follow it yet: the confirmations do not name their handover.</summary>
@@ -98,7 +98,7 @@ internal sealed class PooledBackend : ReportReader.IReceiver
 
     bool ReportReader.IReceiver.TakesAll => !IsConfirmed;
 
-    /// <summary>Fills the image of the session that it has logged in for.</summary>
+    /// <summary>Fills the image of the session whose login opened this backend, from the backend's first report.</summary>
     public void InitializeImage(SessionImage image)
     {
         _image = image;

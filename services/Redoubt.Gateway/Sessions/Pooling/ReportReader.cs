@@ -26,13 +26,13 @@ internal sealed class ReportReader
         /// <summary>Whether the next message is taken whatever its type.</summary>
         bool TakesAll { get; }
 
-        /// <summary>A whole message, with its header.</summary>
+        /// <summary>Gets a whole message, with its header.</summary>
         void Receive(ReadOnlySpan<byte> message);
     }
 
     /// <param name="spare">A buffer for the result, at least as long as <paramref name="data"/>.</param>
     /// <param name="receiver">Is called before this returns.</param>
-    /// <returns>The other bytes, in one piece.</returns>
+    /// <returns>A part of <c>data</c> if the remaining bytes are contiguous there; otherwise a part of <c>spare</c>.</returns>
     public ReadOnlySpan<byte> Filter(ReadOnlySpan<byte> data, Span<byte> spare, IReceiver receiver)
     {
         int copied = 0, passFrom = 0;

@@ -20,7 +20,7 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action check
 
     public PoolResources Shared => shared;
 
-    /// <summary>Whether the last primary wanted pooling.</summary>
+    /// <summary>Whether pooling is on, according to the last primary.</summary>
     public bool IsOn => _policy is not null;
 
     /// <summary>When pooling has been turned off, every pooled session that needs a backend gets one.</summary>
@@ -46,7 +46,7 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action check
         var member = new PoolMember(session, image, Of(backend.Key), permanentObstacle);
         member.Pool.Join(member, backend);
 
-        // A backend that it opens may serve another session first.
+        // The backends that this session opens later may serve another session first, so they must not take this session's process ID.
         session.Connector.Startup.Id = SessionId.New;
         return member;
     }
@@ -61,7 +61,7 @@ internal sealed class RoutePools(PoolResources shared, Route route, Action check
         _pools.Values.ToList().ForEach(pool => pool.Serve());
     }
 
-    /// <summary>Makes sure that the queues are looked at soon. No timer runs while they are empty.</summary>
+    /// <summary>Starts the timer that expires and serves the queues. It stops when they are empty.</summary>
     public void Watch()
     {
         if (!_isWatching)

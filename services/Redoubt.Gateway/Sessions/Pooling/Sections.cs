@@ -16,7 +16,7 @@ internal static class Sections
     /// <summary>Reports: what no handover can change, so that it is part of a pool's key.</summary>
     public const char Key = 'K';
 
-    /// <summary>Reports: lines <c>x</c> of <c>redoubt.session_state</c>.</summary>
+    /// <summary>Reports: what pins the session, as the lines of <c>redoubt.session_state</c> that begin with <c>x</c>.</summary>
     public const char Obstacles = 'X';
 
     /// <summary>Reports: no other session may get the backend.</summary>
@@ -28,7 +28,7 @@ internal static class Sections
     /// <summary>Reports: a name, a zero, the time of the preparation in 8 bytes, and a definition.</summary>
     public const char Prepared = '+';
 
-    /// <summary>Reports: a name and a zero.</summary>
+    /// <summary>Reports: a statement was deallocated. It has a name and a zero.</summary>
     public const char Deallocated = '-';
 
     /// <summary>Reports: the handover has succeeded.</summary>
@@ -47,8 +47,8 @@ internal static class Sections
     public const char Unnamed = 'U';
 
     /// <summary>
-    /// The sections that the gateway only stores, in a handover's order: defaults, settings, generation, parameters, sequences, the numbers
-    /// that those have reserved, modules, and a digest of settings.
+    /// The sections that the gateway stores and sends back without parsing them, in a handover's order: defaults (D), settings (S),
+    /// generation (G), parameters (P), sequences (Q), their reserved numbers (H), modules (M), and a digest of settings (F).
     /// </summary>
     public const string Kept = "DSGPQHMF";
 

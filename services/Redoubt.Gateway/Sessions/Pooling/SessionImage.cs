@@ -65,7 +65,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
 
     public void NoteCommit(FlushedWal wal, long end) => (_commitIn, _commitEnd) = (wal, end);
 
-    /// <summary>The backend has confirmed a handover.</summary>
+    /// <summary>Notes that the backend has confirmed a handover. That backend reports the flush of the last commit from now on.</summary>
     public void NoteHandover(FlushedWal wal, bool withUnnamed)
     {
         _commitIn = UnflushedIn is null ? null : wal;
@@ -113,7 +113,7 @@ internal sealed class SessionImage(int processId, byte[] identity, StatementCata
     /// <summary>Releases the session's statements when it ends.</summary>
     public void Release() => _statements.Release();
 
-    // Keeps its array while that is neither too small nor far too large.
+    // A reusable byte buffer. It keeps its array while that is neither too small nor far too large.
     private struct Bytes
     {
         private const int MaxSpareBytes = 4096;

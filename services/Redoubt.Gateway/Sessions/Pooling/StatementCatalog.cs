@@ -8,10 +8,10 @@ internal sealed class StatementCatalog : IEqualityComparer<byte[]>
 
     public StatementCatalog() => _entries = new(this);
 
-    /// <summary>A number that is higher than all before it.</summary>
+    /// <summary>Returns a number that is higher than all before it. The numbers serve as IDs and as a logical clock.</summary>
     public long NextId() => ++_lastId;
 
-    /// <summary>Counts a use until <see cref="Release"/>.</summary>
+    /// <summary>Returns the entry of a definition, adding it if necessary, and counts a use until <see cref="Release"/>.</summary>
     public Entry Acquire(ReadOnlySpan<byte> definition)
     {
         byte[] bytes = definition.ToArray();
@@ -37,8 +37,8 @@ internal sealed class StatementCatalog : IEqualityComparer<byte[]>
         return hash.ToHashCode();
     }
 
-    /// <param name="id">Never used again, so a backend's library can outlive the entry.</param>
-    /// <param name="bytes">As pgshim's pool/notes.c made them.</param>
+    /// <param name="id">An ID is never reused, so a backend's library may keep it after the entry is gone.</param>
+    /// <param name="bytes">The definition, as pgshim's pool/notes.c has encoded it.</param>
     internal sealed class Entry(long id, byte[] bytes)
     {
         public long Id => id;

@@ -14,14 +14,14 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
     private readonly Dictionary<string, Statement> _statements = new(StringComparer.Ordinal);
     private byte[]? _table;
 
-    /// <summary>Changes with each change of the statements.</summary>
+    /// <summary>Identifies this content in a backend's library. Each change of the statements gives a new ID.</summary>
     public long Id { get; private set; }
 
     public Dictionary<string, Statement>.ValueCollection All => _statements.Values;
 
     public byte[] Table => _table ??= BuildTable();
 
-    /// <summary>Empty if there is none.</summary>
+    /// <summary>The definition of the statement with this name; empty if there is none.</summary>
     public ReadOnlySpan<byte> DefinitionOf(string name) => _statements.TryGetValue(name, out var found) ? found.Definition.Bytes : default;
 
     /// <summary>Applies <see cref="Sections.Prepared"/> or <see cref="Sections.Deallocated"/>.</summary>
@@ -52,7 +52,7 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
         _statements.Clear();
     }
 
-    // FNV-1a, as add_to_hash.
+    // FNV-1a, which must match pgshim's add_to_hash.
     private static int HashOf(ReadOnlySpan<byte> name)
     {
         ulong hash = 0xCBF29CE484222325;
@@ -89,7 +89,7 @@ internal sealed class StatementDirectory(StatementCatalog catalog)
         return table;
     }
 
-    /// <param name="Binding">Its name, a zero, and the time of its preparation.</param>
+    /// <param name="Binding">The statement's name, a zero, and the time of its preparation in 8 bytes.</param>
     internal readonly record struct Statement(byte[] Binding, StatementCatalog.Entry Definition)
     {
         public ReadOnlySpan<byte> Name => Binding.AsSpan(..^(1 + sizeof(long)));

@@ -22,13 +22,13 @@ internal sealed class Floors(EventLoop loop, Route route, GatewayMetrics metrics
 
     public Visibility Visibility { get; } = new(loop, route);
 
-    /// <summary>No earlier than the primary's clock at the last floor, and no later than now; 0 before the first floor.</summary>
+    /// <summary>The primary's clock at the last floor, plus the time since that floor arrived; 0 before the first floor.</summary>
     public long PrimaryTime => _clock.Time == 0 ? 0 : _clock.Time + (long)Stopwatch.GetElapsedTime(_clock.ReceivedAt).TotalMicroseconds;
 
     /// <summary>A floor that was asked for within the last second, and not just now, so that replicas have it; 0 without one.</summary>
     public ulong Recent => loop.Now - _recent.AskedAt < MaxAgeMs && _recent.Link == route.Primary?.Link ? _recent.Lsn : 0;
 
-    /// <summary>False for a while after the primary has given none.</summary>
+    /// <summary>Whether floors can be asked for. It is false for a while after a query has failed.</summary>
     public bool AreAvailable => route.IsReady && loop.Now >= _pausedUntil;
 
     /// <summary>Calls back later with a floor that is asked for after this call, or with 0. The callback must not throw.</summary>

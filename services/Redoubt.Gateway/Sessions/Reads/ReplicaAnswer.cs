@@ -30,19 +30,19 @@ internal sealed class ReplicaAnswer
     /// <summary>How many of those were queries.</summary>
     public int Reads { get; private set; }
 
-    /// <summary>Whether it has left a portal with more rows.</summary>
+    /// <summary>Whether the request has left a portal with more rows to fetch.</summary>
     public bool IsSuspended { get; private set; }
 
-    /// <summary>Whether it has left state that cannot follow the session.</summary>
+    /// <summary>Whether the request has left state that cannot follow the session to another backend.</summary>
     public bool HasObstacle { get; private set; }
 
-    /// <summary>Whether it has left traces that another session could see.</summary>
+    /// <summary>Whether the request has left traces in the backend that another session could see.</summary>
     public bool HasTraces { get; private set; }
 
     /// <summary>The transaction status of its ReadyForQuery; 0 before that arrives.</summary>
     public char Status { get; private set; }
 
-    /// <summary>Whether it waits for the confirmation of a handover.</summary>
+    /// <summary>Whether the backend has yet to confirm a handover. Until then its messages are not for the client.</summary>
     public bool AwaitsConfirmation { get; set; }
 
     public void Clear()
@@ -51,7 +51,7 @@ internal sealed class ReplicaAnswer
         ClearForNextRequest();
     }
 
-    /// <summary>Keeps <see cref="Changes"/>, which count only when the transaction ends.</summary>
+    /// <summary>Clears all but <see cref="Changes"/>, which are applied only when the transaction ends.</summary>
     public void ClearForNextRequest()
     {
         Bytes.Clear();

@@ -17,7 +17,7 @@ internal sealed class ReplicaBackend : ISocketOwner
     private readonly PooledBackend _pooled;
     private readonly ByteQueue _input = new();
 
-    // The session that has borrowed the backend.
+    // The session that has borrowed the backend; null while none has.
     private SessionReads? _user;
     private bool _isRunning;
     private bool _isInTransaction;
@@ -36,7 +36,7 @@ internal sealed class ReplicaBackend : ISocketOwner
 
     public PoolKey Key => _pooled.Key;
 
-    /// <summary>In its pool's list while it is idle.</summary>
+    /// <summary>The backend's node, which is in its pool's idle list while no session has borrowed it.</summary>
     public LinkedListNode<ReplicaBackend> Node { get; }
 
     public long IdleSince { get; set; }
@@ -169,7 +169,7 @@ internal sealed class ReplicaBackend : ISocketOwner
         _user?.OnFault(exception);
     }
 
-    // PostgreSQL ignores a signal that comes while the backend waits for the floor.
+    // Repeats the cancel request until the statement ends, because PostgreSQL ignores one while the backend waits for the floor.
     private async Task CancelAsync()
     {
         while (_isRunning && _isCancelled && !IsClosed)

@@ -14,7 +14,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     private const int PauseMs = 1000;
     private const int IdleMs = 10_000;
 
-    // A burst of WAL is no reason to avoid it.
+    // A replica is avoided only after it has been behind for this long, because a burst of WAL delays it briefly.
     private const int BehindGraceMs = 100;
 
     private readonly HashSet<ReplicaBackend> _all = [];
@@ -53,7 +53,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
     /// <returns>False, and no callback, if a limit or a recent refusal forbids another backend.</returns>
     public bool TryOpen(PoolKey key, BackendConnector connector, Action<ReplicaBackend?> opened)
     {
-        // Half of the connections stay for other gateways and direct clients.
+        // The gateway takes at most half of the replica's connections. The rest stay for other gateways and direct clients.
         var state = route.Primary?.State;
         int limit = state?.Connections is > 0 and int all ? Math.Max(1, all / 2) : int.MaxValue;
         var share = _shares.GetValueOrDefault(key) ?? (_shares[key] = new Share());
@@ -156,7 +156,7 @@ internal sealed class ReplicaPool(PoolResources shared, Route route, Replica rep
         return backend;
     }
 
-    // No timer runs while there is no backend.
+    // Starts the timer that closes idle backends. It stops when no backend is left.
     private void Sweep()
     {
         if (!_isSweeping)

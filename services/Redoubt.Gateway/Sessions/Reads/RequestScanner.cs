@@ -48,7 +48,7 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
         }
     }
 
-    /// <summary>The request that was scanned last has run, and its transaction is open.</summary>
+    /// <summary>Remembers the statements of the last scanned request, which has run and left its transaction open.</summary>
     public void KeepStatements()
     {
         foreach (var (name, hint) in _ofRequest)
@@ -57,7 +57,7 @@ internal sealed class RequestScanner(SessionImage image, int maxBytes)
         }
     }
 
-    /// <summary>The transaction is over, so the image has its statements.</summary>
+    /// <summary>Forgets the transaction's statements when it ends, because the image has them from then on.</summary>
     public void ForgetStatements() => _ofTransaction.Clear();
 
     private void Note(ref ReadRequest request, char type, ReadOnlySpan<byte> body)

@@ -40,7 +40,7 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
     {
         while (_link != route.Primary?.Link && _pools.Exists(pool => pool.CloseOneIdle()))
         {
-            // Until none is left.
+            // The condition closes one backend in each round.
         }
 
         _link = route.Primary?.Link;
@@ -52,7 +52,7 @@ internal sealed class RouteReads(PoolResources shared, Route route, GatewayMetri
         metrics.ReadFallbacks.WithLabels(reason).Inc(reads);
     }
 
-    /// <summary>The least busy replica that takes reads, unless the preferred one does; null without one.</summary>
+    /// <summary>Returns the preferred replica if it takes reads, and otherwise the least busy one that does; null without one.</summary>
     public ReplicaPool? Choose(ReplicaPool? preferred)
     {
         if (preferred is { TakesReads: true })

@@ -17,23 +17,31 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
 {
     private readonly RequestScanner _scanner = new(member.Image, maxBytes);
 
-    // The request under way.
+    // The request under way: its bytes, what it seems to be, the kind of its floor, the primary's link when it started, and the point at
+    // which it was cancelled.
     private byte[]? _request;
     private ReadRequest _scan;
     private Freshness _freshness;
     private AgentLink? _link;
     private Interruption? _stop;
 
-    // Borrowed for a request, or for the open transaction.
+    // The backend that is borrowed for a request or for the open transaction, and that transaction's requests so far.
     private ReplicaBackend? _backend;
     private TransactionLog? _log;
 
-    // The backend that had the session's state last, and the replica that has shown all that the session has seen.
+    // The backend that had the session's state last. It still has that state if its count of handovers is unchanged.
     private (ReplicaBackend? Backend, long Handovers) _last;
+
+    // The replica that has replayed all that the session has seen; null if none is known to.
     private ReplicaPool? _home;
+
+    // The session's redoubt.read_consistency, as of the last verdict.
     private Freshness _wanted;
 
+    // Whether the held request has been left to the primary.
     private bool _isForPrimary;
+
+    // Whether Take is running. Its caller then goes on by itself, and must not be called back.
     private bool _isTaking;
 
     /// <summary>Whether a request has left the held bytes, and is not answered.</summary>
@@ -53,11 +61,13 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     /// <summary>Why the primary's last request did not go to a replica.</summary>
     public string? Reason { get; private set; }
 
-    /// <summary>What must precede the held request on the primary, which has been cancelled on a replica; otherwise null.</summary>
+    /// <summary>
+    /// The order that must precede the held request on the primary, if that request was cancelled on a replica; otherwise null.
+    /// </summary>
     public byte[]? OrderForPrimary => _stop is { } stop ? ReadOrder.Interrupt(stop) : null;
 
     /// <summary>Starts the first held request on a replica, if it belongs there. Call it while the primary has nothing to answer.</summary>
-    /// <param name="canStart">False while the client does not take the last answer.</param>
+    /// <param name="canStart">False while the client has not read the last answer.</param>
     /// <returns>False if the held bytes are for the primary.</returns>
     public bool Take(bool canStart)
     {
@@ -110,7 +120,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         ForgetTransaction();
     }
 
-    /// <summary>The primary has got a request, so the session may have changed, and may have seen anything.</summary>
+    /// <summary>
+    /// Notes that the primary has got a request. The session's state may change there, and it may see commits that no replica has.
+    /// </summary>
     public void NotePrimary()
     {
         _isForPrimary = false;
@@ -165,6 +177,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         var answer = backend.Answer;
         if (_request is null)
         {
+            // An answer without a request cannot be used.
             FallBack("lost");
             return;
         }
@@ -179,7 +192,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         if (reason == "error" && answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') == "57014"
             && (_stop is not null || ErrorResponse.Field(error.Body, 'R') == "ProcessInterrupts"))
         {
-            // A failed transaction belongs on the primary, which must not take as long again to get there.
+            // The statement was cancelled or timed out. If no transaction stays open, the client gets this answer. A failed transaction
+            // must exist on the primary, which gets the request with an order to cancel it at the same point.
             _stop = new Interruption(answer.Commands, IsTimeout: _stop is null);
             reason = answer.Status == 'I' ? null : reason;
         }
@@ -202,7 +216,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     /// <summary>Called when the backend has closed. Its answer may hold its last error.</summary>
     public void OnLost()
     {
-        // idle_in_transaction_session_timeout and transaction_timeout are the session's own.
+        // idle_in_transaction_session_timeout (25P03) and transaction_timeout (25P04) end the session, as they would on the primary.
         if (_backend!.Answer.Error is { } error && ErrorResponse.Field(error.Body, 'C') is "25P03" or "25P04"
             && !_backend.Answer.AwaitsConfirmation)
         {
@@ -236,6 +250,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
     private bool IsResetBeforeCandidate() => _scan is { First: StatementKind.Reset, MayRead: false, Length: > 0 }
         && _scanner.Scan(held.Span[_scan.Length..]) is { Length: > 0 } next && IsCandidate(next);
 
+    /// <summary>Whether a request may go to a replica, judged by its first statement (docs/internals/replica-reads.md).</summary>
     private bool IsCandidate(ReadRequest request) => request switch
     {
         { First: null } => request.IsArriving,
@@ -245,8 +260,15 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         _ => false,
     };
 
+    /// <summary>
+    /// A transaction may begin on a replica if it may stay open there, or if the same request ends it or may still do so.
+    /// </summary>
     private bool MayBegin(ReadRequest request) => member.Image.HasReplicaTransactions || request.Ends || request.IsArriving;
 
+    /// <summary>
+    /// Chooses a replica and a floor for the request. It needs no floor if it reads nothing, and a recent floor will do if the session's
+    /// consistency allows that. Otherwise the primary is asked for a new one.
+    /// </summary>
     private void Start()
     {
         _link = member.Session.Connector.Route.Primary?.Link;
@@ -294,6 +316,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
     }
 
+    /// <summary>Runs the next step after an asynchronous wait, if the request is still under way.</summary>
     /// <returns>False if the request has been cancelled or has fallen back meanwhile.</returns>
     private bool Continue(byte[] request, Action next)
     {
@@ -353,6 +376,8 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         { Status: '\0' } => "large",
         { Verdict.Outcome: Verdict.Behind or Verdict.TooRelaxed } => "behind",
         { Verdict.Outcome: not Verdict.Accepted } or { HasObstacle: true } => "unsuitable",
+
+        // A write (25006) or an unsupported feature (0A000) is no failure of the statement itself.
         { Error: { } error } => ErrorResponse.Field(error.Body, 'C') is "25006" or "0A000" ? "unsuitable" : "error",
 
         // The primary could not continue that portal.
@@ -360,6 +385,9 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         _ => null,
     };
 
+    /// <summary>
+    /// Delivers the answer once the primary shows every commit that the replica may have shown; see <see cref="Visibility"/>.
+    /// </summary>
     private void AcceptWhenVisible(ReplicaBackend backend, ReplicaAnswer answer)
     {
         byte[] request = _request!;
@@ -386,7 +414,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
         else if (_scan.MayRead && _home != backend.Pool)
         {
-            // This replica may have shown what the session's own has not replayed yet.
+            // This replica may have shown commits that the session's home replica has not replayed yet.
             _home = null;
         }
 
@@ -400,7 +428,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
         else
         {
-            // The image stays as the transaction found it.
+            // The transaction stays open. The image keeps the state from its start, from which the primary could repeat it.
             (_log ??= new TransactionLog()).Add(request, answer.Verdict);
             _scanner.KeepStatements();
             answer.ClearForNextRequest();
@@ -409,6 +437,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         session.Advance();
     }
 
+    /// <summary>Leaves the request to the primary. The reason is a label of the metric for fallbacks.</summary>
     private void FallBack(string reason)
     {
         Reason = reason;
@@ -419,6 +448,7 @@ internal sealed class SessionReads(IReadingSession session, PoolMember member, B
         }
     }
 
+    /// <summary>Puts the request back in front of the held bytes, and gives up the replica's backend.</summary>
     private void Withdraw()
     {
         if (_request is not null)

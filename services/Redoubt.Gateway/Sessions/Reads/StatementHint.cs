@@ -57,7 +57,7 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
                 hasOneSnapshot |= Is(word, "REPEATABLE");
             }
 
-            // A replica takes such a transaction only as a whole.
+            // A replica takes a REPEATABLE READ transaction only as a whole, so a text that only begins one is for the primary.
             bool isAloneInText = IsAtEnd(rest);
             return new(hasOneSnapshot && isAloneInText ? StatementKind.Other : kind, isAloneInText, ShapeOf(text)) { Begins = true };
         }
@@ -121,7 +121,7 @@ internal readonly record struct StatementHint(StatementKind Kind, bool IsControl
         return word;
     }
 
-    // FNV-1a. Digits count within a name.
+    // FNV-1a of the text without its quoted strings and numbers. Digits within a name, as in t1, are hashed.
     private static int ShapeOf(ReadOnlySpan<byte> text)
     {
         uint hash = 2166136261;

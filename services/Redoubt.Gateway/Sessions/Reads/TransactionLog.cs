@@ -49,7 +49,7 @@ internal sealed class TransactionLog
         }
     }
 
-    /// <summary>The next step for the primary; null after the last.</summary>
+    /// <summary>The next step for the primary, with the order that keeps its queries from running; null after the last.</summary>
     public (byte[] Order, byte[] Request)? Next()
     {
         if (_next == _steps.Count && Error is not null && _steps[^1] != Aborts)

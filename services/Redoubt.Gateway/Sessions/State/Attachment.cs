@@ -11,7 +11,7 @@ namespace Redoubt.Gateway.Sessions.State;
 /// <param name="timeout">The time limit for restoring the state.</param>
 internal sealed class Attachment(IMovingSession session, MessageTracker tracker, ByteQueue held, TimeSpan timeout)
 {
-    // Restoring may be what crashes the backend.
+    // The retries are limited, because the restore itself may be what crashes the backend.
     private const int MaxFailedRestores = 3;
 
     private Action? _stopWaiting;
@@ -60,7 +60,7 @@ internal sealed class Attachment(IMovingSession session, MessageTracker tracker,
         }
     }
 
-    /// <returns>False when the backend went meanwhile.</returns>
+    /// <returns>False if the backend was lost or is of no use, so that another may be tried.</returns>
     private async Task<bool> TryRestoreAsync(Backend backend, byte[]? state)
     {
         var route = session.Connector.Route;

@@ -10,7 +10,7 @@ namespace Redoubt.Gateway.Sessions.State;
 /// </summary>
 internal sealed class RequestBatch
 {
-    // pg_proc.dat
+    // The OIDs of set_config(name, value, is_local) and current_setting(name, missing_ok), from pg_proc.dat.
     private const int SetConfig = 2078;
     private const int CurrentSetting = 3294;
 

@@ -5,7 +5,7 @@ namespace Redoubt.Gateway.Sessions.State;
 /// <summary>The last saved state of a session that is not pooled. It is a mutable struct, so the session must not copy it.</summary>
 internal struct SavedState
 {
-    /// <summary>The longer delay, for a client that keeps coming back just after a save with nothing changed.</summary>
+    /// <summary>The delay before a save, for a client that keeps coming back just after a save with nothing changed.</summary>
     public const int SlowDelayMs = 1000;
 
     private const int UsualDelayMs = 125;
@@ -13,7 +13,7 @@ internal struct SavedState
 
     private int _needlessSaves;
 
-    /// <summary>Whether the client has sent nothing since.</summary>
+    /// <summary>Whether the state is still valid, because the client has sent nothing since the save.</summary>
     public bool IsCurrent { get; private set; }
 
     /// <summary>The value of <see cref="SessionState.Parameter"/>; null with an <see cref="Obstacle"/>.</summary>
@@ -39,7 +39,7 @@ internal struct SavedState
         IdleTimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
     }
 
-    /// <summary>The client has sent a request after a pause.</summary>
+    /// <summary>Notes a request of the client, which makes the state stale. A long pause before it restores the usual delay.</summary>
     public void NoteRequest(long pauseMs)
     {
         if (IsCurrent && pauseMs > 2 * SlowDelayMs)

@@ -11,7 +11,7 @@ internal sealed class SessionState
 {
     public const string Parameter = "redoubt.session_state";
 
-    /// <summary>By name, with its ASCII letters in lower case.</summary>
+    /// <summary>The settings, keyed by name with its ASCII letters in lower case.</summary>
     public Dictionary<string, Setting> Settings { get; } = new(StringComparer.Ordinal);
 
     /// <summary>What <c>RESET</c> gives, where that is not the built-in value.</summary>
@@ -44,7 +44,7 @@ internal sealed class SessionState
         string[] lines = Encoding.Latin1.GetString(value ?? []).Split('\n');
         var state = new SessionState();
 
-        // Release 0.4.0 gives a state that is too large the format number 1.
+        // The first line is the format number. Release 0.4.0 gives a state that is too large the number 1.
         bool isKnownFormat = lines is ["2", ..] or ["1", "x size"];
         if (!isKnownFormat || !lines.Skip(1).All(line => state.Add(line, shared)))
         {

@@ -6,10 +6,11 @@ namespace Redoubt.Gateway.Sessions.State;
 /// <param name="exchange">Sends a batch to the backend, and returns a result for each step.</param>
 internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> exchange)
 {
-    // A setting may need the session's role, which comes after it, and what the role may see differs from what the login may.
+    // Settings are applied in rounds until none differs. A setting may need the session's role, which is set after it, and that role may
+    // see other settings than the login role.
     private const int MaxRounds = 4;
 
-    // A late cancel request or a short statement_timeout may hit a read.
+    // A read of the state is retried, because a late cancel request or a short statement_timeout may hit it.
     private const int MaxReads = 3;
 
     // Built-in values that were set to hide what ALTER ROLE or ALTER DATABASE has added.
@@ -56,6 +57,8 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
             }
         }
 
+        // The first round only sets. Later ones also remove what the session did not have, and at least one of them must find no
+        // difference.
         for (int round = 0; current.Obstacle is null; round++)
         {
             var changes = Differences(current, saved, withRemovals: round > 0);
@@ -82,13 +85,18 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
         return current.Obstacle.Reason;
     }
 
-    /// <summary>What to set, in the order to set it in. A null value is a reset, which makes a placeholder exist.</summary>
+    /// <summary>
+    /// Lists the settings to change, in the order in which to set them. A null value is a reset, which also creates a placeholder: a custom
+    /// parameter that no module defines.
+    /// </summary>
     private List<(string Name, string? Value)> Differences(SessionState current, SessionState saved, bool withRemovals)
     {
         var changes = new List<(string Name, string? Value)>();
         foreach (var (name, wanted) in saved.Settings)
         {
             bool exists = current.Settings.TryGetValue(name, out var found);
+
+            // A value from the server's configuration may have changed since. It differs only if the login or a SET now overrides it.
             bool differs = wanted.Origin switch
             {
                 SettingOrigin.Session => found.Origin != SettingOrigin.Session || found.Value != wanted.Value,
@@ -119,6 +127,7 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
         return [.. changes.OrderBy(change => Rank(change.Name))];
     }
 
+    /// <summary>The order of settings: ordinary ones first, then the roles, the timeouts, and the client's encoding.</summary>
     private static int Rank(string name) => name switch
     {
         Authorization => 1,
@@ -131,7 +140,8 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
     /// <summary>Restores what <c>RESET</c> gives, and what the session knows of unlogged relations. No value in force changes.</summary>
     private async Task<string?> FinishAsync(SessionState current, SessionState saved)
     {
-        // Only now are the roles those of the saved list, which decide what a list shows. The server's configuration may change.
+        // Defaults are compared only now, because the roles decide which settings a state lists. Only defaults of the login are restored,
+        // since the server's configuration may change.
         List<(string What, string Line)> steps = [];
         foreach (string name in saved.Defaults.Keys.Union(current.Defaults.Keys))
         {
@@ -155,11 +165,13 @@ internal sealed class StateTransfer(Func<RequestBatch, Task<List<StepResult>>> e
         return failure;
     }
 
+    /// <summary>The client encoding that the session has set itself; null if it has the default.</summary>
     private static string? OwnEncoding(SessionState state) =>
         state.Settings.GetValueOrDefault(ClientEncodingName) is { Origin: SettingOrigin.Session } encoding ? encoding.Value : null;
 
     private async Task ApplyAsync(List<(string Name, string? Value)> changes, SessionState current, Dictionary<string, string> errors)
     {
+        // The values are in the server's encoding, so conversion is off during the batch. Its last step sets the encoding again.
         var batch = new RequestBatch().Set(ClientEncodingName, Verbatim);
         changes.ForEach(change => batch.Set(change.Name, change.Value));
         if (changes[^1].Name != ClientEncodingName)

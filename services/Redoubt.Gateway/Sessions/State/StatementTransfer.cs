@@ -31,7 +31,7 @@ internal sealed class StatementTransfer(Func<RequestBatch, Task<List<StepResult>
             Require("its prepared statements").Run("DEALLOCATE ALL");
         }
 
-        // SHOW of a custom parameter does not parse unless that exists.
+        // Creates the session's custom parameters first, because a SHOW of one cannot be prepared unless it exists.
         foreach (var (name, setting) in saved.Settings)
         {
             bool isCustom = name.Contains('.', StringComparison.Ordinal);

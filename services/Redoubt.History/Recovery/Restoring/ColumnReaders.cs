@@ -11,8 +11,8 @@ namespace Redoubt.History.Recovery.Restoring;
 internal static class ColumnReaders
 {
     /// <summary>
-    /// Who may read the table $1 or its column $2, and the statements that end it. Only its grantor can revoke a grant, and only while
-    /// that role has the right itself, so the owner's grants come last.
+    /// Each role that is granted SELECT on the table $1 or on its column $2, with the SQL that revokes the grant. Only the grantor can
+    /// revoke a grant, and only while it has the privilege itself, so the owner's grants come last.
     /// </summary>
     private const string Readers = """
         SELECT grantee::int8, CASE grantor WHEN relowner THEN step ELSE format('SET ROLE %s; %s RESET ROLE;', grantor::regrole, step) END
@@ -25,7 +25,7 @@ internal static class ColumnReaders
         WHERE c.oid = $1::oid AND privilege_type = 'SELECT' AND grantee <> relowner ORDER BY grantor = relowner, 2
         """;
 
-    /// <summary>A role that the state lacks counts as <c>PUBLIC</c>.</summary>
+    /// <summary>Whether the role $1 may read the column $3 of the table $2. A role that the state lacks counts as <c>PUBLIC</c>.</summary>
     private const string CanRead = """
         SELECT has_column_privilege(coalesce((SELECT rolname FROM pg_roles WHERE oid = $1::oid), 'public'), $2::oid, $3::int2, 'SELECT')
         """;

@@ -47,7 +47,7 @@ internal sealed class EntryCreation(
             .ToDictionary();
         foreach (var policies in _stages[Stage.Policies].GroupBy(entry => tables[entry.Id.Oid]))
         {
-            // All or none: without one restrictive policy the others would show more rows than they did.
+            // A table gets all of its policies or none. Without one restrictive policy, the others would show more rows than they did.
             string? failure = policies.Select(Blocker).FirstOrDefault(reason => reason is not null)
                 ?? (await _live.TryAsync(policies.SelectMany(entry => entry.Creation()), cancellation))?.MessageText;
             foreach (var entry in policies.Where(_ => failure is not null))
@@ -140,7 +140,7 @@ internal sealed class EntryCreation(
             await _live.ApplyAsync(entry.Creation(), cancellation);
             if (entry.AccessMethod.Length > 0 && entry.Kind == "TABLE")
             {
-                // A partitioned table does not take the session's default.
+                // A partitioned table does not take its access method from default_table_access_method.
                 await _live.ApplyResultsAsync(
                     "SELECT format('ALTER TABLE %s SET ACCESS METHOD %I', oid::regclass, $2) FROM pg_class "
                     + "WHERE oid = to_regclass($1) AND relkind = 'p'",

@@ -72,7 +72,7 @@ internal static class Extensions
                 $"Nothing was recovered, because extension {extension.Tag} no longer creates its table {table.Display} as it was.");
             if (filters[table.Oid] is { } filter)
             {
-                // Its foreign keys already exist, and held for these rows.
+                // The table's foreign keys already exist, and these rows have satisfied them, so the replica role skips their checks.
                 await sessions.Live.ApplyAsync(
                     ["SET LOCAL session_replication_role = replica", $"DELETE FROM ONLY {table.Sql} {filter}"], cancellation);
                 await (load with { Filter = filter }).RunAsync(sessions, table.Schema, freeze: false, report, cancellation);

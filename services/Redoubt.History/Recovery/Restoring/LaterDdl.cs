@@ -40,17 +40,17 @@ internal static class LaterDdl
         var created = plan.AllCreated;
         var replaced = plan.AllReplaced.Members.ToDictionary(table => table.Oid);
 
-        // A partitioned table takes the rows itself, whatever its partitions are called.
+        // The rows of a partitioned table are loaded through its root, so the names of its partitions do not matter.
         var written = plan.Replaced.SelectMany(table => table.Family.Root.Kind == 'p' ? [table.Family.Root] : table.Family.Members);
         var tables = written.Concat(created.Members).Select(table => table.Oid);
         foreach (var (reason, then, now) in await Handover.FindAsync(sessions.Past, sessions.Live, tables, cancellation))
         {
-            // NewerColumns proves that a column which was dropped and added again has not been filled.
+            // A column that was dropped and added again is allowed here, because NewerColumns checks that nobody has filled it.
             bool isAddedAgain = then.Table == now.Table && replaced.TryGetValue(then.Table, out var old) && old.Column(now.Column) is null
                 && await new CatalogObject(CatalogObject.Relations, then.Table, then.Column).DescribeAsync(sessions.Live, cancellation)
                     is null;
 
-            // The user has asked for a renamed table by its present name.
+            // The user has asked for a renamed table by its present name, so it does not matter what has its old name.
             bool isChosen = then.Column == 0 && plan.Schema is null && plan.Replaced.Exists(table => table.Present.Oid == then.Table);
             if (!isAddedAgain && !isChosen && !created.Has(then.Table)
                 && !await IsCreatedAgainAsync(sessions, then.Table, now.Table, host, cancellation))
@@ -73,7 +73,7 @@ internal static class LaterDdl
         HashSet<uint> own = [.. tables.Select(table => table.Oid)];
         Refuse(await Conversion.OfReferencedKeysAsync(sessions.Past, sessions.Live, own, restored: own, cancellation));
 
-        // A table that has stayed shows its parent's conversion itself.
+        // The parents of tables that still exist need no check, because a parent's conversion shows in the table itself.
         var stayed = await TableCatalog.ReadAsync(sessions.Live, own, cancellation);
         var created = plan.AllCreated;
         var parents = tables.Where(table => created.Has(table.Oid) || !stayed.ContainsKey(table.Oid))
@@ -118,7 +118,7 @@ internal static class LaterDdl
             return false;
         }
 
-        // The row of a system column is written when the table is created, and not again.
+        // The pg_attribute row of a system column is written only when the table is created, so its xmin is the creating transaction.
         uint creator = await sessions.Live.ScalarAsync<uint>(
             "SELECT xmin FROM pg_attribute WHERE attrelid = $1::oid AND attnum = -1", cancellation, (long)now);
         return !await sessions.Live.ScalarAsync<bool>($"SELECT EXISTS (TABLE {namesake.Sql})", cancellation, 0)

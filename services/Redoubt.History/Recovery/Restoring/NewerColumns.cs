@@ -27,7 +27,7 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
                 continue;
             }
 
-            // A column that has taken a dropped column's name gets its values, which is right only if nobody has filled it.
+            // A column with a dropped column's name gets the dropped one's values. That is right only if nobody has filled the new column.
             string rows = await Inheritance.RowsSharingAsync(live, now, column, cancellation);
             var values = _present[rows] = _present.GetValueOrDefault(rows) ?? await ValuesAsync(rows, column);
             if (values.Count > 1 || (hasOldName && values is [{ } value] && value != column.Missing))
@@ -42,7 +42,7 @@ internal sealed class NewerColumns(NpgsqlConnection live, CancellationToken canc
         }
     }
 
-    /// <summary>Call it after the load.</summary>
+    /// <summary>Checks that the loaded rows have got the recorded values.</summary>
     /// <exception cref="HistoryException">A column's default has given the old rows another value.</exception>
     public async Task CheckAsync()
     {

@@ -26,7 +26,7 @@ internal static class Publications
     {
         var publications = await ReadAsync(live, created.Oids, cancellation);
 
-        // The truncation of a parent would reach a foreign table's server.
+        // Truncating the parent would also truncate a foreign partition on its server, so then each local table is named by itself.
         bool isLocal = created.Members.All(table => table.Kind != 'f');
         string[] tables = isLocal
             ? [created.Root.Sql] : [.. created.Members.Where(table => table.Kind == 'r').Select(table => $"ONLY {table.Sql}")];

@@ -27,8 +27,8 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
 
     private readonly NpgsqlConnection _live = sessions.Live;
 
-    /// <summary>Leaves the live transaction open.</summary>
-    /// <param name="named">The transaction of <c>--before</c>.</param>
+    /// <summary>Runs the recovery, and leaves the live transaction open for the caller to commit.</summary>
+    /// <param name="named">The XID that <c>--before</c> names, if any.</param>
     public async Task RunAsync(IRecoveryHost host, ulong? named)
     {
         await CopyRights.CloseTablesAsync(sessions, plan, report, cancellation);
@@ -126,7 +126,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         var replacement = new TableReplacement(sessions, plan, report, cancellation);
         await _live.ExecuteAsync("BEGIN", cancellation);
 
-        // Only an empty table takes a column that is NOT NULL.
+        // Replaced tables are emptied first, because a dropped NOT NULL column can be added again only to an empty table.
         await replacement.EmptyAsync(named);
         await SchemaCreation.RunAsync(sessions, plan, definition, report, cancellation);
         await entries.BeforeRowsAsync();
@@ -139,7 +139,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
         await creation.LoadAsync();
         await entries.AfterRowsAsync();
 
-        // The checks of foreign keys need plans for the new rows.
+        // The checks of foreign keys need statistics of the new rows to get good plans.
         List<RowLoad> loads = [.. replacement.Loads, .. creation.Loads];
         await _live.TryAsync(loads.Where(load => load.Target.Kind != 'f').Select(load => $"ANALYZE {load.Target.Sql}"), cancellation);
         await entries.LinkAsync();
@@ -153,7 +153,7 @@ internal sealed class Restore(Sessions sessions, RecoveryPlan plan, RecoveryRepo
 
         await Sequences.AdvanceNamesakesAsync(sessions, [.. plan.Sequences, .. OidsOf("SEQUENCE")], report, cancellation);
 
-        // A refresh runs as the owner, who needs the grants.
+        // This comes after the grants, because a refresh runs as the view's owner, who needs them.
         await MaterializedViews.RefreshAsync(sessions, OidsOf("MATERIALIZED VIEW"), report, cancellation);
         report.Notes.AddRange(await _live.TextsAsync(IncompleteIndexes, cancellation));
 

@@ -14,7 +14,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
 
     public async Task LoadAsync()
     {
-        // All are truncated for their subscribers before any is loaded, because two may share an inheritance child.
+        // All tables are truncated for their subscribers before any is loaded, because two of them may share an inheritance child.
         List<Family> created = [];
         foreach (var (_, schema, name) in plan.Created)
         {
@@ -26,7 +26,7 @@ internal sealed class TableCreation(Sessions sessions, RecoveryPlan plan, Recove
         var targets = all.Members.ToDictionary(table => table.Sql);
         var checks = await UnvalidatedChecks.DropAsync(_live, all, cancellation);
 
-        // An inheritance child gets the columns that its parent has now.
+        // A recreated inheritance child gets the columns that its parent has now, which may be more than it had.
         var newer = new NewerColumns(_live, cancellation);
         foreach (var source in plan.Created.Select(table => table.Family.Root))
         {

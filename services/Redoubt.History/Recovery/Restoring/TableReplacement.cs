@@ -24,7 +24,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
     public List<RowLoad> Loads { get; } = [];
 
     /// <summary>Locks the tables, so that readers go on and writers wait, and deletes their rows.</summary>
-    /// <param name="named">The transaction of <c>--before</c>.</param>
+    /// <param name="named">The XID that <c>--before</c> names, if any.</param>
     public async Task EmptyAsync(ulong? named)
     {
         if (plan.Replaced.Count == 0)
@@ -46,7 +46,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
             await LaterDdl.RefuseMovedPartitionsAsync(sessions, then, now, cancellation);
             await LaterDdl.RefuseConvertedAsync(sessions, then, now, named, cancellation);
 
-            // Two tables may share an inheritance child.
+            // Two tables may share an inheritance child, which must be written only once.
             var pairs = Pair(then, now).FindAll(pair => !_written.Exists(table => table.Oid == pair.Target));
             var written = now.Members.Where(table => now.Root.Kind == 'p' || pairs.Exists(pair => pair.Target == table.Oid)).ToList();
             RefuseWithoutRows(written, then);
@@ -98,7 +98,7 @@ internal sealed class TableReplacement(Sessions sessions, RecoveryPlan plan, Rec
         uint[] oids = [.. _written.Select(table => table.Oid)];
         foreach (var (key, before) in _keys)
         {
-            // A foreign key that is NOT VALID may have had violations, and the past rows may have their own.
+            // Only new violations count. Past rows may have violated a key that is NOT VALID, so that case gets only a note.
             long orphans = await CountAsync(key.CountOrphans);
             string rows = $"{Plural.Of(orphans, "row")} of {key.Child.Table.Display}";
             if (orphans > before && !key.IsValidated && key.Children.Count > 0)

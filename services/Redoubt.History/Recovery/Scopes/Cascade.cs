@@ -6,7 +6,7 @@ namespace Redoubt.History.Recovery.Scopes;
 /// <summary>Adds to a plan the columns that its replaced tables have lost, and what was dropped together with any of its objects.</summary>
 internal sealed class Cascade(Sessions sessions, RecoveryPlan plan, RecoveryReport report, CancellationToken cancellation)
 {
-    /// <summary>Call it before the past state is changed.</summary>
+    /// <summary>Extends the plan, or for a copy only reports what else is gone. Call it before the past state is changed.</summary>
     /// <param name="others">Dropped objects besides the plan's tables.</param>
     public async Task AddAsync(IEnumerable<CatalogObject> others, IRecoveryHost host)
     {

@@ -16,7 +16,7 @@ namespace Redoubt.History.Recovery.Scopes;
 /// number in the temporary name is an advisory lock's key, so the next recovery can tell what a killed one has left, and drops it.
 /// </summary>
 /// <param name="admin">A session in another database of the live cluster.</param>
-/// <param name="cancellation">Drops the temporary database.</param>
+/// <param name="cancellation">Ends the recovery, and drops the temporary database.</param>
 internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest request, CancellationToken cancellation)
 {
     private const string Prefix = "redoubt_recovering_";
@@ -36,7 +36,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
 
     private readonly string _name = request.As ?? request.Recovered[0];
 
-    /// <param name="past">Is changed, and of no use afterwards.</param>
+    /// <param name="past">The database to recover. It is modified, and of no use afterwards.</param>
     /// <param name="beside">Any other database of the live cluster.</param>
     /// <exception cref="HistoryException">It is refused, and the cluster is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(
@@ -54,7 +54,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
             await DropAsync(abandoned);
         }
 
-        // A rehearsal, so that a database in use is refused before the work.
+        // Freeing the name is tried and rolled back, so that a database in use is refused before the long work.
         await admin.ExecuteAsync("BEGIN", cancellation);
         await FreeNameAsync();
         await admin.ExecuteAsync("ROLLBACK", cancellation);
@@ -102,7 +102,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
             report.Notes.Insert(0, $"The replaced database is now called {kept}; drop it when you no longer need it.");
         }
 
-        // An extension's background worker may have connected.
+        // A database with sessions cannot be renamed, and an extension's background worker may have connected.
         await admin.ExecuteAsync("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1", cancellation, temporary);
         await admin.ApplyAsync(
             [$"ALTER DATABASE {temporary} {limits}", $"ALTER DATABASE {temporary} RENAME TO {SqlText.Name(_name)}", "COMMIT"],
@@ -152,7 +152,7 @@ internal sealed class DatabaseRecovery(NpgsqlConnection admin, HistoryRequest re
         }
     }
 
-    /// <summary>It also runs after an interrupt. If it fails, the next recovery drops the database.</summary>
+    /// <summary>Drops a temporary database, even after an interrupt. A failure is ignored, because the next recovery tries again.</summary>
     private async Task DropAsync(string temporary) => await admin.ApplyAsync(
         ["ROLLBACK", $"DROP DATABASE IF EXISTS {temporary} (FORCE)"], CancellationToken.None)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

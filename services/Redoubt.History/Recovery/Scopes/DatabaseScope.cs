@@ -16,13 +16,13 @@ internal static class DatabaseScope
             CatalogObject.Read, cancellation);
         await Renames.FollowRolesAsync(sessions, objects, report, cancellation);
 
-        // A dump takes for granted that the schema exists.
+        // A dump assumes that the schema public exists, and would not drop it.
         if (await sessions.Past.ScalarAsync<bool>("SELECT to_regnamespace('public') IS NULL", cancellation))
         {
             await sessions.Live.ApplyAsync("DROP SCHEMA public", cancellation);
         }
 
-        // The members of pg_database_owner may need its rights for a refresh.
+        // The owner is set first, because a materialized view's refresh may need the rights of pg_database_owner.
         string? owner = await sessions.Past.ScalarAsync<string>(
             $"SELECT datdba::regrole::text FROM pg_database WHERE oid = {Current}", cancellation);
         await sessions.Live.ApplyAsync($"ALTER DATABASE {SqlText.Name(sessions.Live.Database)} OWNER TO {owner}", cancellation);

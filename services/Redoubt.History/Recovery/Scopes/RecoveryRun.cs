@@ -11,7 +11,7 @@ internal static class RecoveryRun
 {
     /// <param name="past">Is changed, and of no use afterwards.</param>
     /// <param name="live">The same database now, or the empty one that takes its place.</param>
-    /// <param name="cancellation">Rolls back.</param>
+    /// <param name="cancellation">Rolls the recovery back.</param>
     /// <exception cref="HistoryException">It is refused, and the live database is unchanged.</exception>
     public static async Task<RecoveryReport> RunAsync(
         Database past, Database live, HistoryRequest request, IRecoveryHost host, CancellationToken cancellation)

@@ -104,7 +104,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
             }
         }
 
-        // A table of another schema goes with its type, if it was created OF it.
+        // A typed table (CREATE TABLE … OF) is dropped with its type, even if it is in another schema.
         var taken = (await Dependents.ReadAsync(sessions, dropped, cancellation)).Select(each => each.Item)
             .Where(item => item is { Catalog: CatalogObject.Relations, Column: 0 });
         await AddTablesAsync(plan, members[true].Union(taken));
@@ -182,7 +182,7 @@ internal sealed class SchemaScope(Sessions sessions, HistoryRequest request, Rec
         var members = await MembersByIsTableAsync(schema);
         foreach (var family in await Family.OutermostAsync(sessions.Past, members[true].Select(table => table.Oid), cancellation))
         {
-            // The report names each source as it was called.
+            // The report names each source table as it was called before the schema was renamed.
             var tables = family.Members.Select(table => table with { Display = sources[table.Oid].Display });
             plan.Created.Add((new Family([.. tables]), name, family.Root.Name));
         }

@@ -10,8 +10,8 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume.Restores;
 
 /// <summary>
-/// The model of the snapshot that the root is restored from, and of the pages that follow from it. Besides the pages of
-/// <see cref="Cells"/>, each group has cold ones that no record changes, before and after them in key order.
+/// The model of the snapshot that the root is restored from, and of the pages that follow from it. Besides the pages of <see
+/// cref="Cells"/>, each group has cold pages that no record changes, before and after those in key order.
 /// </summary>
 internal sealed class BaseModel
 {
@@ -26,7 +26,7 @@ internal sealed class BaseModel
         _keys = [.. Enumerable.Range(0, groups).Select(group => ColdKeys(group, database: 4)
             .Concat(CellKeys(group)).Concat(ColdKeys(group, database: 6)).ToArray())];
 
-        // In some schedules the second page is absent.
+        // The snapshot has set the first 3 to 8 cells. With four or fewer, the second page is absent.
         var records = Enumerable.Range(0, random.Next(3, Writer.Pages + 1)).Select(cell =>
         {
             ulong start = VdlRecovery.FirstRecord + (RecordBytes * (ulong)(cell + 1));
@@ -42,7 +42,7 @@ internal sealed class BaseModel
 
     public SnapshotPin Pin { get; }
 
-    /// <summary>Ascending. Some of these pages are absent.</summary>
+    /// <summary>The keys of a group's pages, in ascending order. Some of these pages are absent.</summary>
     public IReadOnlyList<PageKey> Keys(int group) => _keys[group];
 
     /// <summary>A page of the root or of a branch at a durable LSN; null: it is absent.</summary>

@@ -87,7 +87,7 @@ internal sealed class BaseReads(World world, BaseModel model)
         }
     }
 
-    /// <summary>A fetch that holds back no horizon, as that of a branch which is deleted meanwhile.</summary>
+    /// <summary>Fetches pages without holding back the horizon, as happens for a branch that is deleted during its read.</summary>
     private async Task FetchAsync(GroupCopy copy)
     {
         if (copy.Pages.Slot.Base.Remote is { } remote)
@@ -113,7 +113,7 @@ internal sealed class BaseReads(World world, BaseModel model)
         }
     }
 
-    /// <returns>True when it has waited for the source.</returns>
+    /// <returns>True if the read has waited for the source, which shows as simulated time that has passed.</returns>
     private async Task<bool> ReadAsync(GroupCopy copy, Truth truth, ulong at, Func<PageKey[], byte[], byte[], ValueTask> read)
     {
         var (keys, began) = (SomeKeys(copy), world.Time.Now);
@@ -142,7 +142,7 @@ internal sealed class BaseReads(World world, BaseModel model)
         }
     }
 
-    /// <summary>Compares all pages that need no source. False: some page does.</summary>
+    /// <summary>Compares all pages that the copy has without the source. Returns false if some page still needs the source.</summary>
     private bool CompareLocal(GroupCopy copy, Truth truth, ulong at)
     {
         using var lease = copy.Pages.Slot.Acquire();

@@ -112,7 +112,7 @@ internal sealed class RootRestore(World world, BaseModel model)
         _areFaultsOver = true;
         Array.ForEach(_sources, source => source.HasFaults = false);
 
-        // During the faults, few processes live long enough to get so late an answer.
+        // Start a fetch whose answer comes after the base has ended. During the faults, few processes live long enough for that.
         foreach (var copy in world.Processes.Configured.SelectMany(node => node.Groups))
         {
             if (copy.Pages.Slot.Base is RemoteBase remote && remote.Store.Cuts != CutTable.Empty)

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume.Restores;
 
-/// <summary>One group of the restore's source. It fails, is away, and answers late and out of order.</summary>
+/// <summary>One group of the restore's source. It sometimes fails or is away, and it answers late and out of order.</summary>
 internal sealed class SimulatedSource(World world, BaseModel model, int group) : IPageSource
 {
     public string Name => "the snapshot";
@@ -17,7 +17,7 @@ internal sealed class SimulatedSource(World world, BaseModel model, int group) :
 
     public TimeSpan AwayUntil { get; set; }
 
-    /// <summary>The delay of fetches that begin now; null: random.</summary>
+    /// <summary>The delay of the fetches that begin now; null for a random one.</summary>
     public TimeSpan? Delay { get; set; }
 
     /// <summary>The snapshot is deleted, because all copies were whole.</summary>

@@ -16,10 +16,10 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="requireAllowed">Throws a <see cref="SnapshotException"/> if this branch cannot start from a base backup.</param>
 internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool isTemporary, Action requireAllowed)
 {
-    /// <summary>Applying so much WAL takes about as long as fetching the first pages of a base backup.</summary>
+    /// <summary>Applying this much WAL takes about as long as fetching the first pages of a base backup.</summary>
     private const ulong ShortReplayBytes = 64 << 20;
 
-    /// <summary>The rows that WAL becomes take at most so many times its size.</summary>
+    /// <summary>Applying WAL writes at most this many bytes of page store rows for each byte of WAL.</summary>
     private const int RowsPerWal = 2;
 
     private readonly RestorePlanner _planner = new(archive);
@@ -29,7 +29,7 @@ internal sealed class ArchivedPoints(VolumeArchive archive, ParentLog log, bool 
     {
         var first = await FirstAsync(cancellation).ConfigureAwait(false);
 
-        // Until then the cluster had another volume, whose commits this WAL lacks.
+        // Before this volume began, the cluster ran on another volume, whose commits this archive lacks.
         if (await VolumeRecord.ReadAsync(archive, cancellation).ConfigureAwait(false) is { Replaces: not null } record
             && moment < record.Began)
         {

@@ -23,7 +23,7 @@ internal sealed class BranchDirectory(
         }
         catch (SnapshotException)
         {
-            // A list needs fewer copies than a decision. The reply names what is left.
+            // Listing needs fewer copies than settling, so it goes on. The reply names the entries that are still undecided.
         }
 
         await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
@@ -46,7 +46,7 @@ internal sealed class BranchDirectory(
         var pin = Visible(request.Volume);
         var (branch, name) = (pin.Branch!, CatalogView.NameOf(pin));
 
-        // Another copy may be hiding it.
+        // An expired branch is refused even while it is visible here, because another copy may be hiding it right now.
         if (branch.ExpiresUnixMs != 0 && branch.ExpiresUnixMs <= reading.AgreedUnixMs)
         {
             throw new SnapshotException(Refusal.NoSnapshot, $"branch '{name}' has expired");
@@ -59,7 +59,7 @@ internal sealed class BranchDirectory(
         return (await DescribeAsync(catalog.View, [Visible(request.Volume)], cancellation).ConfigureAwait(false))[0];
     }
 
-    /// <summary>Turns a branch's backup on or off. What is archived stays.</summary>
+    /// <summary>Turns a branch's backup on or off. Objects that are already archived are not deleted.</summary>
     /// <exception cref="SnapshotException">There is no such branch, it cannot be backed up, or too few copies answer.</exception>
     public async Task<Branch> SetBackupAsync(SetBackupRequest request, CancellationToken cancellation)
     {

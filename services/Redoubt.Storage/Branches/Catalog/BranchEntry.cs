@@ -16,7 +16,7 @@ internal sealed record BranchEntry
     /// <summary>Where the branch's own WAL begins. Above the parent's pin, the WAL between is applied when a copy first opens it.</summary>
     public required ulong At { get; init; }
 
-    /// <summary>The LSN of its pin in the parent.</summary>
+    /// <summary>The LSN of the branch's pin in the parent, or of the base backup if the branch starts from the archive.</summary>
     public ulong PinnedAt { get; init; }
 
     public long ArchivedBytes { get; init; }
@@ -26,10 +26,10 @@ internal sealed record BranchEntry
     /// <summary>The size limit of the branch's folder. Pages from the archive do not count against <see cref="MaxBytes"/>.</summary>
     public long SpaceLimit => Math.Min(MaxBytes, long.MaxValue - ArchivedBytes) + ArchivedBytes;
 
-    /// <summary>Null: the same version as the root.</summary>
+    /// <summary>The branch's major version; null if it is the root's.</summary>
     public PgVersion? PgVersion { get; init; }
 
-    /// <summary>0: never.</summary>
+    /// <summary>When the branch expires; 0 if it never does.</summary>
     public long ExpiresUnixMs { get; init; }
 
     /// <summary>The most bytes that the branch may add to one copy.</summary>
@@ -40,13 +40,13 @@ internal sealed record BranchEntry
 
     public long CreatedUnixMs { get; init; }
 
-    /// <summary>The volume that had its name until a reset; empty: none.</summary>
+    /// <summary>The volume id of the branch that had this name until a reset; empty if this branch is not from a reset.</summary>
     public string Replaces { get; init; } = "";
 
-    /// <summary>Off until the branch is confirmed.</summary>
+    /// <summary>The backup setting. It reads as off until the branch is confirmed.</summary>
     public BackupSetting Backup { get; init; } = BackupSetting.Never;
 
-    /// <summary>Deleted or reset: it serves only its children.</summary>
+    /// <summary>True once the branch is deleted, reset or expired. It then serves only its children.</summary>
     public bool IsHidden { get; init; }
 
     /// <summary>True for a branch that a history command has created for its own use.</summary>

@@ -42,7 +42,7 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
         long begun = context.Time.GetTimestamp();
         foreach (var pin in due)
         {
-            // A snapshot is on a write quorum, and those copies have opened the branch.
+            // A branch with a snapshot has a folder on a write quorum. If no copy of a quorum has a folder, it has no snapshot.
             bool isOpened = copies[pin.Id].Any(c => c.HasFolder);
             if (isOpened && context.Time.GetElapsedTime(begun) > LongestTurn)
             {

@@ -12,7 +12,7 @@ internal static class BranchLimits
     /// <summary>The most branches of one root, including deleted ones that are kept for their children.</summary>
     public const int Count = 2000;
 
-    /// <summary>A read may go through every ancestor.</summary>
+    /// <summary>The most levels of branches below the root. It is limited because a page read may go through every ancestor.</summary>
     public const int Depth = 8;
 
     public const long DefaultBytes = 10L << 30;
@@ -22,7 +22,7 @@ internal static class BranchLimits
 
     private static readonly long LatestUnixMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>Checks what needs no look at the catalog.</summary>
+    /// <summary>Makes the checks that do not need the catalog.</summary>
     public static void Validate(CreateBranchRequest request)
     {
         Require(BranchName.IsValid(request.Name), $"{Quote(request.Name)} is not a valid branch name; {BranchName.Rule}");
@@ -50,7 +50,7 @@ internal static class BranchLimits
         Require(options.Tenant.Archive is not null, "the cluster has no archive, which a branch's backup needs; give it one first");
     }
 
-    /// <summary>The size limit that a request means.</summary>
+    /// <summary>Converts a request's size limit, in which 0 stands for <see cref="DefaultBytes"/>.</summary>
     public static long BytesOf(ulong maxBytes)
     {
         Require(maxBytes <= long.MaxValue, $"the size limit of a branch is at most {long.MaxValue} bytes");
@@ -67,7 +67,7 @@ internal static class BranchLimits
             $"the expiry {DateTimeOffset.FromUnixTimeMilliseconds(expiresUnixMs):u} is in the past; name a later one, or none");
     }
 
-    /// <summary>A caller's text for a message: in quotes, short, and on one line.</summary>
+    /// <summary>Quotes a caller's text for an error message, shortened and without control characters.</summary>
     public static string Quote(string text) =>
         $"'{string.Concat(text.Take(QuotedChars).Select(c => char.IsControl(c) ? '?' : c))}{(text.Length > QuotedChars ? "..." : "")}'";
 

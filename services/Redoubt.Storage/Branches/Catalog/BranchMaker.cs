@@ -8,15 +8,17 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>
-/// Makes a branch in steps that each take a write quorum: the entry is proposed, the parent pins its LSN, the copies vote to keep
-/// the entry, and it is confirmed. A step that fails leads back to a read of the catalog, so a request goes on where an earlier one with
-/// its volume id has stopped.
+/// Creates a branch in steps that each need a write quorum: the entry is proposed, the parent pins its LSN, the copies vote to keep the
+/// entry, and it is confirmed (docs/internals/branch-catalog.md). After a failed step the catalog is read again. A repeated request with
+/// the same volume id therefore continues where the earlier one stopped.
 /// </summary>
 /// <param name="context">The context of the root's group 0.</param>
 internal sealed class BranchMaker(
     SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
-    /// <summary>Another request for the name usually finishes by itself within so many attempts.</summary>
+    /// <summary>
+    /// How many attempts wait for another request for the same name, before its entry is settled. It usually finishes sooner.
+    /// </summary>
     private const int WaitsForRival = 4;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
@@ -28,7 +30,8 @@ internal sealed class BranchMaker(
 
     /// <summary>Makes a branch, or returns the one that has the request's volume id.</summary>
     /// <exception cref="SnapshotException">
-    /// It cannot be made. After <see cref="Refusal.NoQuorum"/> the outcome is open; after any other refusal it never takes effect.
+    /// The branch cannot be created. After <see cref="Refusal.NoQuorum"/> it may still come to exist; after any other refusal it never
+    /// does.
     /// </exception>
     public async Task<Branch> CreateAsync(CreateBranchRequest request, CancellationToken cancellation)
     {
@@ -43,7 +46,8 @@ internal sealed class BranchMaker(
         }
         catch (SnapshotException) when (catalog.View.PinOf(request.Volume) is { Branch.IsHidden: false } own && IsOf(request, own))
         {
-            // A refusal is final, so what this or an earlier attempt has stored is decided first.
+            // A refusal must be final, so the entry that this or an earlier attempt has stored is settled first. If it is kept, the request
+            // succeeds after all.
             if (!await settler.SettleAsync(request.Volume, cancellation).ConfigureAwait(false))
             {
                 throw;
@@ -53,6 +57,7 @@ internal sealed class BranchMaker(
         }
     }
 
+    /// <summary>True if the entry was made by this request: it has the same name, parent, replaced branch and version.</summary>
     private bool IsOf(CreateBranchRequest request, SnapshotPin pin) =>
         (CatalogView.NameOf(pin), pin.Branch!.Parent, pin.Branch.Replaces) == (request.Name, request.ParentVolume, request.Replaces)
         && (request.PgVersion == 0 || request.PgVersion == (uint)(pin.Branch.PgVersion ?? context.Options.PgVersion));
@@ -101,7 +106,7 @@ internal sealed class BranchMaker(
                 throw Failure(request, votes.Problem);
             }
 
-            // A copy may have refused because it has missed a deletion or a reset of that name.
+            // A copy may have refused because it has missed a deletion or a reset of that name, so the hidden entries are sent again.
             await Pause.ForAsync(RetryDelay * Math.Min(attempt, 10), time, cancellation).ConfigureAwait(false);
             if (catalog.View.Index.Named(pin.Name).Where(p => p.Branch is { IsHidden: true }).ToArray() is { Length: > 0 } hidden)
             {
@@ -110,19 +115,26 @@ internal sealed class BranchMaker(
         }
     }
 
-    /// <summary>Earlier requests for the name that may have succeeded: they decide which branch has it.</summary>
+    /// <summary>
+    /// Returns the undecided entries of the same name that a write quorum may have voted to keep. They decide which branch gets the name.
+    /// They no longer matter once this request's own entry is past its proposal.
+    /// </summary>
     private IEnumerable<SnapshotPin> Rivals(CreateBranchRequest request) =>
         catalog.View.PinOf(request.Volume) is null or { Branch: { IsUndecided: true, Stage: BranchStage.Proposed } }
             ? catalog.View.Undecided.Where(p => p.Branch!.MayBeKept && CatalogView.NameOf(p) == request.Name)
             : [];
 
-    /// <summary>Takes the steps that are left.</summary>
-    /// <returns>The votes on the last one that was tried, and the entry.</returns>
+    /// <summary>
+    /// Takes the steps of the creation that remain after the stage of <paramref name="known"/>, the entry that exists so far.
+    /// </summary>
+    /// <returns>The votes on the last step that was tried, and the entry.</returns>
     private async Task<(Answers<Pin> Votes, SnapshotPin Pin)> AttemptAsync(
         CreateBranchRequest request, CatalogView view, SnapshotPin? known, CancellationToken cancellation)
     {
         var pin = known;
         int holders = HoldersFor(request);
+
+        // Steps 1 and 2: propose the entry, and pin its LSN in the parent.
         if (pin is null || pin.Branch!.Stage == BranchStage.Proposed)
         {
             var point = pin is null
@@ -175,7 +187,7 @@ internal sealed class BranchMaker(
         Task<BranchPoint> FindAsync(CancellationToken searchCancellation) =>
             points.FindAsync(request, view, quorum.NowUnixMs, RequireSameVersion, searchCancellation);
 
-        // A store without a parent redoes all of its changes by one major version.
+        // A branch from the archive has no parent store, and such a store redoes all its changes with one major version.
         void RequireSameVersion() => BranchLimits.Require(
             VersionOf(request, view) is null,
             "a branch from the archive has the cluster's major version; create it, and then a branch of it with the newer version");
@@ -188,10 +200,14 @@ internal sealed class BranchMaker(
     private static int HoldersFor(CreateBranchRequest request) =>
         request.AtCase == CreateBranchRequest.AtOneofCase.None || request.Owner == TemporaryBranch.Owner ? 1 : PageLayouts.Holders - 1;
 
+    /// <summary>Returns the entry to send for a vote on a stage. The creating request uses ballot 0; a settler uses higher ones.</summary>
     private static SnapshotPin Request(SnapshotPin pin, BranchStage stage, BranchVerdict verdict = BranchVerdict.None) =>
         pin with { Branch = pin.Branch! with { Stage = stage, IsAbandoned = false, Ballot = BranchBallot.For(0, verdict) } };
 
-    /// <summary>The entry of a branch of a branch repeats the LSN of its parent's entry, and so keeps no more versions.</summary>
+    /// <summary>
+    /// Builds a new entry. An entry is a pin of the root, so that of a branch of a branch repeats the LSN of its parent's entry, and thus
+    /// keeps no further page versions of the root.
+    /// </summary>
     private SnapshotPin Propose(CreateBranchRequest request, CatalogView view, BranchPoint point)
     {
         long now = quorum.NowUnixMs;
@@ -211,6 +227,7 @@ internal sealed class BranchMaker(
                 PinnedAt = point.Start,
                 ArchivedBytes = point.ArchivedBytes,
                 Generation = quorum.Generation,
+                // The serial number is the current time, raised above that of every known entry.
                 Serial = Math.Max(Math.Max(now, 1), view.Index.All.Select(p => (p.Branch?.Serial ?? 0) + 1).DefaultIfEmpty().Max()),
                 Replaces = request.Replaces,
                 Owner = request.Owner,
@@ -222,7 +239,10 @@ internal sealed class BranchMaker(
         };
     }
 
-    /// <summary>What is asked for, or else the newer of the parent's and the replaced branch's; null: the root's.</summary>
+    /// <summary>
+    /// Returns the requested major version, or else the newer of the parent's and the replaced branch's. Null stands for the root's
+    /// version.
+    /// </summary>
     private PgVersion? VersionOf(CreateBranchRequest request, CatalogView view)
     {
         var version = (PgVersion)(request.PgVersion != 0
@@ -233,6 +253,9 @@ internal sealed class BranchMaker(
 
     private uint VersionOf(string volume, CatalogView view) => (uint)(view.PinOf(volume)?.Branch!.PgVersion ?? context.Options.PgVersion);
 
+    /// <summary>
+    /// Refuses a request that the catalog rules out: its id or name is taken, or its parent, version or expiry is invalid.
+    /// </summary>
     private void RequirePossible(CreateBranchRequest request, CatalogView view, SnapshotPin? known)
     {
         if (known is { Branch: { IsHidden: false } data })
@@ -290,20 +313,23 @@ internal sealed class BranchMaker(
         BranchLimits.Require(
             view.Index.Find(request.Volume)?.IsOfBranch() != false, $"{request.Volume} is a snapshot's id; use a new UUID");
 
-        // A temporary branch has no child, and takes no user's place.
+        // A temporary branch has no children, so it may be one level deeper. It is counted apart from users' branches.
         bool isTemporary = request.Owner == TemporaryBranch.Owner;
         BranchLimits.Require(
             isTemporary || view.DepthOf(request.ParentVolume) < BranchLimits.Depth,
             $"branches are at most {BranchLimits.Depth} deep; branch from one nearer to the cluster, or `detach` the parent first");
 
-        // Not counted: what is about to go.
+        // Hidden branches and the one that this request replaces are about to go. They count only if they have children.
         int count = view.InForce.Where(p => (p.Branch!.Owner == TemporaryBranch.Owner) == isTemporary)
             .Count(p => view.ChildrenOf(p.Id).Any() || (!p.Branch!.IsHidden && p.Id != request.Replaces));
         BranchLimits.Require(
             count < MaxCount, $"a cluster has at most {MaxCount} branches, deleted ones with children included; delete some first");
     }
 
-    /// <summary>Waiting does not help an entry that is undecided: it is settled, which fails unless a write quorum answers.</summary>
+    /// <summary>
+    /// Returns the error for a request that has run out of time. If its entry is not visible, the error makes <see cref="CreateAsync"/>
+    /// settle the entry, which fails unless a write quorum answers.
+    /// </summary>
     private SnapshotException Failure(CreateBranchRequest request, string? problem)
     {
         var shape = context.Options.Shape;

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>Finds, creates and deletes the pins that branches have in their parents. A call opens a closed parent.</summary>
 /// <param name="context">The context of the root's group 0.</param>
-/// <param name="archive">The root's; null: it has none.</param>
+/// <param name="archive">The root's archive, or null if it has none.</param>
 internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive)
 {
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromMinutes(10);
@@ -123,7 +123,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         throw new SnapshotException(Refusal.Contradiction, $"volume {entry.Id} was deleted while it was being made");
     }
 
-    /// <summary>The past WAL of the root or of a branch.</summary>
+    /// <summary>Returns a reader for the past WAL of the root or of a branch.</summary>
     public ParentLog LogOf(string volume) => new(SnapshotsOf(volume).Poll, ArchiveOf(volume), context.Time);
 
     /// <summary>Deletes the pins of branches in their parent, but not their entries.</summary>
@@ -151,7 +151,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         }
     }
 
-    /// <summary>Asks the copies of the root or of a branch.</summary>
+    /// <summary>Returns the client that reads and writes pins on the copies of the root or of a branch.</summary>
     public SnapshotMaker SnapshotsOf(string volume)
     {
         var snapshots = new SnapshotMaker(volume, context.Options.Shape, copies, context.Time);

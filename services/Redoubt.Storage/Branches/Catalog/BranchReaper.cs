@@ -14,7 +14,7 @@ internal sealed class BranchReaper(
     /// <summary>Short, because a branch that is being reset keeps taking commits until the reset is decided.</summary>
     private static readonly TimeSpan BallotTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Long, because a chosen branch first applies its parent's WAL.</summary>
+    /// <summary>How long a chosen entry may stay undecided. It is long, because such a branch first applies its parent's WAL.</summary>
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromHours(1);
 
     /// <summary>Limits a wait, because the clock may be changed during it.</summary>
@@ -30,7 +30,7 @@ internal sealed class BranchReaper(
 
     public TimeSpan ProposalTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a hidden branch is kept for a backup that does not finish, although no WAL waits for it.</summary>
+    /// <summary>How long a hidden branch is kept for a backup that does not finish, although all its WAL is archived.</summary>
     public TimeSpan BackupTimeout { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>Whether a hidden volume's archive is still incomplete. Call <see cref="Wake"/> when that changes.</summary>
@@ -92,7 +92,7 @@ internal sealed class BranchReaper(
             }
             catch (SnapshotException e)
             {
-                // A parent that cannot be opened keeps only its own children.
+                // A parent that cannot be opened must not hold up the deletion of other parents' children.
                 failure = e;
             }
         }

@@ -19,7 +19,7 @@ internal sealed class BranchSettler(SegmentContext context, BranchCatalog catalo
     /// <summary>Doubles with each ballot, so that processes which settle the same entry let one of them finish.</summary>
     private const int FirstBackoffMs = 30;
 
-    /// <summary>Returns when the entry is confirmed or hidden. A write quorum knows that, unless it was so before.</summary>
+    /// <summary>Returns when the entry is confirmed or hidden. If this call decides it, a write quorum has stored the decision.</summary>
     /// <returns>True when it is a branch that users see.</returns>
     /// <exception cref="SnapshotException">Too few copies answer: the outcome is still open.</exception>
     public async Task<bool> SettleAsync(string volume, CancellationToken cancellation)

@@ -9,8 +9,8 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>
-/// Reads and writes the catalog on quorums of the root's group 0. Whatever the copies answer is merged into this process's own pins,
-/// and only what differs from those is sent. Thread-safe.
+/// Reads and writes the catalog on quorums of the root's group 0. Every answer is merged into this process's own pins. A request carries a
+/// digest of those, so that the copies answer only with what differs. Thread-safe.
 /// </summary>
 /// <param name="copies">All copies, this process among them.</param>
 internal sealed class CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
@@ -18,7 +18,7 @@ internal sealed class CatalogQuorum(SegmentContext context, SegmentLedger ledger
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long to wait for the remaining copies when a quorum's answer is not the complete one.</summary>
+    /// <summary>How long to wait for the remaining copies after a quorum has answered, where every answer adds information.</summary>
     private static readonly TimeSpan StragglerWait = TimeSpan.FromMilliseconds(250);
 
     private readonly CopyPoll _poll = new(context.Options.Volume, context.Options.Shape with { Groups = 1 }, copies, context.Time);
@@ -74,7 +74,7 @@ internal sealed class CatalogQuorum(SegmentContext context, SegmentLedger ledger
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
-    /// <param name="what">Ends "too few copies know that …".</param>
+    /// <param name="what">The end of the error message "too few copies know that …".</param>
     /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
@@ -149,7 +149,7 @@ internal sealed class CatalogQuorum(SegmentContext context, SegmentLedger ledger
         }
     }
 
-    /// <param name="Problem">Why the answers are too few; null: they are not.</param>
+    /// <param name="Problem">Why too few copies have answered; null if a blocking set has.</param>
     /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have answered.</param>
     internal sealed record Reading(string? Problem, long AgreedUnixMs);
 }

@@ -51,7 +51,7 @@ internal sealed class CatalogView
 
     public PinIndex Index { get; }
 
-    /// <summary>The pins that are entries, in every stage, oldest first.</summary>
+    /// <summary>All entries that are not tombstones, in every stage and including hidden ones, oldest first.</summary>
     public IReadOnlyList<SnapshotPin> InForce { get; }
 
     public IReadOnlyList<BranchEntry> Entries { get; }
@@ -63,19 +63,19 @@ internal sealed class CatalogView
     /// <summary>The entry of a volume in any stage, or its tombstone.</summary>
     public SnapshotPin? PinOf(string volume) => Index.Find(volume) is { Branch.IsEntry: true } pin ? pin : null;
 
-    /// <summary>The branch that users know by a name.</summary>
+    /// <summary>Returns the visible branch of a name, or null.</summary>
     public SnapshotPin? Named(string name) =>
         Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
 
     public IEnumerable<SnapshotPin> Undecided => InForce.Where(p => p.Branch!.IsUndecided);
 
-    /// <summary>The entries in force that read through a volume, or will.</summary>
+    /// <summary>Returns the entries whose parent is the given volume, including proposed and hidden ones.</summary>
     public IEnumerable<SnapshotPin> ChildrenOf(string volume) => _children[volume];
 
     /// <summary>1 for a branch of the root; 0 for the root.</summary>
     public int DepthOf(string volume) => Find(volume) is { } entry ? 1 + DepthOf(entry.Parent) : 0;
 
-    /// <summary>An entry as clients get it, without what only its copies know.</summary>
+    /// <summary>Describes an entry for clients. The size and health, which only the copies know, are not filled in.</summary>
     public Branch Describe(SnapshotPin pin) => new()
     {
         Volume = pin.Id,

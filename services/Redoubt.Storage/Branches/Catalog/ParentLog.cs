@@ -84,7 +84,7 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
     /// Returns when a copy has proved that a group's archived WAL is of this history (<see cref="Archiving.ArchiveOwnership"/>). After the
     /// disks were rolled back, the archive has other records at the same LSNs.
     /// </summary>
-    /// <exception cref="ArchiveException">None has.</exception>
+    /// <exception cref="ArchiveException">No copy has proved it within the timeout.</exception>
     public async Task RequireOwnArchiveAsync(int group, CancellationToken cancellation)
     {
         for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < ProofTimeout;)
@@ -106,7 +106,7 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvi
         ulong last = 0;
         foreach (var entry in LogFrame.Parse(frame).Entries)
         {
-            // A point inside the import of a major upgrade is the one before that import.
+            // Import entries are skipped, so a point inside the import of a major upgrade falls back to before that import.
             last = entry.End.Value <= upTo && entry.Kind.EndsRecord() && entry.Kind != LogEntryKind.Import ? entry.End.Value : last;
         }
 

@@ -29,7 +29,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     /// <summary>True when the copies keep summaries of the volume's WAL, in which a time is found without reading the WAL.</summary>
     public bool HasSummaries { get; init; }
 
-    /// <summary>Null: no base backup can serve as the start.</summary>
+    /// <summary>Finds points in the archive. It is null if the volume has no archive from which a branch can start.</summary>
     public ArchivedPoints? Archived { get; init; }
 
     /// <summary>The point that has all records which end at or below an LSN.</summary>
@@ -41,7 +41,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         {
             var reach = await ReachAsync(cancellation).ConfigureAwait(false);
 
-            // What PostgreSQL calls the current position is behind the header of a page that has just begun.
+            // If the WAL ends at a page boundary, PostgreSQL reports the position after the next page's header as the current one.
             if (lsn <= reach.End + (reach.End % WalPage == 0 ? LongPageHeader : 0))
             {
                 return await AtAsync(reach, Math.Min(lsn, reach.End), new Lsn(lsn).ToString(), cancellation).ConfigureAwait(false);
@@ -53,8 +53,8 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         }
     }
 
-    /// <summary>The point that <see cref="TimeSearch"/> finds for a time that has come.</summary>
-    /// <param name="entry">The volume's, if it is a branch.</param>
+    /// <summary>Finds the point after the last transaction that ended at or before a past time (<see cref="TimeSearch"/>).</summary>
+    /// <param name="entry">The volume's catalog entry, or null for the root.</param>
     /// <exception cref="SnapshotException">It is too far back, or too few copies answer.</exception>
     public async Task<BranchPoint> AtTimeAsync(DateTimeOffset target, SnapshotPin? entry, CancellationToken cancellation)
     {
@@ -69,7 +69,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         ulong point = search.Point.Value;
         if (point == 0 && entry is { Branch.At: var origin } && from <= origin)
         {
-            // The branch's whole WAL has no transaction before that time.
+            // The search covered the branch's whole WAL and found no transaction before the target, so the point is the branch's start.
             var created = DateTimeOffset.FromUnixTimeMilliseconds(entry.CreatedUnixMs);
             if (target < created)
             {
@@ -98,7 +98,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
             return await AtAsync(reach, archived, $"{target:u}", cancellation).ConfigureAwait(false);
         }
 
-        // Up to the next transaction's end, a later point has the same transactions.
+        // A point that is too old to pin can move up to the earliest pinnable LSN, if no transaction ends between the two.
         bool isEarliestSame = point < reach.Earliest && !(search.Next?.End.Value <= reach.Earliest);
         return await AtAsync(reach, isEarliestSame ? reach.Earliest : point, $"{target:u}", cancellation).ConfigureAwait(false);
     }
@@ -305,7 +305,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     /// <summary>The range of LSNs that can be pinned.</summary>
     /// <param name="Epoch">The epoch in which the range was read.</param>
     /// <param name="Earliest">A write quorum of each group, and two holders of each shard, can pin from here on.</param>
-    /// <param name="End">All that was acknowledged ends at or below.</param>
+    /// <param name="End">All acknowledged WAL ends at or below this LSN.</param>
     /// <param name="GroupEnd">Group 0's position at that end.</param>
     private sealed record Reach(ulong Epoch, ulong Earliest, ulong End, ulong GroupEnd);
 }

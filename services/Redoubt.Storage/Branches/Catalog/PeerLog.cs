@@ -14,7 +14,7 @@ internal static class PeerLog
     /// <summary>The frames of a group's chain between the ends of two entries, checked, without a gap.</summary>
     /// <remarks>The caller knows that the copy obeys an epoch in which that WAL is durable.</remarks>
     /// <exception cref="RpcException">The copy fails.</exception>
-    /// <exception cref="LogFrameException">It lacks some of it.</exception>
+    /// <exception cref="LogFrameException">The copy lacks part of the WAL, or a frame is corrupt.</exception>
     public static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
         Peer peer, SegmentId id, ulong from, ulong to, TimeSpan timeout, [EnumeratorCancellation] CancellationToken cancellation)
     {

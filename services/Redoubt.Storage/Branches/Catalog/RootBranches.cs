@@ -17,7 +17,7 @@ internal sealed class RootBranches
 
     /// <param name="context">The context of the root's group 0.</param>
     /// <param name="copies">All copies by index, this process among them.</param>
-    /// <param name="archive">The root's; null: it has none.</param>
+    /// <param name="archive">The root's archive, or null if it has none.</param>
     public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive = null)
     {
         (_context, _ledger) = (context, ledger);

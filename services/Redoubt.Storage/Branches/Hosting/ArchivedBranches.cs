@@ -13,7 +13,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <summary>Provides the page source and the first segments of branches that start from a base backup. Thread-safe.</summary>
 internal sealed class ArchivedBranches(VolumeHost root, RootBranches catalog)
 {
-    /// <summary>Failures before a problem is reported: a read may be torn, and a store may be briefly unavailable.</summary>
+    /// <summary>How many seedings must fail before the problem is reported. A read may be torn, or the store briefly unavailable.</summary>
     private const int Attempts = 3;
 
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class ArchivedBranches(VolumeHost root, RootBranches catalog)
         }
         catch (RpcException e)
         {
-            // Only a confirmed branch is on a write quorum, beside which an empty copy is one that lags.
+            // A confirmed branch is on a write quorum, so this copy may start empty and be rebuilt from a peer like one that lags.
             if (catalog.Catalog.View.PinOf(entry.Volume) is { Branch.Stage: BranchStage.Confirmed }
                 && await source.HasWholePeerAsync(group, cancellation).ConfigureAwait(false))
             {

@@ -29,10 +29,10 @@ internal sealed class BackupGroup(int group)
     /// <summary>End of the group's WAL when the archive was last found complete; null: it was not, or has work again.</summary>
     public ulong? CompleteAt => _completed?.End;
 
-    /// <summary>The VDL at that time; 0 if there is none.</summary>
+    /// <summary>The VDL when the archive was last found complete; 0 if <see cref="CompleteAt"/> is null.</summary>
     public ulong CompleteLsn => _completed?.At ?? 0;
 
-    /// <summary>The claim at that time.</summary>
+    /// <summary>The archive's claim when it was last found complete.</summary>
     public ArchiveClaim? Claim => _completed?.Claim;
 
     /// <summary>The pins of base backups that are under way.</summary>
@@ -80,7 +80,7 @@ internal sealed class BackupGroup(int group)
         }
     }
 
-    /// <summary>Ends the archivers, which first upload the rest of the WAL if that is soon done.</summary>
+    /// <summary>Stops the archivers. They first upload the remaining WAL, if that takes little time.</summary>
     public async Task StopAsync(VolumeHost volume)
     {
         if (_running is not var (stop, task))

@@ -10,8 +10,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>
-/// Writes the <see cref="Heartbeat"/> of branches whose archivers have stopped, so that a time at which a branch slept can be restored.
-/// It opens no branch. An acknowledged commit is on a write quorum, so a read quorum whose WAL is all archived shows that there is none.
+/// Writes the <see cref="Heartbeat"/> of branches whose archivers have stopped, so that a time at which a branch slept can be restored. It
+/// opens no branch. An acknowledged commit is on a write quorum, so if all WAL of a read quorum is archived, the archive lacks no commit.
 /// </summary>
 internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
 {
@@ -26,7 +26,7 @@ internal sealed class BackupHeartbeats(VolumeHost root, BranchMembers members)
         _wanted.Set();
     }
 
-    /// <param name="sleeping">The jobs that are finished, of branches that exist.</param>
+    /// <param name="sleeping">Returns the finished jobs of the branches that are not hidden.</param>
     public async Task RunAsync(Func<List<BackupJob>> sleeping, CancellationToken cancellation)
     {
         var time = root.Options.Time;

@@ -74,11 +74,11 @@ internal sealed class BackupJob : IDisposable
         Problem = g.Report.Problem is [_, ..] problem ? problem : _endProblem,
     });
 
-    /// <summary>True when a run has ended since the entry's setting changed, and since it was hidden.</summary>
+    /// <summary>True if a run has finished with the entry's current backup setting and hidden state.</summary>
     public bool IsFinished(BranchEntry entry) =>
         _finished is { } finished && (finished.Setting, finished.WasHidden) == (entry.Backup, entry.IsHidden);
 
-    /// <param name="volume">Null: it is closed.</param>
+    /// <param name="volume">The open branch, or null if it is closed.</param>
     public bool IsDue(BranchEntry entry, VolumeHost? volume)
     {
         if (!entry.Backup.IsOn)
@@ -92,7 +92,7 @@ internal sealed class BackupJob : IDisposable
 
     /// <summary>Archives until nothing is left to do, or the backup is turned off.</summary>
     /// <param name="volume">Held open by the caller.</param>
-    /// <param name="current">The entry as it is now; null ends the run early.</param>
+    /// <param name="current">Returns the branch's current entry, or null to end the run early.</param>
     public async Task RunAsync(VolumeHost volume, Func<BranchEntry?> current, CancellationToken cancellation)
     {
         var entry = current();
@@ -176,7 +176,7 @@ internal sealed class BackupJob : IDisposable
         await Task.WhenAll(_groups.Select(g => g.TurnAsync(volume, Archive, _options))).ConfigureAwait(false);
         if (!IsFailing)
         {
-            // The archivers of an idle process pause for half a minute.
+            // The archivers of an idle process would pause for half a minute, so they are woken.
             volume.Budget.Wake();
         }
 
@@ -185,8 +185,8 @@ internal sealed class BackupJob : IDisposable
     }
 
     /// <summary>
-    /// Whether nothing above an LSN was acknowledged. Only a quorum knows: this copy may have been away, and a writer that is killed
-    /// tells no copy that its last commits are durable.
+    /// Returns true if no WAL above an LSN was acknowledged. It asks a quorum, because this copy may have been away, and a writer that is
+    /// killed tells no copy that its last commits are durable. The segments learn the durable end from the answer.
     /// </summary>
     private async Task<bool> IsEndAsync(VolumeHost volume, ulong lsn, CancellationToken cancellation)
     {
@@ -200,7 +200,7 @@ internal sealed class BackupJob : IDisposable
         }
         catch (SnapshotException e) when (e.Refusal == Refusal.Horizon && _awaitsScripts)
         {
-            // Its upgrade was interrupted, so there is nothing to archive.
+            // The branch's upgrade was interrupted, so there is nothing to archive.
             _endProblem = "";
             return true;
         }

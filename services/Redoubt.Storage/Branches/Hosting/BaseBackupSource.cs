@@ -54,6 +54,6 @@ internal sealed class BaseBackupSource(VolumeHost root, ParentLog log, ulong at,
 
     public override void Dispose()
     {
-        // The object store is the root's.
+        // The object store belongs to the root, which disposes it.
     }
 }

@@ -11,12 +11,12 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>
-/// Runs the <see cref="BackupJob"/> of each branch that is backed up whenever its archive may lack something, and holds the branch open
-/// meanwhile (docs/decisions/0185). Nothing of it is stored: a new process looks at each such branch once.
+/// Runs the <see cref="BackupJob"/> of each backed-up branch whenever its archive may lack something, and holds the branch open meanwhile
+/// (docs/decisions/0185). No progress is stored on disk, so a new process checks each such branch once.
 /// </summary>
 internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open)
 {
-    /// <summary>So many closed branches are opened at a time. Those whose archives fail do not count.</summary>
+    /// <summary>The most closed branches that are opened for their backups at a time. Those whose archives fail do not count.</summary>
     private const int VisitsAtOnce = 4;
     private const int TurnsAfterFailure = 10;
     private static readonly TimeSpan WhileClosed = TimeSpan.FromMinutes(1);
@@ -34,7 +34,7 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
     public bool KeepsWal(string volume) => _options.Tenant.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true }
         && _jobs.GetValueOrDefault(volume)?.AwaitsScripts != true;
 
-    /// <summary>Null: the branch has never had a backup, or this copy has not looked yet.</summary>
+    /// <summary>Returns a branch's archive, or null if it has never had a backup, or this copy has no job for it yet.</summary>
     public VolumeArchive? ArchiveOf(string volume) => _jobs.GetValueOrDefault(volume)?.Archive;
 
     /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
@@ -46,7 +46,7 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
     public bool IsUnfinished(string volume) => _options.Tenant.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
         && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true;
 
-    /// <summary>By group; none when the branch is not backed up, or this copy has not looked yet.</summary>
+    /// <summary>Returns one report for each group, or none if the branch is not backed up or this copy has no job for it yet.</summary>
     public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => (entry.Backup.IsOn, _options.Tenant.Archive) switch
     {
         (false, _) => [],
@@ -100,7 +100,7 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
             var volume = open.Find(entry.Volume) is { Closing: null } branch ? branch.Volume : null;
             isAnyOpen |= volume is not null;
 
-            // Other copies' visits open it too.
+            // Being open does not show that a client uses the branch, because other copies' visits open it too.
             bool isVisit = volume?.Segments.Exists(static s => s.HadWriter) != true;
             bool mayRun = !_runs.ContainsKey(entry.Volume) && (volume is not null || (visits < VisitsAtOnce && !IsCrowded));
             if (mayRun && IsDue(job, entry, volume))
@@ -114,14 +114,14 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
 
         if (_runs.Keys.Any(volume => catalog.Find(volume) is { IsHidden: true }))
         {
-            // Free space may have run low.
+            // IsAwaited depends on free space, which may have run low.
             Changed?.Invoke();
         }
 
         return isAnyOpen;
     }
 
-    /// <summary>True when a branch that a client wants could not be opened, because all are in use.</summary>
+    /// <summary>True when at most one more branch can be put in use, so that a backup could keep a client's branch from opening.</summary>
     private bool IsCrowded => open.All.Count(b => b.Users > 0) >= _options.Node.MaxOpenBranches - 1;
 
     private static bool IsDue(BackupJob job, BranchEntry entry, VolumeHost? volume)
@@ -162,7 +162,7 @@ internal sealed class BranchBackups(VolumeHost root, BranchCatalog catalog, Bran
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or SegmentNotReadyException
             or BranchGoneException or SnapshotException { Refusal: Refusal.NoSnapshot })
         {
-            // It closes, its opening has logged why it failed, or another copy was faster to delete a pin.
+            // The branch is closing, its opening has already logged why it failed, or another copy has deleted a pin first.
         }
         catch (Exception e)
         {

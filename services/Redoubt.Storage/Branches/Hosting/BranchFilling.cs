@@ -15,7 +15,7 @@ internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, Open
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200), RetryAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>After so long a branch makes way for those that wait.</summary>
+    /// <summary>How long a branch keeps its slot before it makes way for those that wait, normally and when it is stalled.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMinutes(1), StalledTurn = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time = root.Options.Time;
@@ -30,7 +30,7 @@ internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, Open
             return _stalls[volume] = stall;
         }
 
-        // A new opening has not met the cause yet, so only progress shows that it is gone.
+        // A reopened branch may not have run into the stall again yet, so only progress shows that the stall is over.
         if (_stalls.TryGetValue(volume, out var known) && branch?.Volume is not null && branch.PagesLeft < known.PagesLeft)
         {
             _stalls.TryRemove(volume, out _);
@@ -49,7 +49,7 @@ internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, Open
         var jobs = new Dictionary<string, Task>();
         while (!cancellation.IsCancellationRequested)
         {
-            // A branch whose folder was lost is seeded again.
+            // A finished job is forgotten if its branch is gone, or lacks pages again because its folder was lost and seeded anew.
             foreach (string volume in jobs.Keys.Where(v => jobs[v].IsCompleted && (catalog.Find(v) is null || LacksPages(v))).ToList())
             {
                 jobs.Remove(volume);
@@ -95,7 +95,7 @@ internal sealed class BranchFilling(VolumeHost root, BranchCatalog catalog, Open
             }
             catch (Exception e) when (e is ObjectDisposedException or SegmentNotReadyException or BranchGoneException)
             {
-                // It closes, or its opening has logged why it failed.
+                // The branch is closing, or its opening has already logged why it failed.
             }
             finally
             {

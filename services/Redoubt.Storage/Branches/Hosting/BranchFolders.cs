@@ -26,13 +26,13 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
 
     public bool Has(string volume) => _known.ContainsKey(volume);
 
-    /// <summary>As of the last <see cref="Measure"/> or <see cref="Note"/>.</summary>
+    /// <summary>Returns the size of a branch's folder as of the last <see cref="Measure"/> or <see cref="Note"/>.</summary>
     public long BytesOf(string volume) => _known.GetValueOrDefault(volume)?.Bytes ?? 0;
 
     /// <summary>The sum of <see cref="BytesOf"/> over some branches. It takes no lock.</summary>
     public long BytesOfAll(Func<string, bool> counts) => _known.Sum(pair => counts(pair.Key) ? pair.Value.Bytes : 0);
 
-    /// <summary>Records what an open branch takes, unless its folder is gone.</summary>
+    /// <summary>Records the size of an open branch, unless its folder is gone.</summary>
     public void Note(string volume, long bytes)
     {
         if (_known.TryGetValue(volume, out var facts) && facts.Bytes != bytes)
@@ -59,7 +59,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
     }
 
-    /// <summary>Bytes of a closed branch's finished log files; 0 if they cannot be listed.</summary>
+    /// <summary>Sums a closed branch's log files, except the last one of each group. Returns 0 if they cannot be listed.</summary>
     public long LogBytesOf(string volume, int groups)
     {
         try
@@ -75,7 +75,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
     }
 
-    /// <summary>Null: it has no folder.</summary>
+    /// <summary>Returns the time of a branch's last visit, or null if it has no folder.</summary>
     public DateTimeOffset? VisitedAt(string volume) => _known.GetValueOrDefault(volume)?.VisitedAt;
 
     /// <summary>Finds the folders of an earlier process, and finishes the removals that it began.</summary>
@@ -145,7 +145,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It is opening meanwhile, or unreadable, which its next opening reports.
+            // Either the branch is being opened meanwhile, or the folder is unreadable, which its next opening reports.
             _known.TryAdd(volume, new Facts(0, DateTimeOffset.MinValue));
         }
 
@@ -158,7 +158,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         string path = PathOf(volume, group);
         if (Directory.Exists(path + Damaged))
         {
-            // The earlier one is what this copy had before it began to be rebuilt.
+            // The folder that was set aside earlier has the original data. This one has only an unfinished rebuild, so it is deleted.
             Discard(path, PathOf(volume) + Removed);
             return;
         }
@@ -181,7 +181,7 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         _known.TryRemove(volume, out _);
     }
 
-    /// <summary>Renames first, so that a crash leaves all of the folder or nothing under its name.</summary>
+    /// <summary>Deletes a folder. It renames the folder first, so that a crash never leaves a part of it under its own name.</summary>
     private void Discard(string path, string doomed)
     {
         if (Directory.Exists(doomed))

@@ -83,8 +83,8 @@ internal sealed class BranchHost : IDisposable
     public long BytesOf(string volume) =>
         Open.Find(volume)?.Volume?.Parts.Space is BranchSpace space ? space.Used : _folders.BytesOf(volume);
 
-    /// <summary>Opens a branch if need be, and holds it open.</summary>
-    /// <returns>Null: neither this copy nor a peer knows it.</returns>
+    /// <summary>Opens a branch if it is closed, and holds it open until the lease is disposed.</summary>
+    /// <returns>The lease, or null if neither this copy nor a peer knows the branch.</returns>
     /// <exception cref="BranchGoneException">It is gone, or hidden from this kind of use.</exception>
     /// <exception cref="Chain.SegmentNotReadyException">It cannot be opened now.</exception>
     public async Task<VolumeLease?> UseAsync(string volume, VolumeUse use, CancellationToken cancellation)
@@ -108,7 +108,7 @@ internal sealed class BranchHost : IDisposable
         return entry is null ? null : await Open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Opens the closed branches whose history takes more than their share.</summary>
+    /// <summary>Starts visits to the closed branches whose history windows take more than their share of the space.</summary>
     public void ShortenWindows()
     {
         if (_visits.Overdrawn.Any())

@@ -8,8 +8,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>
-/// Makes the open branches follow the catalog, closes the idle ones, and removes the folders of those that are gone. While none is open it
-/// runs only when the catalog changes.
+/// Keeps the open branches in step with the catalog. One loop applies changed limits, hides deleted branches and closes idle ones. A second
+/// loop removes the folders of branches that are gone. While no branch is open, both run only when the catalog changes.
 /// </summary>
 internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
@@ -83,7 +83,7 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
         return Timeout.InfiniteTimeSpan;
     }
 
-    /// <param name="round">Returns the pause after it.</param>
+    /// <param name="round">Does one round of work, and returns the pause until the next.</param>
     private async Task RepeatAsync(WakeUp wanted, Func<CancellationToken, Task<TimeSpan>> round, CancellationToken cancellation)
     {
         var failures = new Repeated();
@@ -190,7 +190,7 @@ internal sealed class BranchKeeper(VolumeHost root, BranchCatalog catalog, Branc
 
         if (wasWritten && !branch.Progress.IsTrimmed)
         {
-            // Once after a writer: a poll opens the branch on the peers, which must not poll back.
+            // Trimming is done once, and only after a writer. Its poll opens the branch on the peers, which must not poll back in turn.
             branch.Progress.IsTrimmed = true;
             _ = TrimInBackgroundAsync(branch, cancellation);
         }

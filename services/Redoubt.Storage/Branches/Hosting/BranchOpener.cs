@@ -14,8 +14,8 @@ using Redoubt.Storage.Volumes;
 namespace Redoubt.Storage.Branches.Hosting;
 
 /// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
-/// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
-/// <param name="archived">For the branches that start from a base backup.</param>
+/// <param name="catalog">Provides the parent's WAL between a branch's pin and its beginning.</param>
+/// <param name="archived">Seeds the branches that start from a base backup.</param>
 internal sealed class BranchOpener(
     VolumeFactory volumes, RootBranches catalog, BranchMembers members, BranchFolders folders, ArchivedBranches archived)
 {
@@ -58,7 +58,7 @@ internal sealed class BranchOpener(
             segment.Log.Growth = new LogGrowth(LargestLogFile, volume.Options.Time);
             if (segment.Window is not null)
             {
-                // What its last writer said of the horizon is forgotten, and another one may never come.
+                // The horizon that the last writer allowed was lost at closing, and no other writer may ever come to release old versions.
                 segment.Core.Ledger.Horizon.ReleaseVersions(after: volume.Options.Node.BranchLinger / 2);
             }
         }
@@ -66,7 +66,7 @@ internal sealed class BranchOpener(
         volume.Start();
         return volume;
 
-        // A file takes all its space at once, and many branches may begin one at the same time.
+        // A log file is allocated whole, and many branches may begin one at the same time, so its size follows the spare space.
         int LargestLogFile() => volume.Options.LargestLogFile(Math.Clamp(space.Spare, 0, space.Limit));
     }
 
@@ -120,7 +120,7 @@ internal sealed class BranchOpener(
             seeding.GetAwaiter().GetResult();
             if (branch.Entry.IsTemporary && SegmentFile.Read(parts.Disk, folder) is { } file && file.Horizon > branch.Entry.PinnedAt)
             {
-                // The store has every version since its start, and a history command reads old catalogs there.
+                // The store has every version since the pin, and a history command reads old catalogs there, so the horizon is lowered.
                 (file with { Horizon = branch.Entry.PinnedAt }).Write(parts.Disk, folder);
             }
         }

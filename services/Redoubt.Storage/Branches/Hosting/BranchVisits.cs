@@ -16,7 +16,7 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
     /// <summary>Rounds of maintenance in which all groups report their history, the window's start moves, and WAL is removed.</summary>
     private const int UpkeepsToShorten = 3;
 
-    /// <summary>The same branch is opened again no sooner than after so many gossip rounds.</summary>
+    /// <summary>The same branch is opened again only after this many gossip intervals.</summary>
     private const int RoundsBetweenAttempts = 5;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
@@ -27,7 +27,7 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
     private readonly Dictionary<string, long> _endedAt = [];
     private volatile bool _isScrubbing;
 
-    /// <summary>True during a scrub, which would take a day in an idle process.</summary>
+    /// <summary>True during a scrub visit. The process must not count as idle then, or the scrub would take a day.</summary>
     public bool IsScrubbing => _isScrubbing;
 
     /// <summary>The closed branches whose history takes more than their share.</summary>
@@ -120,7 +120,7 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
                 folders.PutOffVisit(entry.Volume, _options.Time.GetUtcNow() - _options.Node.BranchVisitEvery + LongestPause);
             }
 
-            // One that gives up history lingers afterwards, while its horizon follows and its old versions are collected.
+            // A branch that shortens its history lingers after the visit, while its horizon advances and old versions are collected.
             bool shortens = isScrub ? root.Parts.Window?.Budget.HasHistory(entry.Volume) == true : Overdrawn.Contains(entry.Volume);
             var use = shortens ? VolumeUse.Maintenance : VolumeUse.Background;
             using var lease = await open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
@@ -139,7 +139,7 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException
             or SegmentNotReadyException or BranchGoneException)
         {
-            // It closes, or its opening has logged why it failed.
+            // The branch is closing, or its opening has already logged why it failed.
         }
         catch (Exception e)
         {
@@ -168,7 +168,7 @@ internal sealed class BranchVisits(VolumeHost root, BranchCatalog catalog, Branc
         long[] scrubs = [.. volume.Segments.Select(s => s.ScrubRounds)];
         bool scrubsRun = isScrub && _options.Node.ScrubBytesPerSecond > 0;
 
-        // A branch with a writer maintains itself, and has work for as long as that stays.
+        // A branch with a writer always has work, and stays open anyway, so the visit does not wait for that work.
         bool IsDone() => IsScrubbed() && volume.Upkeeps >= upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter);
         while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed()) && !IsDone())
         {

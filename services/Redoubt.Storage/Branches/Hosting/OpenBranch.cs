@@ -9,7 +9,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <summary>
 /// The state of a branch from its first request until it is closed. <see cref="OpenBranches"/> changes it under its lock.
 /// </summary>
-/// <param name="entry">As of the request.</param>
+/// <param name="entry">The branch's catalog entry as of the request that opened it.</param>
 internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
@@ -21,19 +21,19 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
 
     public ILogger Logger => logger;
 
-    /// <summary>Ends with the open volume, or with why there is none.</summary>
+    /// <summary>The task that opens the branch. It ends with the volume, or with the error.</summary>
     public Task<VolumeHost> Opening { get; set; } = null!;
 
-    /// <summary>Null until it begins to close. It never fails.</summary>
+    /// <summary>The task that closes the branch; null until closing begins. It never fails.</summary>
     public Task? Closing { get; set; }
 
-    /// <summary>Null while it opens.</summary>
+    /// <summary>The open volume; null while it is being opened, or if opening has failed.</summary>
     public VolumeHost? Volume => Opening is { IsCompletedSuccessfully: true } opened ? opened.Result : null;
 
     /// <summary>Keeps the parent open.</summary>
     public VolumeLease? Parent { get; set; }
 
-    /// <summary>Leases: streams, calls, open children and background jobs.</summary>
+    /// <summary>The number of leases, which streams, calls, open children and background jobs hold.</summary>
     public int Users { get; set; }
 
     /// <summary>Completes when a closing branch has lost its last user.</summary>
@@ -59,7 +59,7 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
             ?? Copying
             ?? volume.Parts.Space.Room.Message;
 
-    /// <summary>How far its pages, or an ancestor's, are copied from the archive; null: they are all here.</summary>
+    /// <summary>A message on how far its pages, or an ancestor's, are copied from the archive; null if they are all here.</summary>
     public string? Copying => Filling?.State().Message;
 
     /// <summary>Why copying the branch's own pages is stalled, as far as this opening knows; null: it is not.</summary>

@@ -12,7 +12,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// </summary>
 internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, BranchOpener opener, BranchFolders folders)
 {
-    /// <summary>A branch that has failed to open is refused for so long without another attempt.</summary>
+    /// <summary>After a branch has failed to open, requests for it are refused for this long without another attempt.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -71,7 +71,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
         {
             var volume = await branch!.Opening.WaitAsync(cancellation).ConfigureAwait(false);
 
-            // Only now: whoever hides it from here on finds it open, and ends this lease.
+            // This is checked after opening. Whoever hides the branch later finds it open, and ends this lease.
             if (use == VolumeUse.Compute && catalog.Find(entry.Volume) is not { IsHidden: false })
             {
                 throw new BranchGoneException($"'{entry.Name}'");
@@ -175,7 +175,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
         var entry = branch.Entry;
         try
         {
-            // Its folder is removed only while it is not among the open ones.
+            // A folder is removed only while its branch is not open, so none is removed after this check.
             if (catalog.IsGone(entry.Volume))
             {
                 throw new BranchGoneException($"'{entry.Name}'");
@@ -235,7 +235,7 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
                 volume.GiveUpAppends();
                 await branch.Unused.Task.ConfigureAwait(false);
 
-                // However long it takes: nothing of this opening may still run when the next one begins.
+                // There is no timeout, because nothing of this opening may still run when the branch is opened again.
                 await volume.StopAsync(Timeout.InfiniteTimeSpan).ConfigureAwait(false);
                 branch.Logger.BranchClosed(branch.Id, await OnThread(() => CloseSegments(volume)).ConfigureAwait(false));
             }
@@ -251,13 +251,13 @@ internal sealed class OpenBranches(VolumeHost root, BranchCatalog catalog, Branc
                 _open.Remove(branch.Id);
             }
 
-            // Only now may its parent close.
+            // This releases the lease on the parent, which may close only now.
             branch.Dispose();
             Changed?.Invoke();
         }
     }
 
-    /// <returns>Bytes of its folder.</returns>
+    /// <returns>The size of the branch's folder in bytes.</returns>
     private long CloseSegments(VolumeHost volume)
     {
         volume.Dispose();

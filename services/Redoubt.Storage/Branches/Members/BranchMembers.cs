@@ -34,7 +34,7 @@ internal sealed class BranchMembers
             }
             catch (IOException)
             {
-                // The first round repeats and reports it.
+                // The first round of gossip tries again, and reports the error.
             }
         }
     }
@@ -46,7 +46,7 @@ internal sealed class BranchMembers
     public IReadOnlyList<string> Wanted =>
         [.. _catalog.Entries.Where(e => Array.Exists(_groups, g => g.IsWanted(e))).Select(e => e.Volume)];
 
-    /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
+    /// <summary>The number of branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
     public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.All.Count(IsOlderProposal);
 
     public IEnumerable<HoldingReport> Holdings => HoldingReports.Of(_groups, _catalog);

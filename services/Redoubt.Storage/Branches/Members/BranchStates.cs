@@ -26,7 +26,7 @@ internal static class BranchStates
         && (other.Pins == 0 || holder.Pins == other.Pins)
         && Math.Min(holder.Scl, holder.GroupVdl) >= (other.LogStart > 0 ? other.LogStart : Math.Min(other.Scl, other.GroupVdl));
 
-    /// <summary>The state at closing; null: the branch was not closed in order.</summary>
+    /// <summary>Reads the state that was stored at closing. Returns null if there is none, as after a crash.</summary>
     public static BranchState? Read(IDisk disk, string folder)
     {
         string path = Path.Combine(folder, FileName);

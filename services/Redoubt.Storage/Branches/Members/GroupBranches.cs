@@ -22,7 +22,7 @@ internal sealed class GroupBranches
     private readonly ConcurrentDictionary<string, SegmentLedger> _open = [];
     private readonly ConcurrentDictionary<string, BranchState> _closed = [];
 
-    /// <summary>Closed branches that have something to get from a peer.</summary>
+    /// <summary>The set of closed branches that have something to get from a peer. The values are unused.</summary>
     private readonly ConcurrentDictionary<string, bool> _behind = [];
 
     public GroupBranches(SegmentContext context, SegmentLedger root, BranchCatalog catalog)
@@ -48,7 +48,7 @@ internal sealed class GroupBranches
     public BranchState StateOf(string volume) =>
         KnownStateOf(volume) ?? (StandingIn(volume).Folder is null ? Unopened : new BranchState { Volume = volume });
 
-    /// <summary>Null: this disk has never opened the branch, or not since a crash.</summary>
+    /// <summary>Returns a branch's state, or null if this disk has never opened the branch, or not since a crash.</summary>
     public BranchState? KnownStateOf(string volume) => _open.GetValueOrDefault(volume)?.Status.Summary()
         ?? (StandingIn(volume).Folder is null ? null : _closed.GetValueOrDefault(volume));
 
@@ -74,7 +74,7 @@ internal sealed class GroupBranches
 
     /// <summary>Registers an opened branch before it votes. A first opening is durable when this returns.</summary>
     /// <param name="folderId">From the segment file. If it differs from the recorded id, the folder was lost and created again.</param>
-    /// <exception cref="SegmentNotReadyException">The branch is gone, and its record may be.</exception>
+    /// <exception cref="SegmentNotReadyException">The branch is gone, and its standing may have been removed already.</exception>
     public void Enter(string volume, SegmentLedger ledger, string folderId)
     {
         using var scope = _gate.EnterScope();
@@ -228,7 +228,7 @@ internal sealed class GroupBranches
 
     public BranchStatesReply Answer(BranchStatesRequest request)
     {
-        // The vote first: a branch that is still unopened afterwards can never vote under an older generation.
+        // The vote is read first. A branch that is still unopened after that can never vote under an older generation than the vote's.
         var reply = new BranchStatesReply { Vote = Root.Members.IsQuarantined ? null : Root.Members.Vote };
         if (reply.Vote is null)
         {

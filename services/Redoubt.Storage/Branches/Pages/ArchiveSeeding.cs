@@ -10,8 +10,8 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Pages;
 
 /// <summary>
-/// Makes a segment of a branch from a base backup and the WAL after it. The pages of relations stay in its <see cref="RemoteBase"/>.
-/// The segment file comes last, and after a crash the next attempt goes on with what the store has.
+/// Creates a segment of a branch from a base backup and the WAL after it. Relation pages are not copied: the store reads them from its
+/// <see cref="RemoteBase"/>. The segment file is written last, and after a crash the next attempt continues with what the store has.
 /// </summary>
 /// <param name="limit">Narrows a store to this copy's shards.</param>
 internal sealed class ArchiveSeeding(VolumeOptions options, int group, string folder, RocksCache cache, Action<PageStore> limit)

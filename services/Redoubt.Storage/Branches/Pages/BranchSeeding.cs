@@ -23,8 +23,8 @@ internal static class BranchSeeding
 {
     /// <summary>Makes the segment unless its folder has a segment file. Waits a few seconds for the parent.</summary>
     /// <param name="parent">The same group of the parent.</param>
-    /// <param name="log">Needed when <paramref name="at"/> is above the pin.</param>
-    /// <param name="cancellation">Ends it; what was applied is kept.</param>
+    /// <param name="log">Reads the parent's WAL. It is needed when <paramref name="at"/>, the branch's beginning, is above the pin.</param>
+    /// <param name="cancellation">Stops the seeding. The next attempt keeps what was applied.</param>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin, or has no source for the WAL above it.</exception>
     /// <exception cref="StoreCorruptException">A store is damaged; a later attempt may succeed.</exception>
     public static async Task SeedAsync(
@@ -40,7 +40,7 @@ internal static class BranchSeeding
         }
     }
 
-    /// <summary>The same for a folder without a segment file, on any disk and without waiting for the parent.</summary>
+    /// <summary>Seeds a folder that has no segment file. It works on any disk, and does not wait for the parent.</summary>
     public static async Task SeedAsync(
         VolumeOptions options, int group, Stores stores, string folder, ParentSegment parent, ulong at, BranchLog? log,
         CancellationToken cancellation)
@@ -74,7 +74,7 @@ internal static class BranchSeeding
         }
         catch (WalGoneException)
         {
-            // A write quorum has applied it. This copy begins at the pin, and is rebuilt like any that is far behind.
+            // The WAL is gone, but a write quorum has applied it. This copy begins at the pin, and is rebuilt like any that is far behind.
             stores.Remove(path);
             Seed(options, group, disk, folder, parent, stores.Open);
             return;

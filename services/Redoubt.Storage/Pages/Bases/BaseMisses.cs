@@ -8,13 +8,13 @@ namespace Redoubt.Storage.Pages.Bases;
 /// </summary>
 internal struct BaseMisses
 {
-    /// <summary>A second fetch is needed only when the store is reopened or replaced during the first.</summary>
+    /// <summary>The most fetches of one request. More than one is needed only if the store is reopened or replaced meanwhile.</summary>
     private const int MostFetches = 4;
 
     private List<PageKey>? _keys;
     private int _fetches;
 
-    /// <summary>For the next view.</summary>
+    /// <summary>The pages that were fetched so far, to pass to the next view.</summary>
     public FetchedPages? Fetched { get; private set; }
 
     /// <summary>True when what was read since the last fetch is incomplete.</summary>

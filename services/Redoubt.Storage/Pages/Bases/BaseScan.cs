@@ -42,7 +42,7 @@ internal static class BaseScan
             }
         }
 
-        // If the source ended early and the base is still remote, the view refuses this.
+        // This is the rest, which is normally empty or local. If the source ended early and the base is still remote, the view refuses it.
         yield return (rest, null);
     }
 

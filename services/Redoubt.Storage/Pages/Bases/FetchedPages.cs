@@ -9,7 +9,7 @@ internal sealed class FetchedPages
     private readonly Dictionary<PageKey, ReadOnlyMemory<byte>> _pages = [];
     private readonly List<PageKey> _listed = [];
 
-    /// <summary>For single pages, which <see cref="Add"/> brings.</summary>
+    /// <summary>Creates an empty set for single pages, which come through <see cref="Add"/>.</summary>
     public FetchedPages()
     {
     }
@@ -33,10 +33,10 @@ internal sealed class FetchedPages
 
     public Partitions Partitions { get; } = Partitions.All;
 
-    /// <summary>Adds a page as <see cref="PackedPage"/> has it. An absent page is empty.</summary>
+    /// <summary>Adds a page in the encoding of <see cref="PackedPage"/>. An empty buffer means that the page does not exist.</summary>
     public void Add(in PageKey key, ReadOnlyMemory<byte> page) => _pages[key] = page;
 
-    /// <summary>False when nothing is known of the page.</summary>
+    /// <summary>Returns false if nothing is known of the page. A page that is known not to exist comes back as an empty buffer.</summary>
     public bool TryGet(in PageKey key, out ReadOnlyMemory<byte> page) =>
         _pages.TryGetValue(key, out page) || (Range.Contains(key) && Partitions.Holds(key));
 

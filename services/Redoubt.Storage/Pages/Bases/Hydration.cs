@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Pages.Bases;
 /// Pages go into files that the store takes over as they are, below its other rows (docs/decisions/0097). The cursor is written after
 /// the pages, so a crash never leaves it ahead of them.
 /// </remarks>
-/// <param name="fileBytes">After so many bytes the cursor is stored.</param>
+/// <param name="fileBytes">The size at which a file is finished and ingested, and the cursor is stored.</param>
 internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
 {
     /// <summary>In the store's folder, until the store takes them over.</summary>
@@ -81,7 +81,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
 
         _mark = _mark.After(chunk);
 
-        // Pages that an earlier attempt had reached do not show that its problem is gone.
+        // A stall is over only when the copy gets further than an earlier attempt did.
         if (_mark.Pages > remote.Progress.Done || chunk.IsLast)
         {
             remote.Progress = (_mark.Pages, _mark.Total);
@@ -124,7 +124,7 @@ internal sealed class Hydration(RemoteBase remote, long fileBytes) : IDisposable
         _taking.GetAwaiter().GetResult();
         Take(_file, then: () =>
         {
-            // An earlier attempt may have left one.
+            // An earlier attempt may have left an unfinished file.
             foreach (string path in FileNames.Select(name => Path.Combine(remote.Store.Folder, name)).Where(File.Exists))
             {
                 File.Delete(path);

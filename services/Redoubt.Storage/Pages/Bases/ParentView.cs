@@ -5,8 +5,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>
-/// The parent's part of a branch's <see cref="PageView"/>. It is taken at its first use, since nothing at a pin ever changes. It stays
-/// good when the parent's store is replaced or the pin is deleted afterwards.
+/// The parent's part of a branch's <see cref="PageView"/>. The view of the parent is taken only at its first use, which is safe because
+/// nothing at a pin ever changes. It stays valid if the parent's store is replaced or the pin is deleted afterwards.
 /// </summary>
 internal sealed class ParentView(IParentPages parent, ulong? seededAt, bool scan, bool walk, FetchedPages? fetched) : IBaseView
 {

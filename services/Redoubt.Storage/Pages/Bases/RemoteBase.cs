@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Pages.Bases;
 /// </summary>
 internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBase
 {
-    /// <summary>Stands before the cause in <see cref="Describe"/>.</summary>
+    /// <summary>The text that precedes the cause of a stall in <see cref="Describe"/>.</summary>
     public const string Stalled = "; stalled: ";
 
     private const int KeysPerCall = 64;
@@ -32,7 +32,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     /// <summary>It may be closed. Use it between <see cref="PageStore.TryAcquire"/> and <see cref="PageStore.Release"/>.</summary>
     public PageStore Store => store;
 
-    /// <summary>Without one, nothing can be fetched.</summary>
+    /// <summary>Where the pages come from. While it is null, nothing can be fetched.</summary>
     public IPageSource? Source { get; set; }
 
     /// <summary>The progress that is stored durably.</summary>
@@ -53,11 +53,11 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     /// <summary>Why the copying is stalled; null when it is not.</summary>
     public string? Problem { get; set; }
 
-    /// <summary>The store has all pages, durably, and its base is empty.</summary>
+    /// <summary>True once the store has all pages durably, and no longer has this base.</summary>
     public bool HasEnded => store.Base != this;
 
     /// <summary>Puts a remote base under a new store.</summary>
-    /// <param name="store">It has no page of a relation.</param>
+    /// <param name="store">A store that has no relation pages yet.</param>
     /// <param name="pages">About how many pages the base has.</param>
     public static void Begin(PageStore store, ulong at, ulong pages)
     {
@@ -165,7 +165,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
 
     public void Copy(IRemotePages pages, long fileBytes, Action<int> pace, Func<bool> mustWait, CancellationToken cancellation)
     {
-        // A request may run again after its last page, when the source fails only then.
+        // The request may be repeated after the last page, if the source fails only then.
         if (!HasEnded)
         {
             using var hydration = new Hydration(this, fileBytes);
@@ -178,7 +178,7 @@ internal sealed class RemoteBase(PageStore store, HydrationMark mark) : IPageBas
     {
         to.Write(store);
 
-        // A crash leaves the files that the store has taken over, so it must not take the cursor back.
+        // Ingested files survive a crash, so the cursor is flushed to survive with them.
         store.Flush();
         _mark = to;
     }

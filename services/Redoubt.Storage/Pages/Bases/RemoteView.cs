@@ -5,7 +5,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages.Bases;
 
 /// <summary>Reads a remote base for one <see cref="PageView"/>. It answers only what is known without asking the source.</summary>
-/// <param name="local">What the view's rows have of it.</param>
+/// <param name="local">The keys whose pages the view's own rows already have, so that the base is not needed for them.</param>
 internal sealed class RemoteView(RemoteBase remote, LocalKeys local, FetchedPages? fetched) : IBaseView
 {
     public BasePage Read(in PageKey key, ref PageReader? reader, Span<byte> page)
@@ -16,7 +16,7 @@ internal sealed class RemoteView(RemoteBase remote, LocalKeys local, FetchedPage
             return new BasePage(answer);
         }
 
-        // Damage in the source says nothing about this disk.
+        // A page that cannot be unpacked is not reported as store corruption, because the damage is in the source, not on this disk.
         return PackedPage.TryUnpack(image.Span, page)
             ? new BasePage(answer, remote.At, image.Length < PackedPage.MostBytes ? image : default)
             : throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{key} from the source of the restore cannot be unpacked");

@@ -32,10 +32,10 @@ internal sealed class CutSweep
         _ranges = new Stack<RowRange>(Enumerable.Reverse(RowRange.Union(_cuts.SelectMany(c => RangesOf(c.Rel, c.Cut)))));
     }
 
-    /// <summary>Gets the LSNs of cuts that hide a row which an earlier pin needs.</summary>
+    /// <summary>The LSNs of the cuts that must stay, because they hide a row that an earlier pin needs. The pruner fills it.</summary>
     public HashSet<ulong> Hiding { get; } = [];
 
-    /// <summary>Null at the end.</summary>
+    /// <summary>The next range of rows to prune; null when the sweep is finished.</summary>
     public RowRange? Next => _ranges.TryPeek(out var next) ? next : null;
 
     /// <summary>Moves past what was pruned of <see cref="Next"/>.</summary>

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Pages.Garbage;
 /// Divides a store's keys into extents of a few thousand rows, and knows which of them may hold garbage (docs/decisions/0278). It only
 /// steers the collector: a mistake here costs space, never a version. It is in memory. Thread-safe, for one collector.
 /// </summary>
-/// <remarks>An extent begins at a name, so all versions of a page are in one.</remarks>
+/// <remarks>An extent begins at a name, which is a key without its LSN, so all versions of a page are in one extent.</remarks>
 internal sealed class ExtentTable
 {
     private const int LeastRows = 2000;
@@ -27,7 +27,7 @@ internal sealed class ExtentTable
     /// <summary>The size of an extent. It grows with the square root of the store's rows, and so does their number.</summary>
     public int Rows => Math.Max(LeastRows, _extents.Count / 4);
 
-    /// <summary>Counts the rows of a batch after it was written: a visit that begins later sees them.</summary>
+    /// <summary>Counts the rows of a batch. Call it after the batch is written, so that a visit which begins later sees them.</summary>
     public void Note(WriteBatch batch)
     {
         var puts = new BatchPuts(batch);
@@ -50,7 +50,7 @@ internal sealed class ExtentTable
 
     public void Survey() => Expect(static _ => UnknownYield);
 
-    /// <summary>Makes the extents due that have kept versions for some pins, whose LSNs are ascending.</summary>
+    /// <summary>Makes those extents due that have kept versions for some deleted pins. The pins' LSNs must be ascending.</summary>
     public void Release(ulong[] pins) => Expect(e => e.Prospects.Pinned.Spans(pins) ? e.Share(e.Prospects.Pinned.Rows) : 0);
 
     /// <summary>Begins the visit of the extent that promises the most garbage for its size. It stays due if the visit fails.</summary>
@@ -82,7 +82,7 @@ internal sealed class ExtentTable
         }
     }
 
-    /// <summary>Ends a visit. What it has not reached becomes an extent that is due.</summary>
+    /// <summary>Ends a visit, and records what it found. The part that it did not reach becomes a new extent that is due.</summary>
     public void End(in Pruned pruned)
     {
         lock (_gate)
@@ -128,7 +128,7 @@ internal sealed class ExtentTable
         int index = IndexOf(name);
         var extent = _extents[index];
 
-        // The writes draw the boundaries too, so a hot range need not wait until the survey of a large store comes by.
+        // Writes split extents too, so that a hot range need not wait until the survey of a large store reaches it.
         if (++extent.Written > Rows && extent != _visited && !name.SequenceEqual(extent.From))
         {
             _extents.Insert(index + 1, extent = extent.Split(name.ToArray()));
@@ -189,10 +189,10 @@ internal sealed class ExtentTable
 
         public byte[] From => from;
 
-        /// <summary>An estimate.</summary>
+        /// <summary>The estimated number of rows.</summary>
         public long Rows { get; set; }
 
-        /// <summary>Rows since its last visit or split.</summary>
+        /// <summary>The rows that were written since its last visit or split.</summary>
         public long Written { get; set; }
 
         /// <summary>A share of garbage that does not wait for the horizon.</summary>
@@ -204,7 +204,7 @@ internal sealed class ExtentTable
 
         public double Share(double rows) => Math.Min(1, rows / Math.Max(1, Rows));
 
-        /// <summary>Gives up the keys from a name on.</summary>
+        /// <summary>Splits the extent at a name, and returns the upper part. Each part is assumed to have half of the rows.</summary>
         public Extent Split(byte[] name)
         {
             Prospects = Prospects.Half;

@@ -4,20 +4,29 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages.Garbage;
 
-/// <summary>Removes the versions in a range of rows that no read at or above the horizon, nor at a pin below it, can need.</summary>
+/// <summary>
+/// The core of garbage collection. In a range of rows, it removes the versions that no read can need. Reads happen at or above the horizon,
+/// or at a pin below it; the horizon and those pins are called points. For each point, a page keeps the chain of rows from its last image
+/// on, and a long chain is replaced by a new image. <c>settled</c> is <see cref="Collector.Settled"/>.
+/// </summary>
 /// <remarks>
-/// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. Over a base, the
-/// row that a chain begins with goes only for a later image, first change or cut: the base's page never shows again.
+/// The cost of a page depends on its rows, not on the number of pins: a point is visited only if the page has rows since the previous
+/// point. In a store with a base, a chain's first row is removed only if a later image, first change or cut replaces it, so the base's page
+/// never shows through again.
 /// </remarks>
-/// <param name="horizon">Where the oldest read may be. It never goes back for a store: what an earlier one needs may be gone.</param>
-/// <param name="retained">Read points that must stay, ascending.</param>
-/// <param name="damaged">Gets pages of which a row is damaged: what can be read of them stays, all others go on.</param>
+/// <param name="horizon">
+/// The lowest LSN at which a read may be, apart from pins. It must never go back for a store, because older versions may be gone.
+/// </param>
+/// <param name="retained">The LSNs of the pins, ascending.</param>
+/// <param name="damaged">Receives the pages that have a damaged row. Their readable rows stay, and other pages are pruned as usual.</param>
 internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, ulong settled, ulong[] retained, List<PageKey> damaged)
 {
-    /// <summary>A chain below the horizon that is at least so long becomes one image.</summary>
+    /// <summary>A chain below the horizon with at least this many changes becomes one image.</summary>
     private const int ImageAfter = 32;
 
-    /// <summary>A table that was just loaded has had as many sizes as it has blocks.</summary>
+    /// <summary>
+    /// After this many versions above the horizon, a seek skips the rest. A table that was just loaded has as many sizes as blocks.
+    /// </summary>
     private const int VersionsWorthASeek = 64;
 
     private readonly ulong[] _points = [.. retained.AsSpan(0, FirstFrom(retained, horizon)), horizon];
@@ -27,19 +36,22 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
     private HashSet<ulong>? _hiding;
     private Prospects _prospects;
     private long _removedBytes;
+
+    /// <summary>The relation of the last free space row, whose size is cached in <see cref="_heapBlocks"/>.</summary>
     private RelFileLocator _heap;
+
     private uint _heapBlocks;
 
     /// <summary>How often a page was examined at a pin or at the horizon.</summary>
     public int Visits { get; private set; }
 
-    /// <param name="range">It begins and ends at names.</param>
-    /// <param name="limit">It stops at the first name after so many rows.</param>
-    /// <param name="hiding">Gets the LSNs of cuts that hide a row which an earlier pin needs.</param>
+    /// <param name="range">The rows to prune. Its bounds are names, which are keys without an LSN, so no page is split.</param>
+    /// <param name="limit">After this many rows, it stops at the next name.</param>
+    /// <param name="hiding">Receives the LSNs of the cuts that must stay, because they hide a row that an earlier pin needs.</param>
     /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
     public Pruned Prune(RowRange range, long limit, HashSet<ulong>? hiding = null)
     {
-        // What is remembered of a heap is good for one call: it may grow.
+        // The cached relation size is valid for one call only, because the relation may grow.
         (_hiding, _prospects, _removedBytes, _heap, _heapBlocks) = (hiding, default, 0, default, 0);
         using var rewriting = store.Rewriting.EnterScope();
         using var batch = new WriteBatch();
@@ -72,8 +84,11 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         bool IsInRange() => scan.Valid() && scan.GetKeySpan().SequenceCompareTo(range.End) < 0;
     }
 
-    /// <summary>Reads the versions of one name. Of what is no page, it deletes at once those that the next one replaces.</summary>
-    /// <returns>The rows that it has deleted.</returns>
+    /// <summary>
+    /// Reads all versions of one name into <paramref name="rows"/>. Unless it is a page, a version is deleted at once if no point lies
+    /// between it and the next.
+    /// </summary>
+    /// <returns>The number of rows that it has deleted.</returns>
     private long ReadVersions(Iterator scan, List<Row> rows, WriteBatch batch)
     {
         rows.Add(Row.Of(scan.GetKeySpan(), scan.GetValueSpan()));
@@ -102,9 +117,12 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return replaced;
     }
 
+    /// <summary>
+    /// Counts the rows that may become garbage later, by what they wait for: the horizon, the settled LSN, or a pin's deletion.
+    /// </summary>
     private void NoteProspects(List<Row> rows)
     {
-        // The first row of a page replaces nothing. That of anything else may say that it is gone.
+        // The first row of a page replaces nothing, so it is skipped. Any other first row may say that its object is gone.
         bool isPage = rows[0].Key[0] == StoreKeys.Page;
         for (int i = isPage ? 1 : 0; i < rows.Count; i++)
         {
@@ -121,7 +139,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         }
     }
 
-    /// <summary>Has the range visited again when the horizon moves.</summary>
+    /// <summary>Makes the range due for another visit when the horizon moves.</summary>
     private void Retry() => _prospects.AboveHorizon = _prospects.AboveHorizon.With(horizon + 1);
 
     private long Collect(List<Row> rows, WriteBatch batch)
@@ -139,15 +157,20 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return CollectPage(rows, batch);
     }
 
-    /// <summary>Current reads need images inside a history window as they do without one.</summary>
-    /// <remarks>An image is never larger than the changes since the one before, so images at most double what the window stores.</remarks>
+    /// <summary>
+    /// Adds an image to a long chain between the horizon and the settled LSN, and deletes no row. A history window holds the horizon back,
+    /// but current reads need short chains all the same.
+    /// </summary>
+    /// <remarks>
+    /// An image is never larger than the changes since the previous one, so images at most double what the window stores.
+    /// </remarks>
     private void ShortenChain(List<Row> rows, WriteBatch batch)
     {
         var key = PageKey.Read(rows[0].Key.AsSpan(1));
         ulong floor = store.Cuts.Floor(key, ulong.MaxValue);
         int newest = LastUpTo(rows, settled), changes = 0, bytes = 0;
 
-        // The row that a page begins with serves as its image. Otherwise one change would have each loaded page written again.
+        // A large first row is not counted, as if it were an image. Otherwise a single change would get every loaded page written again.
         for (int i = newest; i >= (rows[0].IsUnread ? 1 : 0) && rows[i].First > floor; i--)
         {
             LoadValue(rows, i);
@@ -190,7 +213,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         }
     }
 
-    /// <summary>Free space has no versions: it goes with its heap, and where a heap was cut off.</summary>
+    /// <summary>Deletes a free space row if its stripe lies beyond the end of the relation. Such rows have no versions.</summary>
     private long CollectFreeSpace(ReadOnlySpan<byte> key, WriteBatch batch)
     {
         var stripe = StoreKeys.ReadStripe(key);
@@ -209,6 +232,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return 1;
     }
 
+    /// <summary>Prunes the versions of anything but a page. Each point keeps only the newest version at or below it.</summary>
     private long CollectSmall(List<Row> rows, WriteBatch batch)
     {
         long removed = 0;
@@ -233,13 +257,14 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return removed;
     }
 
+    /// <summary>Prunes the rows of one page, point by point, and returns how many it has removed.</summary>
     private long CollectPage(List<Row> rows, WriteBatch batch)
     {
         var key = PageKey.Read(rows[0].Key.AsSpan(1));
         ulong floor = store.Cuts.Floor(key, horizon);
         if (floor == 0 && (rows.Count == 1 || rows[1].First > horizon))
         {
-            // The first row is needed, whatever its changes are.
+            // No cut hides anything, and at most the first row begins below the horizon. That row is needed.
             return 0;
         }
 
@@ -263,11 +288,14 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return removed;
     }
 
-    /// <summary>The first point that may need a row; null: the row is above all points, or there is no such row.</summary>
+    /// <summary>Returns the first point at or above a row's first LSN, or null if the row is above all points or does not exist.</summary>
     private ulong? PointOf(List<Row> rows, int row) =>
         row < rows.Count && rows[row].First <= horizon ? _points[FirstFrom(_points, rows[row].First)] : null;
 
-    /// <summary>For each row that stays but is hidden at the horizon, keeps the cut of the first point that must not see it.</summary>
+    /// <summary>
+    /// Keeps the cuts that are still needed. A row that stays for an early pin must stay hidden from later points, so the cut that hides it
+    /// from the first of those is added to <see cref="_hiding"/>.
+    /// </summary>
     private void KeepCuts(CutTable cuts, in PageKey key, ulong floor)
     {
         ulong hidden = 0;
@@ -290,10 +318,15 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         }
     }
 
-    /// <summary>Finds what a read at a point does not need of the rows from the first that no point before needs.</summary>
-    /// <returns>The first row that stays.</returns>
-    /// <remarks>A run that reaches beyond the point stays whole, and an image never stands in the middle of one. Rows do not
-    /// overlap: what a row in a blob file holds is looked at only where its neighbours' keys do not say enough.</remarks>
+    /// <summary>
+    /// Finds the rows from <paramref name="first"/> on that a read at a point does not need. The rows before are those of earlier points.
+    /// If the chain is long, it writes an image that replaces it.
+    /// </summary>
+    /// <returns>The index of the first row that stays.</returns>
+    /// <remarks>
+    /// A run of changes that reaches beyond the point stays whole, and an image is never put in the middle of one. Rows do not overlap, so
+    /// a value in a blob file is loaded only if the neighbouring keys do not tell enough.
+    /// </remarks>
     private int CollectPageUpTo(ulong point, in PageKey key, List<Row> rows, int first, WriteBatch batch)
     {
         int newest = LastUpTo(rows, point);
@@ -303,6 +336,8 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         }
 
         ulong floor = store.Cuts.Floor(key, point);
+
+        // "hidden" is the first row that no cut hides. The loop walks back from the newest row to the start of its chain.
         int hidden = Math.Max(first, floor == 0 ? 0 : LastUpTo(rows, floor) + 1);
         int start = newest;
         int changes = 0;
@@ -342,7 +377,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
             }
             catch (StoreCorruptException e) when (!e.IsStore)
             {
-                // What a cut hides goes all the same.
+                // The chain stays, but the rows that a cut hides can still be removed.
                 damaged.Add(key);
                 remove = hidden;
                 Retry();
@@ -352,6 +387,9 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return remove;
     }
 
+    /// <summary>
+    /// Deletes the rows from index <paramref name="from"/> up to, but not including, <paramref name="to"/>, and returns their number.
+    /// </summary>
     private int Remove(List<Row> rows, int from, int to, WriteBatch batch)
     {
         for (int i = from; i < to; i++)
@@ -388,6 +426,7 @@ internal sealed class Pruner(PageStore store, PgVersion version, ulong horizon, 
         return low - 1;
     }
 
+    /// <summary>Index of the first point at or above an LSN.</summary>
     private static int FirstFrom(ulong[] points, ulong lsn)
     {
         int at = Array.BinarySearch(points, lsn);

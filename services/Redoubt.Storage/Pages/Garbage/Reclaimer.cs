@@ -13,28 +13,28 @@ internal sealed class Reclaimer(PageStore store, RocksDb files)
     private const int MostRanges = 100_000;
     private const int MostFiles = 64, FilesPerStep = 8, KeysPerBatch = 256, BatchesPerStep = 24;
 
-    /// <summary>Steps from one job to the next while the writer is busy.</summary>
+    /// <summary>The number of steps between two jobs while the writer is busy.</summary>
     private const int BusyPause = 20;
 
     /// <summary>After a drop, or without load: files with this share of garbage, for up to so many rewritten bytes per freed one.</summary>
     private static readonly (double Garbage, int Cost) Eager = (0.1, 16);
 
-    /// <summary>Under load, a file of hot pages soon dies by itself.</summary>
+    /// <summary>The policy under load. It is stricter, because a file of hot pages soon becomes all garbage by itself.</summary>
     private static readonly (double Garbage, int Cost) Lazy = (0.75, 1);
 
     private readonly List<RowRange> _deleted = [];
 
-    /// <summary>Files whose values were moved. One that is still there is not emptied again.</summary>
+    /// <summary>The numbers of the blob files whose values were moved. One that still exists is not emptied again.</summary>
     private readonly HashSet<long> _emptied = [];
     private IEnumerator<bool>? _job;
     private long _deletedBytes;
     private long _freeBytes;
     private int _pause;
 
-    /// <summary>The garbage in blob files that the last job found not worth its cost.</summary>
+    /// <summary>The garbage in blob files that the last job found not worth its cost, and whether that job was eager.</summary>
     private (long Bytes, bool WasEager) _left;
 
-    /// <summary>Fewer bytes start no job.</summary>
+    /// <summary>The least number of bytes that a job must be able to free.</summary>
     public long LeastGain { get; set; } = RocksDb.TableBytes;
 
     public bool IsWorking => _job is not null || (_deletedBytes >= LeastGain && _freeBytes >= LeastFreeBytes);

@@ -13,15 +13,15 @@ namespace Redoubt.Storage.Segments.FullDisk;
 /// </summary>
 internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, StoreRebuild rebuild)
 {
-    /// <summary>Rounds of gossip without progress before the store goes: a merge may be about to free space.</summary>
+    /// <summary>The rounds of gossip without progress before the store is discarded. A compaction may be about to free space.</summary>
     private const int StalledRounds = 5;
 
-    /// <summary>A process that lacks space is not idle.</summary>
+    /// <summary>The pause while idle. It can be long, because a process that lacks space is never idle.</summary>
     private static readonly TimeSpan WhileIdle = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The peers whose page stores make this copy's redundant; none unless they are a write quorum. Each is strictly ahead, so two copies
-    /// never rely on each other.
+    /// Returns the peers whose page stores make this copy's redundant, or none unless they are a write quorum. Each must be strictly ahead,
+    /// so that two copies never rely on each other.
     /// </summary>
     public static IReadOnlyList<SegmentState> Replacements(SegmentState own, IEnumerable<SegmentState> others, Quorum quorum)
     {
@@ -69,7 +69,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         var own = ledger.State();
         var replacements = Replacements(own, states.Select(s => s.State), ledger.Members.Quorum);
 
-        // A write quorum may have a single holder of its shard.
+        // A write quorum may include only one holder of this copy's shard, so the holders are checked too.
         var holders = new Holders(ledger.Members.Configuration, context.Options.Index, states.FindAll(s => replacements.Contains(s.State)));
         replacements = [.. replacements.Where(s => s.Pages().Covers(ledger.Shards.Assigned))];
         if (replacements.Count == 0 || !holders.CanSpare() || !holders.CanSparePins(own) || !LacksSpace())
@@ -77,7 +77,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
             return;
         }
 
-        // A rebuild that is tried again and again holds most of the free space at any moment.
+        // A rebuild that keeps being retried holds most of the free space at any moment, so the space that was free before it counts.
         long free = Math.Max(context.Space.Room.Free, rebuild.InsufficientBytes);
         long bytes = slot.Bytes, replacementBytes = (long)replacements.Max(s => s.PageStoreBytes);
         if (free + bytes - replacementBytes < context.Space.FloorBytes || !ledger.Store.TryDiscardStore(generation))
@@ -87,7 +87,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
 
         context.Logger.StoreDiscarded(context.Group, new Lsn(own.Applied), bytes, replacementBytes);
 
-        // The old store is deleted only when the empty one is open.
+        // The old store is deleted only once the empty one is open, so the ballast makes room for opening that.
         context.Disk.ExpectFile(bytes: 0);
         context.Space.ReleaseForStore();
         slot.Acquire().Dispose();

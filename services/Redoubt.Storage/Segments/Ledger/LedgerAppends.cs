@@ -27,9 +27,9 @@ internal sealed class LedgerAppends(
     /// <summary>Admits a writer's stream.</summary>
     /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
     /// <exception cref="SegmentNotReadyException">
-    /// It has not sent its truncation, or this copy has not joined: then the epoch that it obeys may be a fenced one.
+    /// The writer has not sent its truncation, or this copy has not joined, so that the epoch which it obeys may be a fenced one.
     /// </exception>
-    /// <exception cref="GenerationRefusedException">This is not the vote that the writer has greeted.</exception>
+    /// <exception cref="GenerationRefusedException">This copy's vote has changed since the writer's greeting.</exception>
     public void Enter(ILogWriter writer, Vote? greeted = null)
     {
         lock (shared.Gate)
@@ -67,7 +67,7 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Breaks all writers' streams: a drill, or the process stops.</summary>
+    /// <summary>Breaks all writers' streams, for a drill or because the process stops.</summary>
     public void DropWriters()
     {
         lock (shared.Gate)
@@ -126,7 +126,7 @@ internal sealed class LedgerAppends(
         {
             HasHeardOthers = true;
 
-            // Without the group's own end the VDL would say that nothing is missing here.
+            // A VDL is taken only with the group's own end. Without that, it would suggest that nothing is missing here.
             if (state is { GroupVdl: not 0 } && shared.Core.MayStayUnsettled)
             {
                 shared.Core.HearDurable(
@@ -141,7 +141,7 @@ internal sealed class LedgerAppends(
         shared.Kick();
     }
 
-    /// <summary>The acknowledgement for a writer. A fenced writer gets only the newer epoch, and no position.</summary>
+    /// <summary>Returns the values for an acknowledgement. A fenced writer gets only the newer epoch, and no position.</summary>
     public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(ILogWriter writer)
     {
         lock (shared.Gate)
@@ -210,7 +210,7 @@ internal sealed class LedgerAppends(
         }
     }
 
-    /// <summary>Persists a closing branch's promise and its VDL, which no writer may ever report again.</summary>
+    /// <summary>Persists a closing branch's VDL, which no writer may ever report again, and how far its log is promised to reach.</summary>
     public void KeepVdl()
     {
         using var change = shared.Changes.EnterScope();

@@ -14,7 +14,7 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
 
     private SegmentChain Chain => shared.Core.Chain;
 
-    /// <summary>Where pages can be read that are made from the log up to <paramref name="applied"/>.</summary>
+    /// <summary>Returns the position at which pages can be read once the WAL is applied up to <paramref name="applied"/>.</summary>
     public GroupPosition ReadPoint(ulong applied) => shared.Locked(() => shared.Core.ReadPoint(applied));
 
     /// <summary>End of the last entry of the chain at or below an LSN, as far as this copy has it; null: its log begins later.</summary>
@@ -62,10 +62,10 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>True when log of the group is missing here and SCL still stands where it was.</summary>
+    /// <summary>True if this copy lacks WAL of the group, and its SCL is still the given one.</summary>
     public bool IsBehindAt(ulong scl) => shared.Locked(() => shared.Core.IsBehind && Chain.Scl == scl);
 
-    /// <summary>True when a peer's frame is of use.</summary>
+    /// <summary>True if a peer's frame can be taken, ends above the SCL, and is not already waiting beyond a gap.</summary>
     public bool IsWanted(PendingAppend frame)
     {
         lock (shared.Gate)
@@ -75,7 +75,7 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>Runs of the chain with entries in a range, about so many bytes of them.</summary>
+    /// <summary>Returns the runs that have entries in a range. It stops after about <paramref name="bytes"/> of frames.</summary>
     public List<LogRun> RunsBetween(ulong after, ulong before, long bytes = long.MaxValue) =>
         shared.Locked(() => RunsAfter(after, before, bytes));
 
@@ -91,8 +91,8 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
     }
 
     /// <summary>
-    /// The log that is durable on a write quorum, as far as it is here: its last whole record, and the volume LSN at which the group is
-    /// complete with it.
+    /// Returns how far this copy has WAL that is durable on a write quorum: the end of the last whole record, and the volume LSN up to
+    /// which the group is complete with it.
     /// </summary>
     public GroupPosition Durable()
     {
@@ -107,8 +107,8 @@ internal sealed class LedgerChain(SegmentContext context, LedgerState shared, Le
     public ulong StartOfNewest(int frames) => shared.Locked(() => Chain.Runs is var runs && runs.Count > frames ? runs[^frames].From : 0);
 
     /// <summary>
-    /// Runs of the chain that end above a position, about so many bytes; entries of them that end above <paramref name="limit"/> are not
-    /// known to be durable.
+    /// Returns about <paramref name="bytes"/> of the runs that end above a position. Their entries are known to be durable only up to
+    /// <paramref name="limit"/>.
     /// </summary>
     /// <exception cref="HorizonException">The log from there on is not kept any more.</exception>
     public List<LogRun> DurableRuns(ulong after, long bytes, out ulong limit)

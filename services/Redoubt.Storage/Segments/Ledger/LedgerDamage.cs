@@ -16,8 +16,8 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
     internal bool Exists => _damage.Count > 0;
 
     /// <summary>
-    /// Verifies about <paramref name="budget"/> bytes of log files, and at their start the segment file too. A bad frame is reported.
-    /// Damage outside frames is repaired here, because those bytes are known or carry no data.
+    /// Verifies about <paramref name="budget"/> bytes of log files, and at the start of a pass the segment file too. A bad frame is
+    /// reported. Damage outside frames is repaired here, because those bytes are known or carry no data.
     /// </summary>
     /// <param name="from">Where the last call stopped.</param>
     /// <returns>Where to go on (default after the end), the bytes that were read, and whether all of them were good.</returns>
@@ -38,7 +38,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
         return (check.Next, check.Bytes, isGood && check.Mended is null && check.Bad.Count == 0);
     }
 
-    /// <summary>A durable frame does not read back: it no longer counts, and its entries are asked of peers.</summary>
+    /// <summary>Handles a durable frame that cannot be read back. It no longer counts, and its entries are fetched from peers.</summary>
     public void FoundBadFrame(LogRun run)
     {
         lock (shared.Gate)
@@ -135,7 +135,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
             }
         }
 
-        // Known damage stays as it is until its entries have been fetched again.
+        // A range without frames is overwritten with filler. Known damage stays as it is until its entries have been fetched again.
         if (runs.Length == 0 && !shared.Locked(() => _damage.Exists(
             d => d.Path == range.Path && d.Offset < range.Offset + range.Length && d.Offset + d.Length > range.Offset)))
         {
@@ -144,7 +144,7 @@ internal sealed class LedgerDamage(SegmentContext context, LedgerState shared)
         }
     }
 
-    /// <summary>Writes the segment file again when it does not hold what it should.</summary>
+    /// <summary>Writes the segment file again if it differs from the state in memory. Returns true if it was intact.</summary>
     private bool RepairSegmentFile()
     {
         using var change = shared.Changes.EnterScope();

@@ -14,10 +14,10 @@ internal sealed class LedgerEpochs(
 
     public ulong TruncationEpoch => shared.Locked(() => shared.Core.Epochs.History.LastEpoch);
 
-    /// <summary>Where the epochs have ended.</summary>
+    /// <summary>The truncations, which say where each earlier epoch has ended.</summary>
     public TruncationHistory Truncations => shared.Locked(() => shared.Core.Epochs.History);
 
-    /// <summary>True when the truncation of the epoch obeyed is known.</summary>
+    /// <summary>True when this copy has the truncation of the epoch that it obeys.</summary>
     public bool IsSettled => shared.Locked(() => shared.Core.Epochs.IsSettled);
 
     /// <exception cref="EpochRefusedException">Not higher than every epoch before.</exception>
@@ -116,7 +116,7 @@ internal sealed class LedgerEpochs(
     }
 
     /// <summary>Takes over a peer's truncations when they are newer.</summary>
-    /// <param name="vdl">Its VDL; 0: unknown.</param>
+    /// <param name="vdl">The peer's VDL, or 0 if it is unknown.</param>
     public void Learn(IReadOnlyList<Truncation> truncations, string peer, ulong vdl = 0)
     {
         var history = new TruncationHistory(truncations.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)));

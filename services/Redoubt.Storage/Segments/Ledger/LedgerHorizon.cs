@@ -14,13 +14,13 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     private ulong _horizonAsked;
     private ulong _horizonGranted;
 
-    /// <summary>LSNs of the pins that are held, ascending, and the list that they were found in.</summary>
+    /// <summary>A cache of the held pins' LSNs, ascending, with the list of pins from which it was made.</summary>
     private (IReadOnlyList<SnapshotPin>? Among, ulong[] At) _heldAt = (null, []);
 
     /// <summary>The horizon that is being persisted; 0: none is.</summary>
     private ulong _horizonComing;
 
-    /// <summary>Where the horizon would be if the other copies knew of no pin below; 0: it need not move.</summary>
+    /// <summary>The horizon that waits for <see cref="GrantHorizon"/>, or 0 if none does.</summary>
     public ulong HorizonAsked => shared.Locked(() => _horizonAsked);
 
     /// <summary>Up to here a volume without a history window would be collected.</summary>
@@ -43,7 +43,7 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     /// <summary>Begins a read at a pin, until <see cref="EndPinnedRead"/>. It needs no epoch: nothing at or below a pin changes.</summary>
     /// <exception cref="SnapshotException">There is no such pin in force.</exception>
     /// <exception cref="HorizonException">This copy does not have all versions that it needs.</exception>
-    /// <exception cref="SegmentNotReadyException">The log up to it is not here.</exception>
+    /// <exception cref="SegmentNotReadyException">This copy lacks WAL up to the pin.</exception>
     public SnapshotPin BeginPinnedRead(string id)
     {
         lock (shared.Gate)
@@ -126,7 +126,7 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     }
 
     /// <summary>Lets the horizon follow the history window up to the present VDL, without a writer.</summary>
-    /// <param name="after">Time for the reads that a compute began before this segment was opened.</param>
+    /// <param name="after">The delay, which leaves time for the reads that a compute began before this segment was opened.</param>
     public void ReleaseVersions(TimeSpan after)
     {
         lock (shared.Gate)
@@ -136,8 +136,8 @@ internal sealed class LedgerHorizon(SegmentContext context, LedgerState shared, 
     }
 
     /// <summary>
-    /// Persists the collecting horizon, before anything below it goes; it never goes back. It moves only as far as the other copies know of
-    /// no pin that this one has not heard of (<see cref="GrantHorizon"/>).
+    /// Advances the horizon if that is due, and stores it before anything below it is collected. It never goes back. It moves only as far
+    /// as <see cref="GrantHorizon"/> allows, so that it passes no pin which only other copies know.
     /// </summary>
     public void PersistHorizon()
     {

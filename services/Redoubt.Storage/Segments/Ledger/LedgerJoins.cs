@@ -35,12 +35,12 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
     /// that any of them holds.
     /// </summary>
     /// <param name="generation">The generation of the configuration that those peers had stored.</param>
-    /// <param name="epoch">The newest that any peer obeys.</param>
+    /// <param name="epoch">The newest epoch that any peer obeys.</param>
     /// <param name="joined">
-    /// The highest end of what each of them holds, beyond gaps too, with the epoch of the newest truncation that it knows: a newer one has
-    /// cut it, here or soon there.
+    /// For each peer, the highest end of its WAL, also beyond gaps, and the epoch of the newest truncation that it knows. If this copy
+    /// knows a newer truncation, the peer's WAL counts only up to that.
     /// </param>
-    /// <returns>True when it counts now. A branch does only after <see cref="IsJoined"/>.</returns>
+    /// <returns>True if this copy has joined now. A branch joins only in <see cref="IsJoined"/>.</returns>
     public bool Join(ulong generation, ulong epoch, IReadOnlyList<(ulong Held, ulong Epoch)> joined)
     {
         using var change = shared.Changes.EnterScope();
@@ -53,7 +53,7 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
 
             if (joined.Any(p => p.Epoch > shared.Core.Epochs.History.LastEpoch))
             {
-                // It is not known here how much of that epoch's log counts, and an earlier truncation learned later would not settle it.
+                // A peer knows a truncation that this copy does not, so it is unknown how much of that peer's WAL counts.
                 return false;
             }
 
@@ -115,7 +115,7 @@ internal sealed class LedgerJoins(SegmentContext context, LedgerState shared, Le
             }
         }
 
-        // Outside this ledger's locks: the root's come first.
+        // This call takes the root's locks, which come first in the lock order, so it is made outside this ledger's.
         seat.Join(generation);
         context.Logger.Joined(context.Group, new Lsn(shared.Locked(() => shared.Core.Chain.Scl)));
         return members.HasJoined;

@@ -7,24 +7,31 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments.Ledger;
 
 /// <summary>
-/// Keeps the volume's configuration, and decides whether this disk votes under it (docs/decisions/0115). A branch stores neither: it
-/// follows its root (docs/decisions/0143).
+/// Keeps the volume's configuration, and decides whether this disk votes under it (docs/decisions/0115). A disk is "named" when the
+/// configuration lists it, and has "joined" when it has caught up. It "votes" once it is also checked for a rollback, and "counts" in
+/// quorums unless it lacks WAL or is quarantined. A branch, which has a <c>Seat</c> in its context, stores no configuration and follows its
+/// root (docs/decisions/0143).
 /// </summary>
 internal sealed class LedgerMembership(SegmentContext context, LedgerState shared)
 {
-    /// <summary>The segment file's, with the addresses that were heard since the start.</summary>
+    /// <summary>The segment file's configuration, plus the addresses that were heard since the start.</summary>
     private volatile VolumeConfiguration? _configuration = context.Seat is null ? shared.File.Configuration?.ToMessage() : null;
     private volatile RootSeat? _seat;
     private volatile bool _isUnchecked;
+
+    /// <summary>In a branch: the root's membership, and this disk's right to vote in the branch. It is null in a root.</summary>
     private volatile BranchVoice? _voice;
 
-    /// <summary>Raised under the lock, before a caller can see the change. Handlers take only a branch's inner lock.</summary>
+    /// <summary>
+    /// Raised in a root when <see cref="Seat"/> changes. It is raised under the lock, before a caller can see the change, so a handler may
+    /// take no lock but a branch's gate.
+    /// </summary>
     public event Action? SeatChanged;
 
     /// <summary>True when this copy counts in quorums: it has joined, and has all log that it ever acknowledged.</summary>
     public bool Counts => shared.Locked(() => CountsLocked);
 
-    /// <summary>True while this copy has taken itself out, as its disk cannot be trusted.</summary>
+    /// <summary>True while this copy has taken itself out of service, because its disk cannot be trusted.</summary>
     public bool IsQuarantined => shared.Locked(() => OutOfService is not null);
 
     /// <summary>In a root: the membership that its branches follow. Takes no lock.</summary>
@@ -46,10 +53,12 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
     /// <summary>This disk's vote; null while it is a learner.</summary>
     public Vote? Vote => shared.Locked(() => VoteLocked);
 
-    /// <summary>True while this disk is in the next set and has not learned what it must catch up with.</summary>
+    /// <summary>
+    /// True while this disk is in the next set of a joint configuration, and does not know yet how much WAL it must fetch.
+    /// </summary>
     public bool AwaitsJoinTarget => shared.Locked(() => IsJoiningLocked && !HasJoinTarget);
 
-    /// <summary>True while it is on its way to the position from which it votes.</summary>
+    /// <summary>True while this disk is fetching the WAL up to its join target.</summary>
     public bool IsJoining => shared.Locked(() => IsJoiningLocked && HasJoinTarget);
 
     /// <summary>True while the disk withholds its vote because it may be older than others have seen it.</summary>
@@ -58,7 +67,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
     /// <summary>True when the disk has missed a restore of its volume. It then takes and serves nothing.</summary>
     public bool IsAbandoned => shared.Memory.Rollback == RollbackKind.Abandoned;
 
-    /// <summary>True when this copy has joined the volume: its silence about a pin means that it never took it.</summary>
+    /// <summary>True when this copy has joined the volume. If it then knows nothing of a pin, it has never taken that pin.</summary>
     public bool HasJoined => shared.Locked(() => Votes);
 
     internal string JoiningMessage => _voice?.Obstacle switch
@@ -82,12 +91,13 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     internal string? OutOfService => (_voice?.Root.Quarantine ?? WhyOut) is { Length: > 0 } why ? why : null;
 
+    /// <summary>In a root: the generation that this disk needs before it can rejoin branches whose folders it has lost.</summary>
     internal ulong WantedGeneration { get; private set; } = BranchStanding.WantedGeneration(shared.File.Standings);
 
     /// <summary>In a branch: the generation to which the file's join target and learned pins belong.</summary>
     internal ulong JoinGeneration { get; private set; }
 
-    /// <summary>In a branch: whether the join target is set, because 0 is a valid one there.</summary>
+    /// <summary>In a branch: whether the join target is set. A target of 0 is valid there, so it cannot mean "none".</summary>
     internal bool HasTarget { get; set; }
 
     internal bool IsJoiningLocked => !Joined && IsNamed;
@@ -98,6 +108,9 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     internal Vote? VoteLocked => Votes && _configuration is not null ? new Vote { Disk = DiskId, Generation = Generation } : null;
 
+    /// <summary>
+    /// True if the configuration lists this disk, as a member or in its next set. In a branch, nothing keeps it from joining.
+    /// </summary>
     internal bool IsNamed => context.Seat is null ? Quorum.SeatOf(shared.File.DiskId).Counts : _voice is { Obstacle: null };
 
     private string WhyNoVote => OutOfService switch
@@ -111,6 +124,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     private bool HasJoinTarget => context.Seat is null ? shared.File.JoinTarget != 0 : JoinGeneration == Generation && HasTarget;
 
+    /// <summary>Returns the exception that says why this copy counts in no quorum.</summary>
     public SegmentNotReadyException DoesNotCount() => shared.Locked(() => new SegmentNotReadyException(
         NotReadyReason.Joining, $"{context.Name} does not count in quorums: {WhyNoVote}"));
 
@@ -141,10 +155,10 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
     }
 
     /// <summary>
-    /// Stores a newer configuration. Nothing is acknowledged under an older one afterwards. A disk among its members votes at once:
-    /// the issuer has seen it join. One that is only in the next set joins first, for each generation anew.
+    /// Stores a newer configuration. Nothing is acknowledged under an older one afterwards. A disk that is among its members votes at once,
+    /// because the issuer has seen it join. A disk that is only in the next set must join first, again for each generation.
     /// </summary>
-    /// <param name="configuration">From the issuer, a peer or a writer; null and older ones change nothing.</param>
+    /// <param name="configuration">A configuration from the issuer, a peer or a writer. Null or an older one changes nothing.</param>
     /// <exception cref="ArgumentException">It does not fit the volume.</exception>
     public void Configure(VolumeConfiguration? configuration)
     {
@@ -201,7 +215,9 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
     }
 
     /// <summary>In a root: changes <see cref="Standings"/> durably. Commits go on meanwhile.</summary>
-    /// <param name="change">Edits a copy while the seat cannot change; false: it changed nothing.</param>
+    /// <param name="change">
+    /// Edits a copy of the standings, and returns false if it changed nothing. The membership cannot change meanwhile.
+    /// </param>
     public void ChangeStandings(Func<Dictionary<string, BranchStanding>, bool> change)
     {
         using var changing = shared.Changes.EnterScope();
@@ -241,7 +257,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         }
     }
 
-    /// <summary>Makes an answer, with the vote under which all of it was made.</summary>
+    /// <summary>Computes an answer, and returns it with the vote under which all of it was computed.</summary>
     /// <returns>The vote is null when this disk is a learner, or its vote changed meanwhile.</returns>
     public (T Answer, Vote? Vote) Voting<T>(Func<T> answer)
     {
@@ -261,13 +277,14 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         }
     }
 
+    /// <summary>Publishes the current membership as <see cref="Seat"/>, and tells the branches. The caller holds the gate.</summary>
     internal void NotifyBranches()
     {
         _seat = SeatLocked();
         SeatChanged?.Invoke();
     }
 
-    /// <param name="generation">The caller's; 0: it has heard no configuration.</param>
+    /// <param name="generation">The caller's generation, or 0 if it has heard no configuration, which is accepted.</param>
     /// <exception cref="GenerationRefusedException">It is not this copy's.</exception>
     internal void RequireGeneration(ulong generation)
     {
@@ -279,6 +296,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
 
     private Quorum QuorumOf(VolumeConfiguration? configuration) => new(configuration, context.Options.Shape, context.Group);
 
+    /// <summary>Fills in the members' missing addresses from a configuration of the same generation.</summary>
     private void TakeAddresses(VolumeConfiguration heard)
     {
         if (_configuration is { } mine && heard.Generation == mine.Generation)
@@ -290,6 +308,7 @@ internal sealed class LedgerMembership(SegmentContext context, LedgerState share
         }
     }
 
+    /// <summary>Ends the streams of writers that rely on this copy's previous vote.</summary>
     private void EndOlderVotes()
     {
         foreach (var writer in shared.Writers.Where(w => shared.Greeted.Contains(w) || !Joined))

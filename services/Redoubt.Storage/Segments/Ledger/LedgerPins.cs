@@ -44,16 +44,16 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
 
     /// <summary>Persists a pin. The caller has ensured that the WAL up to it is durable on a write quorum of every group.</summary>
     /// <param name="epoch">The epoch in which the caller saw that. A later recovery may not have known of the pin.</param>
-    /// <param name="pin">Without <see cref="SnapshotPin.IsHeld"/> and <see cref="SnapshotPin.RecordStart"/>.</param>
+    /// <param name="pin">The pin. Its <see cref="SnapshotPin.IsHeld"/> and <see cref="SnapshotPin.RecordStart"/> are set here.</param>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="SegmentNotReadyException">The segment is not complete up to it, or counts in no quorum.</exception>
     /// <exception cref="HorizonException">Versions that old may be gone here or on another copy.</exception>
     /// <exception cref="SnapshotException">The name is taken.</exception>
     public SnapshotPin Put(ulong epoch, SnapshotPin pin, ulong generation = 0) => Put(epoch, pin, generation, isRehearsal: false);
 
-    /// <summary>Votes on an entry of the catalog that promises no versions by itself (<see cref="BranchVotes"/>), durably.</summary>
+    /// <summary>Votes durably on a catalog entry, in a step that pins no page versions (<see cref="BranchVotes"/>).</summary>
     /// <exception cref="SegmentNotReadyException">This copy counts in no quorum.</exception>
-    /// <exception cref="SnapshotException">It votes against.</exception>
+    /// <exception cref="SnapshotException">This copy votes against the step.</exception>
     public SnapshotPin VoteOnBranch(SnapshotPin pin, ulong generation)
     {
         using var change = shared.Changes.EnterScope();
@@ -119,7 +119,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     }
 
     /// <summary>Forgets deleted pins that no copy has in force.</summary>
-    /// <param name="others">What all other copies answered.</param>
+    /// <param name="others">The pins that all other copies have reported.</param>
     public void ForgetDeleted(IReadOnlyCollection<SnapshotPin> others)
     {
         lock (shared.Changes)
@@ -171,7 +171,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
                     Refusal.Taken, $"there is a snapshot '{pin.Name}' already; choose another name, or delete that one");
             }
 
-            // Where a read may be now, or where it was promised: another pin of the same LSN.
+            // The versions exist if the LSN is not below the horizon and the floor, or if another pin holds exactly that LSN.
             bool held = pin.At >= Math.Max(shared.File.Horizon, _pinFloor) || index.HeldAt(pin.At) is not null;
             if (!held)
             {
@@ -208,7 +208,7 @@ internal sealed class LedgerPins(SegmentContext context, LedgerState shared, Led
     {
         shared.Persist(shared.File.With(pins));
 
-        // Here, so that nobody builds it under the lock that acknowledgements take.
+        // This also builds the new index now, so that nobody has to build it under the lock that acknowledgements take.
         if (shared.PinIndex.Lacking.Count > 0)
         {
             shared.PartitionsWanted.Set();

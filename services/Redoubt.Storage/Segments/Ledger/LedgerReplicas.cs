@@ -17,7 +17,7 @@ internal sealed class LedgerReplicas(LedgerState shared, LedgerHorizon horizon, 
     /// <summary>True while a replica follows the log here. The writer is informed, and then sends its log here at once.</summary>
     public bool IsFollowed => Volatile.Read(ref _followers).Length > 0;
 
-    /// <summary>A replica begins to follow the log here; its event is set whenever more has become durable.</summary>
+    /// <summary>Registers a replica that follows the log here. Its event is set whenever more WAL has become durable.</summary>
     public void AddFollower(ManualResetEventSlim more)
     {
         lock (shared.Gate)

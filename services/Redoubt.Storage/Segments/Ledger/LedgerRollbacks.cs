@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Segments.Ledger;
 /// <summary>Keeps a disk that was rolled back from voting (docs/decisions/0155).</summary>
 internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared, LedgerMembership members)
 {
-    /// <summary>The disk was found to be rolled back, and that could not be stored yet.</summary>
+    /// <summary>True if the disk was found to be rolled back, but its new id could not be stored yet. It must not vote then.</summary>
     private bool _isOlder;
 
     /// <summary>In a starting root: stores the new run, and withholds the vote until <see cref="AdmitVote"/>.</summary>
@@ -15,7 +15,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
     {
         lock (shared.Gate)
         {
-            // A volume of release 33c64ee gets its first configuration from the disks that count.
+            // A volume of release 33c64ee has no configuration, and gets its first from the disks that count, so they are not withheld.
             members.IsUnchecked = shared.HasPeers && !shared.IsDiskNew && shared.File is not { Joined: true, Configuration: null };
             members.NotifyBranches();
         }
@@ -41,7 +41,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
     }
 
     /// <summary>Gives the disk a new id if a sighting shows that it was rolled back. It then rejoins as a learner that has data.</summary>
-    /// <param name="witness">Whose they are, for the log.</param>
+    /// <param name="witness">Who has reported the sightings, for the log.</param>
     public void CompareDisk(IReadOnlyList<Sighting> sightings, string witness)
     {
         if (shared.Locked(Evidence) is null)
@@ -94,7 +94,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
     public bool See(SegmentState peer) => shared.Locked(() => members.Configuration is { } known && shared.Witness.See(peer, known));
 
     /// <summary>In a root: stores a new version if anything was written, and new sightings. A failure is retried later.</summary>
-    /// <param name="atOnce">False: about once a second at most.</param>
+    /// <param name="atOnce">If false, the file is written at most about once a second.</param>
     public void KeepDiskMemory(bool atOnce)
     {
         using var change = shared.Changes.EnterScope();
@@ -108,7 +108,7 @@ internal sealed class LedgerRollbacks(SegmentContext context, LedgerState shared
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The work that frees space comes after this.
+            // The error is not passed on, because the caller's work that frees disk space comes after this.
             shared.Witness.NoteWrite();
             context.BackgroundFailed(e.Message);
         }

@@ -3,19 +3,19 @@ using Redoubt.Protocol.Configurations;
 
 namespace Redoubt.Storage.Segments.Ledger;
 
-/// <summary>The partitions that this copy should hold, and those that it does (docs/decisions/0175).</summary>
+/// <summary>Tracks which partitions of the pages are assigned to this copy, and which it really holds (docs/decisions/0175).</summary>
 internal sealed class LedgerShards(SegmentContext context, LedgerState shared, LedgerMembership members)
 {
     /// <summary>Looks at the page store without a lock; null: the ledger has none.</summary>
     public Func<OpenPages?>? PeekPages { get; set; }
 
-    /// <summary>Held by whoever fills the folder <c>rebuild</c>.</summary>
+    /// <summary>The lock of the folder <c>rebuild</c>, held by whoever copies a store into it.</summary>
     public SemaphoreSlim RebuildFolder { get; } = new(1);
 
     /// <summary>Why this copy does not hold its assigned partitions yet; null: nothing is in the way.</summary>
     public string? PartitionProblem { get; set; }
 
-    /// <summary>True while it copies a store for the versions of pins that it lacks.</summary>
+    /// <summary>True while this copy fetches a peer's store to get the versions of pins that it lacks.</summary>
     public bool IsRegainingPins { get; set; }
 
     /// <summary>In a root: returns why its branches cannot give up a shard yet, or null.</summary>
@@ -23,7 +23,7 @@ internal sealed class LedgerShards(SegmentContext context, LedgerState shared, L
 
     public Partitions Assigned => members.Configuration.AssignedTo(context.Options.Index);
 
-    /// <summary>What it holds. A store that is not open yet promises nothing.</summary>
+    /// <summary>The partitions that the store holds. While no store is open, a copy of a divided volume claims none.</summary>
     public OpenPages Pages =>
         PeekPages?.Invoke() ?? new OpenPages(members.Configuration.IsDivided() ? Partitions.None : Partitions.All, 0, HasLeftovers: false);
 

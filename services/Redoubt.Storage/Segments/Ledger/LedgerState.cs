@@ -52,15 +52,15 @@ internal sealed class LedgerState
     /// <summary>The open streams. They are called under the gate, so they take no lock of another part of the segment.</summary>
     public List<ILogWriter> Writers { get; } = [];
 
-    /// <summary>Those of <see cref="Writers"/> that have named a generation.</summary>
+    /// <summary>Those of <see cref="Writers"/> whose greeting has named a vote. Their streams end when the generation changes.</summary>
     public HashSet<ILogWriter> Greeted { get; } = [];
 
-    /// <summary>Announces WAL that can be applied. It is called outside the gate.</summary>
+    /// <summary>Tells the applier that there is WAL to apply. Call it outside the gate.</summary>
     public Action Kick { get; }
 
     public bool HasPeers => Context.Options.Tenant.Segments.Count > 1;
 
-    /// <summary>There was no segment file when the ledger was opened.</summary>
+    /// <summary>True if there was no segment file when the ledger was opened.</summary>
     public bool IsDiskNew { get; }
 
     /// <summary>Null in a branch, whose <see cref="Witness"/> is its root's.</summary>
@@ -69,7 +69,7 @@ internal sealed class LedgerState
     /// <summary>Set when the peers should be polled now.</summary>
     public WakeUp PeersWanted { get; }
 
-    /// <summary>A newer configuration was stored.</summary>
+    /// <summary>Set when a newer configuration was stored.</summary>
     public WakeUp Reconfigured { get; }
 
     public DiskWitness Witness => OwnWitness ?? Context.Seat!.Root.Shared.Witness;
@@ -79,7 +79,7 @@ internal sealed class LedgerState
     /// <summary>Release 0.2.0 has not stored that a disk was a member, but only one that votes grants an epoch.</summary>
     public bool IsFormerMember => OwnWitness is not null && !File.Joined && (Memory.WasMember || File.Writer is { Length: > 0 });
 
-    /// <summary>The horizon should move, or pins have changed: the other copies are to be asked.</summary>
+    /// <summary>Set when pins should be exchanged with the other copies, because the horizon should move or pins have changed.</summary>
     public WakeUp PinsWanted { get; }
 
     /// <summary>The pins, for look-ups that must not take longer with every branch.</summary>
@@ -98,7 +98,7 @@ internal sealed class LedgerState
         }
     }
 
-    /// <summary>The configuration or the page store has changed.</summary>
+    /// <summary>Set when the configuration or the page store has changed, so that the held shards are checked.</summary>
     public WakeUp PartitionsWanted { get; }
 
     /// <summary>True when the segment's folder was deleted or replaced after the log was opened.</summary>
@@ -111,7 +111,7 @@ internal sealed class LedgerState
         true => Core.Promised == 0 ? null : new LogMark(Core.Promised, Core.Epochs.History.LastEpoch),
     };
 
-    /// <summary>The chain has all that the log files hold.</summary>
+    /// <summary>Notes that the chain now has everything that the log files hold.</summary>
     public void NoteLogOpen()
     {
         _isLogOpen = true;
@@ -139,7 +139,7 @@ internal sealed class LedgerState
 
         if (IsFolderGone)
         {
-            // This file would vouch for a log and pages that are not this copy's.
+            // A new segment file there would vouch for a log and pages that are not this copy's.
             throw new IOException($"{Context.Folder} was deleted or replaced");
         }
 
@@ -185,6 +185,6 @@ internal sealed class LedgerState
     /// <summary>True when the volume is a branch, and neither the caller nor this copy knows of any writer of it.</summary>
     public bool IsUnwritten(ulong epoch) => epoch == 0 && Core.Epochs.Epoch == 0 && Context.Seat is not null;
 
-    /// <summary>A snapshot of exactly this LSN that can be read here; null: there is none.</summary>
+    /// <summary>Returns a pin of exactly this LSN that can be read here, or null.</summary>
     public SnapshotPin? HeldAt(ulong lsn) => PinIndex.HeldAt(lsn);
 }

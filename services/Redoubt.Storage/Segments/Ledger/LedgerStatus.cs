@@ -22,7 +22,7 @@ internal sealed class LedgerStatus(
     /// <summary>As <see cref="HasWork"/>, but a writer does not count.</summary>
     public bool HasBackgroundWork => IsLogUnsettled || shards.HasPartitionWork || shards.IsRegainingPins;
 
-    /// <summary>As <see cref="HasWork"/>, without shards to copy or delete, which may wait for other copies for long.</summary>
+    /// <summary>As <see cref="HasWork"/>, but shards to copy or delete do not count, because they may wait long for other copies.</summary>
     public bool HasLogWork => appends.HasWriter || IsLogUnsettled;
 
     /// <summary>In a branch: gossip or a pin has shown that a peer has WAL, truncations or a VDL that are not known here.</summary>
@@ -41,7 +41,7 @@ internal sealed class LedgerStatus(
 
     private string? Failure => members.OutOfService ?? appends.LogFailure ?? store.ApplyFailure;
 
-    /// <summary>The state when the log reaches a target; null while it does not.</summary>
+    /// <summary>Returns the state once the SCL has reached a target, and null until then.</summary>
     /// <exception cref="EpochRefusedException">The caller's epoch is not obeyed any more.</exception>
     public SegmentState? StateAt(ulong epoch, ulong target)
     {
@@ -73,12 +73,12 @@ internal sealed class LedgerStatus(
     public PeerNeed Need() => shared.Locked(NeedLocked);
 
     /// <summary>
-    /// No copy's WAL goes beyond this position. What waits here behind a gap was then never acknowledged, and without a writer nothing
-    /// will fill that gap.
+    /// Notes that no peer's WAL goes beyond a position. Frames that wait here beyond a gap were then never acknowledged, and without a
+    /// writer nothing will fill that gap.
     /// </summary>
     public void HearEndOfPeers(ulong scl) => shared.Locked(() => _endOfPeers = scl);
 
-    /// <summary>For the status; null: the volume cannot be divided.</summary>
+    /// <summary>Reports this copy's shards for the status. Returns null if the volume cannot be divided into shards.</summary>
     public ShardsReport? ReportShards() => !IsDivisible ? null : shared.Locked(() =>
     {
         var pages = shards.Pages;

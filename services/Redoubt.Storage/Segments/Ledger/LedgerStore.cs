@@ -13,13 +13,13 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
     private string? _applyFailure;
     private string? _repairing;
 
-    /// <summary>Which folder <c>pages-N</c> is the page store. Read without the lock, to be compared with what is open.</summary>
+    /// <summary>The number N of the folder <c>pages-N</c> that is the current page store. It is read without the lock.</summary>
     public int Generation => shared.File.StoreGeneration;
 
-    /// <summary>End of the last record in pages.</summary>
+    /// <summary>The applied LSN: the end of the last record that is in the page store.</summary>
     public ulong Applied => Volatile.Read(ref _applied);
 
-    /// <summary>Log bytes that may be applied and are not.</summary>
+    /// <summary>The bytes of durable WAL that are not applied yet.</summary>
     public ulong ApplyLag
     {
         get
@@ -57,21 +57,21 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>Pages can be made anew: from the log, or by copying a peer's where the log begins later.</summary>
+    /// <summary>True if the pages can be made anew: from a peer's store, or from this copy's log if none of it was ever removed.</summary>
     public bool CanMakePagesAnew => shared.HasPeers || shared.Locked(() => shared.File.BaseEnd == 0);
 
     internal ulong ApplyPosition { get; private set; }
 
     internal bool IsDamaged { get; private set; }
 
-    /// <summary>Runs of the chain to apply next: whole runs, about so many bytes.</summary>
+    /// <summary>Returns about <paramref name="bytes"/> of whole runs to apply next, and the LSN up to which they may be applied.</summary>
     public List<LogRun> RunsToApply(long bytes, out ulong limit)
     {
         lock (shared.Gate)
         {
             limit = shared.Core.ApplyLimit;
 
-            // Pages of a peer may be older than the log that is left here: then others have to be copied.
+            // A store from a peer may be older than the start of this log. Nothing can be applied then, and another must be copied.
             return limit <= ApplyPosition || ApplyPosition < shared.Core.Chain.Base ? [] : chain.RunsAfter(ApplyPosition, limit, bytes);
         }
     }
@@ -130,8 +130,8 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
     }
 
     /// <summary>Makes a store that was copied from a peer the current one, with the log after it.</summary>
-    /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
-    /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
+    /// <param name="at">The new store's applied LSN. Its source may have collected older versions.</param>
+    /// <param name="sourcePins">The source's pins, as they were when the copy ended.</param>
     /// <param name="logFrom">
     /// Where a peer's log begins, if replication slots or the holders of other partitions need log below <paramref name="at"/>: it is
     /// fetched from there on.
@@ -146,7 +146,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         using var change = shared.Changes.EnterScope();
         lock (shared.Gate)
         {
-            // Persist before publishing: a quorum may count a position that only memory has.
+            // The file is written first, because a quorum must not count a position that only memory has.
             bool movesOn = begins > shared.Core.Chain.Scl;
             SwitchStore(at, shared.File with
             {
@@ -169,7 +169,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
     /// Gives up log that was wanted only for replication slots after a rebuild, and that the peers have removed meanwhile.
     /// </summary>
     /// <param name="logFrom">Where the oldest log of the peers begins.</param>
-    /// <returns>False when the rebuilt pages do not reach there: they have to be copied.</returns>
+    /// <returns>False if the rebuilt store does not reach that LSN, so that a store must be copied again.</returns>
     public bool TryBeginLogAt(ulong logFrom)
     {
         using var change = shared.Changes.EnterScope();
@@ -190,8 +190,8 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         }
     }
 
-    /// <summary>The page store cannot be trusted: it is copied anew from a peer, when there is one.</summary>
-    /// <returns>True when that was not known.</returns>
+    /// <summary>Marks the page store as untrustworthy, so that it is rebuilt from a peer. It does nothing if there is no peer.</summary>
+    /// <returns>True if the store was not marked before and is now.</returns>
     public bool SuspectStore()
     {
         lock (shared.Gate)
@@ -236,7 +236,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
 
     internal int NextGeneration() => StoreFolders.NextGeneration(context.Disk, context.Folder, shared.File.StoreGeneration);
 
-    /// <summary>The store that counts is empty. The caller holds both locks.</summary>
+    /// <summary>Notes that the current store is empty. The caller holds both locks.</summary>
     internal void ForgetApplied() => _applied = ApplyPosition = 0;
 
     /// <summary>Replaces the store by the one in the folder <c>rebuild</c>, which has more partitions. The log stays as it is.</summary>
@@ -252,7 +252,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
             oldest = Math.Max(oldest, shared.File.Horizon);
             var pins = shared.File.Pins.ConvertAll(p => p with { IsHeld = p.IsInForce() && (p.At >= oldest || keeps(p)) });
 
-            // A store that brings no missing partition must cost no pin, also none that was taken while it was copied.
+            // A store that brings no missing partition must not cost a pin, not even one that was taken while it was copied.
             bool losesPin = !shards.LacksPartitions
                 && shared.File.Pins.Zip(pins).Any(p => p.First.IsHeld && !p.Second.IsHeld && p.First.HoldsData());
             if (generation != shared.File.StoreGeneration || at < shared.File.BaseEnd || losesPin
@@ -283,7 +283,7 @@ internal sealed class LedgerStore(SegmentContext context, LedgerState shared, Le
         int generation = NextGeneration();
         StoreFolders.FinishRebuild(context.Disk, context.Folder, generation);
 
-        // As in BeginNewStore: no read may take the new store and then find what the old one had applied.
+        // As in BeginNewStore, no read may take the new store and then see the old one's applied LSN.
         ulong applied = Interlocked.Exchange(ref _applied, Math.Min(_applied, at));
         try
         {

@@ -15,7 +15,7 @@ internal sealed class LedgerTrimming(LedgerState shared, LedgerDamage damage, Le
     {
         using var change = shared.Changes.EnterScope();
 
-        // Another store may count since the caller has looked.
+        // The store may have been replaced since the caller read its flushed LSN.
         flushed = shards.PeekPages is null ? flushed : Math.Min(flushed, shards.Pages.Flushed);
         if (shared.Locked(() => LastRemovable(finished, flushed, limit)) is not { } last)
         {
@@ -41,7 +41,7 @@ internal sealed class LedgerTrimming(LedgerState shared, LedgerDamage damage, Le
         }
     }
 
-    /// <returns>The file, and where the chain would begin behind it (null: where it does now).</returns>
+    /// <returns>The last removable file, and the chain's new start, which is null if it does not move.</returns>
     private (ulong File, ChainEnd? End)? LastRemovable(
         IReadOnlyList<(ulong Sequence, int Size, ulong MaxEnd)> finished, ulong flushed, Func<ulong, long> limit)
     {

@@ -36,7 +36,7 @@ internal static class BinaryValues
         return !text.ContainsAnyExcept((byte)'0', (byte)'1');
     }
 
-    /// <summary>The coordinates, and the point in little-endian Well-Known Binary.</summary>
+    /// <summary>Writes <c>(x,y)</c> as an object with the coordinates and with the point in Well-Known Binary (WKB).</summary>
     public static bool TryWritePoint(ByteBuffer json, ReadOnlySpan<byte> text)
     {
         int comma = text.IndexOf((byte)',');

@@ -4,8 +4,8 @@ using System.Text;
 namespace Redoubt.Streaming.Events.Values;
 
 /// <summary>
-/// Reads the text of a SQL_ASCII database, which may be any bytes. A byte that is no UTF-8 becomes the private-use character U+EF00 plus
-/// its value. The replacement character would lose it, and would make different keys equal.
+/// Reads the text of a SQL_ASCII database, which may be any bytes. A byte that is not valid UTF-8 becomes a substitute: the private-use
+/// character U+EF00 plus the byte's value. The replacement character U+FFFD would lose the byte, and would make different keys equal.
 /// </summary>
 internal static class LenientUtf8
 {

@@ -111,7 +111,7 @@ internal static class NumberValues
             && TryWritePlainDecimal(json, digits[..length], asDouble);
     }
 
-    /// <summary>The string for a <c>numeric</c> that is no number; empty for other text.</summary>
+    /// <summary>Debezium's string for NaN or an infinity of a <c>numeric</c>; empty for other text.</summary>
     private static ReadOnlySpan<byte> DebeziumNameOf(ReadOnlySpan<byte> text) => text switch
     {
         _ when text.SequenceEqual("NaN"u8) => "NAN"u8,
@@ -151,7 +151,7 @@ internal static class NumberValues
         return true;
     }
 
-    /// <summary>JSON's grammar, which allows no leading zero.</summary>
+    /// <summary>Skips an integer of JSON's grammar, which allows no leading zero.</summary>
     private static bool SkipInteger(ref TextCursor cursor)
     {
         _ = cursor.Skip('-');

@@ -35,6 +35,6 @@ internal enum ValueKind
     Hstore,
     Array,
 
-    /// <summary>A type that was dropped, and whose representation cannot be told any more. Its values take the text form.</summary>
+    /// <summary>A dropped type whose representation is no longer known. Its values are written as <c>{"text": …}</c>.</summary>
     Unknown,
 }

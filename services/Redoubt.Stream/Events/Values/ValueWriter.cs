@@ -1,8 +1,8 @@
 namespace Redoubt.Streaming.Events.Values;
 
 /// <summary>
-/// Converts PostgreSQL's text of a value to JSON. Each conversion is exact or declines, and a declined value takes the text form.
-/// So no input is an error, and none gives a wrong value. Only a decimal that is asked for as a double is rounded.
+/// Converts PostgreSQL's text of a value to JSON. Each conversion is exact or declines. A declined value takes the text form, <c>{"text":
+/// "…"}</c>, so no input is an error and none gives a wrong value. Only a decimal that is asked for as a double is rounded.
 /// </summary>
 internal static class ValueWriter
 {

@@ -47,7 +47,7 @@ internal sealed class BulkLoadBench(BenchRun run, int mib, TimeSpan afterLoad) :
         Report.Notes.Add($"After the load, {estimate.LogBytes / 1e6:0} MB of WAL followed the newest base backup.");
     }
 
-    /// <returns>MB of table pages a second.</returns>
+    /// <returns>The rate of the load, in MB of table pages per second.</returns>
     private async Task<double> LoadAsync(BenchCluster cluster)
     {
         long bytes = (long)mib << 20;

@@ -58,7 +58,7 @@ internal sealed class DelayedS3 : IAsyncDisposable
         }
         catch (Exception e) when (e is HttpListenerException or ObjectDisposedException or InvalidOperationException)
         {
-            // It was closed.
+            // DisposeAsync has closed the listener.
         }
     }
 

@@ -32,7 +32,7 @@ internal sealed class MemoryStore : IObjectStore
     public IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, CancellationToken cancellation) =>
         List(prefix, after, int.MaxValue).ToAsyncEnumerable();
 
-    /// <summary>The first <paramref name="most"/> objects of a listing.</summary>
+    /// <summary>The first <paramref name="most"/> objects whose names have the prefix and sort after <paramref name="after"/>.</summary>
     public List<StoredObject> List(string prefix, string after, int most)
     {
         string first = string.CompareOrdinal(after, prefix) > 0 ? after : prefix, last = prefix + char.MaxValue;

@@ -7,7 +7,7 @@ internal sealed class BranchBench(BenchRun run) : Measurement(run)
 {
     private const string Create = "create", Space = "space", Idle = "idle";
 
-    /// <summary>What one unit of pgbench's scale takes, with its index.</summary>
+    /// <summary>The size of pgbench's tables and indexes for each unit of its scale factor.</summary>
     private const double MiBPerScale = 15;
 
     private static readonly NumbersOption Sizes =

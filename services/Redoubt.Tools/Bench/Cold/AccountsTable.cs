@@ -9,7 +9,7 @@ internal sealed class AccountsTable(BenchCluster cluster, Action<string> say)
     /// <summary>Rows for each unit of pgbench's scale.</summary>
     public const long RowsOfScale = 100_000;
 
-    /// <summary>MiB of full pages for each unit of the scale.</summary>
+    /// <summary>MiB of table pages for each unit of the scale, at a fill factor of 100.</summary>
     public const double HeapMiBOfScale = 12.8;
 
     /// <summary>MiB of the primary key for each unit of the scale.</summary>

@@ -27,7 +27,7 @@ internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buf
         Options = [Seconds, Size, Part],
     };
 
-    /// <exception cref="CliException">The cluster does not verify after a part.</exception>
+    /// <exception cref="CliException">The verification of the cluster after a part has failed.</exception>
     public async Task RunAsync()
     {
         if (Run.Parts is [Scan] && Run.IsGiven(Seconds))
@@ -38,7 +38,7 @@ internal sealed class ColdBench(BenchRun run) : Measurement(run.With("shared_buf
         await using var cluster = await StartRedoubtAsync();
         var accounts = new AccountsTable(cluster, Say);
 
-        // Random reads come last: they limit the cache, and may need another table.
+        // The random reads come last, because they shrink the cache and may load another table.
         await RunPartAsync(Scan, new ColdScan(Run, cluster, accounts).RunAsync);
         await RunPartAsync(Warm, new TimeToWarm(Run, cluster, accounts).RunAsync);
         await RunPartAsync(Random, new RandomReads(Run, cluster, accounts).RunAsync);

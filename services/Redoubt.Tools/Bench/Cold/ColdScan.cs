@@ -8,7 +8,7 @@ internal sealed class ColdScan(BenchRun run, BenchCluster cluster, AccountsTable
     private const int Rounds = 3;
     private const string Row = "sequential scan";
 
-    // The sum keeps the planner from an index-only scan.
+    // sum(abalance) keeps the planner from choosing an index-only scan.
     private const string Query = "SELECT count(*), sum(abalance) FROM pgbench_accounts";
 
     public async Task RunAsync()
@@ -43,7 +43,7 @@ internal sealed class ColdScan(BenchRun run, BenchCluster cluster, AccountsTable
     {
         await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
 
-        // Planning reads the catalogs, which are not what is measured.
+        // EXPLAIN loads the catalogs beforehand, so that their pages are not part of the measurement.
         await using var plan = new NpgsqlCommand($"SET max_parallel_workers_per_gather = 0; SET jit = off; EXPLAIN {Query}", connection);
         await plan.ExecuteNonQueryAsync(Cancellation);
         await using var scan = new NpgsqlCommand(Query, connection);

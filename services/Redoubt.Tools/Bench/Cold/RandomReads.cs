@@ -11,7 +11,7 @@ internal sealed class RandomReads(BenchRun run, BenchCluster cluster, AccountsTa
 
     public async Task RunAsync()
     {
-        // A small table would fit the smallest cache. Pages a tenth full make a larger one that loads as quickly.
+        // A small table would fit into even the smallest cache. A fill factor of 10 makes the table larger without a longer load.
         bool isSparse = Value(ColdBench.Size) < LeastTableMiB;
         await accounts.EnsureAsync(Math.Max(Value(ColdBench.Size), LeastTableMiB), isSparse ? 10 : 100, Cancellation);
         cluster.SetSelfWarming(false);

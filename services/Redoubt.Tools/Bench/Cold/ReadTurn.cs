@@ -13,11 +13,11 @@ internal sealed record ReadTurn(double Transactions, double Seconds, ReadCost Co
 
     public double Tps => Transactions / Seconds;
 
-    /// <summary>Pages that a transaction asked the agent for.</summary>
+    /// <summary>The cache misses per transaction: the pages that PostgreSQL asked the agent for.</summary>
     public double MissesEach => Cost.Pages.Misses / Transactions;
 
     /// <param name="scale">How many units of pgbench's scale are read.</param>
-    /// <param name="evictedFirst">The warm-up lasts a second, and until the agent has evicted this many pages.</param>
+    /// <param name="evictedFirst">The warm-up lasts at least a second, and until the agent has evicted this many pages.</param>
     public static async Task<ReadTurn> RunAsync(
         BenchCluster cluster, int clients, int scale, int seconds, long evictedFirst, CancellationToken cancellation)
     {

@@ -5,7 +5,7 @@ namespace Redoubt.Tools.Bench.Costs;
 /// <summary>Measures Redoubt as <c>up</c> makes it, and three stock servers. One side is gone before the other starts.</summary>
 internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
 {
-    /// <summary>The options of each side. Every server has a disk of its own.</summary>
+    /// <summary>The options of the two sides. Every server has a disk of its own.</summary>
     /// <remarks>A memory budget overrides the <c>shared_buffers</c> of the options.</remarks>
     public static (BenchOptions Redoubt, BenchOptions Stock) SidesOf(BenchOptions options, MemoryBudget? memory)
     {
@@ -19,7 +19,7 @@ internal sealed class AgainstThreeServers(BenchRun run) : Measurement(run)
     }
 
     /// <param name="memory">The memory of each server; null: unlimited.</param>
-    /// <param name="measure">Gets a side that is new and empty.</param>
+    /// <param name="measure">Called once for each side, which is new and empty.</param>
     public async Task<(T Ours, T Theirs, string Peer)> MeasureAsync<T>(MemoryBudget? memory, Func<IBenchSide, Task<T>> measure)
     {
         var sides = SidesOf(Options, memory);

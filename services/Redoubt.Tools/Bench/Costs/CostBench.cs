@@ -47,7 +47,7 @@ internal sealed class CostBench(BenchRun run) : Measurement(run)
             await SettledAsync("writing", async () => (await sysbench.RunAsync(Clients, Options.Seconds, Value(Rate))).Transactions),
         ];
 
-        // What a side puts off belongs to the work that caused it.
+        // The measurement includes a checkpoint and a rest after the work, so that what a side defers is charged to that work.
         Task<WorkCost> SettledAsync(string step, Func<Task<double>> work) => WorkCost.OfAsync(
             side,
             async () =>

@@ -8,7 +8,7 @@ namespace Redoubt.Tools.Bench.Costs;
 internal sealed class SustainedBench(BenchRun run, MemoryBudget memory, int[] clientCounts, Func<string, IWorkload> workloadOf)
     : Measurement(run)
 {
-    /// <summary>Its <c>--part</c> of <c>bench commit</c>.</summary>
+    /// <summary>The name of this measurement as a <c>--part</c> of <c>bench commit</c>.</summary>
     public const string Part = "sustained";
 
     public const int UsualSeconds = 180, UsualClients = 32;
@@ -71,7 +71,7 @@ internal sealed class SustainedBench(BenchRun run, MemoryBudget memory, int[] cl
         double megabytes = await workload.LoadAsync();
         await side.SettleAsync(Cancellation);
 
-        // A slow disk would take minutes to fill the caches, and the run would measure that.
+        // The caches are warmed before the disks are limited. On a slow disk that would take minutes, and the run would measure it.
         Say("warming up");
         await workload.RunAsync(clientCounts[0], Math.Min(WarmUpSeconds, Options.Seconds));
         await side.SettleAsync(Cancellation);
@@ -97,7 +97,7 @@ internal sealed class SustainedBench(BenchRun run, MemoryBudget memory, int[] cl
     {
         var run = await workload.RunAsync(clients, Math.Max(1, Options.Seconds / Checkpoints));
 
-        // On limited disks, standbys take minutes to catch up.
+        // The rate of applying WAL is measured only on unlimited disks. On limited ones, standbys take minutes to catch up.
         bool countsApply = !workload.IsReadOnly && (Options.Disks ?? DiskLimits.None) == DiskLimits.None;
         var before = countsApply ? await AppliedAsync(side) : null;
         var cost = await WorkCost.OfAsync(

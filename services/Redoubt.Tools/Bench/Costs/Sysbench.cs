@@ -23,7 +23,7 @@ internal sealed partial class Sysbench(string connectionString, string test, int
 
     public Task<WorkloadRun> RunAsync(int clients, int seconds) => RunAsync(clients, seconds, rate: 0);
 
-    /// <summary>Runs at a rate a second, or with 0 at full speed.</summary>
+    /// <summary>Runs at <paramref name="rate"/> transactions per second, or at full speed if that is 0.</summary>
     public async Task<WorkloadRun> RunAsync(int clients, int seconds, int rate)
     {
         var found = Figures().Match(

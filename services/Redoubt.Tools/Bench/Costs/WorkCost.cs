@@ -5,7 +5,7 @@ using Redoubt.Tools.Bench.Usage;
 namespace Redoubt.Tools.Bench.Costs;
 
 /// <summary>The CPU time, disk I/O, network traffic and memory that all servers of one side have used for some work.</summary>
-/// <param name="Units">How much work it was.</param>
+/// <param name="Units">The amount of work, such as transactions, MB or seconds. The report divides each cost by it.</param>
 /// <param name="Roles">CPU time by role.</param>
 /// <param name="Disks">The counters of each server's disk, the primary's first.</param>
 /// <param name="NetworkBytes">Bytes sent between the servers.</param>
@@ -14,7 +14,7 @@ namespace Redoubt.Tools.Bench.Costs;
 internal sealed record WorkCost(
     double Units, Dictionary<string, RoleUsage> Roles, DiskCounters[] Disks, long NetworkBytes, long ZoneBytes, double MemoryMiB)
 {
-    /// <summary>Measures work that returns its units.</summary>
+    /// <summary>Runs the work and measures its cost. The work returns its amount, which becomes <see cref="Units"/>.</summary>
     public static async Task<WorkCost> OfAsync(IBenchSide side, Func<Task<double>> work, CancellationToken cancellation)
     {
         var servers = await side.ProcessesAsync();
@@ -50,7 +50,7 @@ internal sealed record WorkCost(
             report.Add($"{of}, {name}", unit, total(ours) / ours.Units, total(theirs) / theirs.Units, peer);
     }
 
-    /// <summary>Adds those rows, and their breakdown by role and by disk.</summary>
+    /// <summary>Adds the rows of <see cref="ReportTotals"/>, and their breakdown by role and by disk.</summary>
     public static void Report(BenchReport report, string of, WorkCost ours, WorkCost theirs, string peer)
     {
         ReportTotals(report, of, ours, theirs, peer);

@@ -5,7 +5,7 @@ namespace Redoubt.Tools.Bench.Disks;
 /// <summary>The options of a benchmark that can limit the disk and the memory of each server.</summary>
 internal static class DiskOptions
 {
-    /// <summary>The most MB of data that fit a server's own disk, with their WAL.</summary>
+    /// <summary>The largest data size in MB that fits on a server's own disk together with its WAL.</summary>
     public const int MostMb = 16_000;
 
     private static readonly NumberOption Iops = Limit("--disk-iops", "reads, and as many writes,", least: 50, most: 100_000);

@@ -8,7 +8,7 @@ internal static class LimitProof
 {
     private const int Seconds = 2;
 
-    /// <summary>The kernel allows a burst at the start.</summary>
+    /// <summary>The factor by which fio may exceed a limit, because the kernel allows a burst at the start.</summary>
     private const double Tolerance = 1.2;
 
     private static readonly (string Kind, string Mode, int IsDirect)[] Kinds =
@@ -25,7 +25,7 @@ internal static class LimitProof
             disk.Group.Limit(limits, memory: null, []);
             foreach (var (kind, mode, isDirect) in Kinds)
             {
-                // The gaps keep small requests from being merged.
+                // ":4k" makes fio skip 4 KiB after each request, so that the kernel cannot merge small requests.
                 await ProveAsync(limits.Iops, "IOPS", 4096, "--bs=4k", $"--rw={mode}:4k");
                 await ProveAsync(limits.Mbps, "MB/s", 1_000_000, "--bs=256k", $"--rw={mode}");
 

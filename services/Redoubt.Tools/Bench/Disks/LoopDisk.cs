@@ -19,7 +19,7 @@ internal sealed class LoopDisk : IAsyncDisposable
 
     public string Folder { get; }
 
-    /// <summary>Limits the server that has this disk.</summary>
+    /// <summary>The cgroup that limits the server which uses this disk.</summary>
     public ServerGroup Group { get; }
 
     public static async Task<LoopDisk> MountAsync(string folder)
@@ -29,7 +29,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         {
             image.SetLength(Size);
 
-            // Otherwise the kernel would write the inode tables during a measurement.
+            // The inode tables are written now (lazy_itable_init=0). Otherwise the kernel would write them during a measurement.
             await Programs.RunAsync("mkfs.ext4", ["-q", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=1", file]);
 
             // Without direct I/O the file would be cached a second time, outside any limit.
@@ -42,7 +42,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         }
         finally
         {
-            // For a mounted device this takes effect at the unmount.
+            // Detaching a mounted device takes effect when it is unmounted.
             await Programs.RunAsync("losetup", ["--detach", device]);
         }
 

@@ -39,7 +39,7 @@ internal sealed record MemoryBudget(int RedoubtPercent, int StockPercent)
             throw OutOfMemory(side);
         }
 
-        // A new process starts outside its server's cgroup.
+        // A restarted server would run outside its cgroup, so the process ids must be the same as before.
         if (!(await side.ProcessesAsync()).Select(server => server.Pid).SequenceEqual(servers.Select(server => server.Pid)))
         {
             throw new CliException($"A server of {side.Name} has restarted, and so has escaped its limits; repeat the run.");

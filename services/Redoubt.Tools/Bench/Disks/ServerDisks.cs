@@ -2,13 +2,13 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Disks;
 
-/// <summary>A disk for each server of one side, in the order of <see cref="IBenchSide.ProcessesAsync"/>.</summary>
+/// <summary>The disks of one side, one for each server, in the order of <see cref="IBenchSide.ProcessesAsync"/>.</summary>
 /// <param name="limits">Null: the servers share the machine's disk, and nothing is mounted.</param>
 internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
 {
     private readonly List<LoopDisk> _disks = [];
 
-    /// <exception cref="CliException">This user cannot make disks.</exception>
+    /// <exception cref="CliException">The process does not run as root, and so cannot create loop devices.</exception>
     public static void RequireRoot()
     {
         if (!Environment.IsPrivilegedProcess)
@@ -23,7 +23,7 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
     /// <summary>The shared memory that counts against the primary's limit.</summary>
     public double PrimarySharedMiB => _disks[0].Group.SharedMiB;
 
-    /// <summary>Mounts the next server's folder.</summary>
+    /// <summary>Mounts a new disk at the next server's folder, unless the servers share the machine's disk.</summary>
     public async Task AddAsync(string folder)
     {
         if (limits is not null)
@@ -43,9 +43,9 @@ internal sealed class ServerDisks(DiskLimits? limits) : IAsyncDisposable
     }
 
     /// <summary>Limits each server's total memory, including what it already uses.</summary>
-    /// <param name="servers">They are idle.</param>
-    /// <param name="totalMiB">For a server's processes, shared buffers and file cache.</param>
-    /// <param name="buffersMiB">How much of that a server's shared buffers can take from the file cache.</param>
+    /// <param name="servers">The servers, which must be idle.</param>
+    /// <param name="totalMiB">The limit for a server's processes, shared buffers and file cache together.</param>
+    /// <param name="buffersMiB">Gives the size of a server's shared buffers, which the file cache cannot use.</param>
     public void LimitMemory(IReadOnlyList<ProcessRoot> servers, int totalMiB, Func<ProcessRoot, int> buffersMiB)
     {
         foreach (var (disk, server) in _disks.Zip(servers))

@@ -60,7 +60,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         }
     }
 
-    /// <summary>The server must have been stopped. Its last processes may still be exiting.</summary>
+    /// <summary>Removes the cgroup. The server must have been stopped; its last processes get ten seconds to exit.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!Directory.Exists(_folder))
@@ -92,7 +92,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         }
         catch (IOException) when (!Directory.Exists($"/proc/{pid}"))
         {
-            // A backend has ended.
+            // The process, such as a backend, has exited meanwhile.
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class ServerGroup(string device) : IAsyncDisposable
         {
             foreach (var (unit, most) in new[] { ("iops", limits.Iops), ("bps", limits.BytesPerSecond) })
             {
-                // Version 1 charges buffered writes to the root group, whoever made them.
+                // Cgroup v1 charges buffered writes to the root group, whoever made them, so the limit is set there.
                 File.WriteAllText(
                     IsUnified ? $"{_folder}/io.max" : $"{Root}/blkio/blkio.throttle.{direction}_{unit}_device",
                     IsUnified ? $"{device} {direction[0]}{unit}={(most is null ? "max" : most)}" : $"{device} {most ?? 0}");

@@ -1,7 +1,7 @@
 namespace Redoubt.Tools.Bench.Everyday;
 
-/// <summary>A piece of ordinary work, in a schema that is empty before its setup.</summary>
-/// <param name="Name">Its name for <c>--part</c>.</param>
+/// <summary>One kind of work that <c>bench everyday</c> times. It runs in a schema that is empty before its setup.</summary>
+/// <param name="Name">The name by which <c>--part</c> selects it.</param>
 /// <param name="Setup">SQL that runs first and is not timed.</param>
 /// <param name="Sql">The transaction that is timed.</param>
 /// <param name="Times">How often the transaction runs.</param>
@@ -37,6 +37,6 @@ internal sealed record Chore(string Name, string Setup, string Sql, int Times)
         new("rewrites", Filled, "VACUUM FULL t", 5),
     ];
 
-    /// <summary>Each transaction has a new connection.</summary>
+    /// <summary>Whether the client reconnects before each transaction.</summary>
     public bool Reconnects { get; init; }
 }

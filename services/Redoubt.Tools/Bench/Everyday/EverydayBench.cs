@@ -48,7 +48,7 @@ internal sealed class EverydayBench(BenchRun run) : Measurement(run)
         await side.CatchUpAsync(Cancellation);
         CommitTurn.FlushDisks();
 
-        // Blocking calls: the thread pool's spinning would take a core from the servers.
+        // The chore uses blocking calls on one thread. With async calls, the thread pool's spinning would take a core from the servers.
         return await Task.Run(() => Repeat(work, chore), Cancellation);
     }
 

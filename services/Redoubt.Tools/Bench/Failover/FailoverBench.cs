@@ -6,8 +6,8 @@ using Redoubt.Tools.Testing;
 namespace Redoubt.Tools.Bench.Failover;
 
 /// <summary>
-/// Times failovers on a Kubernetes of three nodes. The end-to-end suite owns that cluster, so this builds the suite, runs its class
-/// FailoverBenchmark, and reads the samples as they are written.
+/// <c>bench failover</c>: times failovers on a Kubernetes cluster of three nodes. Only the end-to-end test suite can start that cluster. So
+/// this benchmark builds the suite, runs its class FailoverBenchmark, and reads the samples from a file as they are written.
 /// </summary>
 internal sealed class FailoverBench(BenchRun run) : Measurement(run)
 {
@@ -49,7 +49,7 @@ internal sealed class FailoverBench(BenchRun run) : Measurement(run)
         process.Variables[FailoverSample.RoundsVariable] = Value(Rounds).ToString(CultureInfo.InvariantCulture);
         process.Variables[FailoverSample.FileVariable] = file;
 
-        // No fault is ever injected into the user's own cluster.
+        // KUBECONFIG is removed, so that no fault is ever injected into the user's own cluster.
         process.Variables["KUBECONFIG"] = null;
         await File.WriteAllTextAsync(file, "", Cancellation);
         var running = process.RunAsync([new TestMethod(suite, Class, "*", IsExclusive: true)], CancellationToken.None, Cancellation);
@@ -76,7 +76,7 @@ internal sealed class FailoverBench(BenchRun run) : Measurement(run)
         {
             ended = await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None)) == running;
 
-            // What follows the last line feed is still being written.
+            // Only complete lines that are new are read. The text after the last line feed is still being written.
             foreach (string line in (await File.ReadAllTextAsync(file, CancellationToken.None)).Split('\n')[samples.Count..^1])
             {
                 var sample = JsonSerializer.Deserialize<FailoverSample>(line)!;

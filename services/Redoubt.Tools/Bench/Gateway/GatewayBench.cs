@@ -46,7 +46,7 @@ internal sealed class GatewayBench(BenchRun run) : Measurement(run)
         await ExecuteAsync(cluster, WakeBench.Table);
         int connections = Value(ConnectionCount), slowRounds = Math.Max(1, Value(Wakes) / 4);
 
-        // The switchover comes last: it gives the primary another name.
+        // The switchover comes last, because the primary has another name afterwards.
         (string Name, Func<Task> RunAsync)[] parts =
         [
             (Wake, new WakeBench(Run, cluster, Value(Wakes), slowRounds).RunAsync),
@@ -93,7 +93,7 @@ internal sealed class GatewayBench(BenchRun run) : Measurement(run)
             Timeout = 60,
         }.ConnectionString;
 
-    /// <summary>Adds the median and the longest of some times, with those of the baseline.</summary>
+    /// <summary>Adds two rows to the report: the median and the maximum of the times, each beside the baseline's.</summary>
     public static void AddTimes(BenchReport report, string name, List<double> ms, List<double> peerMs, string peerName)
     {
         var (own, peer) = (LatencyFigures.Of(ms), LatencyFigures.Of(peerMs));

@@ -4,7 +4,7 @@ using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench.Gateway;
 
-/// <summary>Clients of a proxy that have logged in, and stay connected until this is disposed.</summary>
+/// <summary>Idle client connections to a proxy. They log in, and stay connected until this object is disposed of.</summary>
 internal sealed class IdleClients : IAsyncDisposable
 {
     private const int LoginsAtOnce = 8;

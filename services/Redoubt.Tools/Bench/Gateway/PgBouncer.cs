@@ -9,10 +9,10 @@ namespace Redoubt.Tools.Bench.Gateway;
 /// <summary>The gateway's baseline: PgBouncer in front of the same server.</summary>
 internal sealed class PgBouncer : IAsyncDisposable
 {
-    /// <summary>Its name in a report.</summary>
+    /// <summary>The name of this baseline in a report, in session mode.</summary>
     public const string Name = "PgBouncer, session mode";
 
-    /// <summary>Its name in a report when it has a pool size.</summary>
+    /// <summary>The name of this baseline in a report, in transaction mode.</summary>
     public const string PoolName = "PgBouncer, transaction mode";
 
     private const string DebianProgram = "/usr/sbin/pgbouncer";
@@ -25,20 +25,20 @@ internal sealed class PgBouncer : IAsyncDisposable
     {
     }
 
-    /// <summary>Its path; null when it is not installed.</summary>
+    /// <summary>The path of the pgbouncer program; null when it is not installed.</summary>
     public static string? Program => Tool.Find("pgbouncer") ?? (File.Exists(DebianProgram) ? DebianProgram : null);
 
     public int Port { get; } = FreePorts.Take(1)[0];
 
     public int Pid => _process!.Id;
 
-    /// <summary>Whether its transaction mode keeps the protocol's named statements, as it does from version 1.21 on.</summary>
+    /// <summary>Whether transaction mode supports the protocol's named prepared statements, as it does from version 1.21 on.</summary>
     public bool KeepsStatements { get; private init; }
 
-    /// <summary>Starts it and waits until it answers; null when it is not installed.</summary>
-    /// <param name="usesTls">Toward clients and toward the server, as the gateway does for a client that uses TLS.</param>
-    /// <param name="poolSize">Backends in transaction mode; null: session mode.</param>
-    /// <exception cref="CliException">It does not start.</exception>
+    /// <summary>Starts PgBouncer and waits until it answers. Returns null when it is not installed.</summary>
+    /// <param name="usesTls">Whether TLS is used both toward clients and toward the server, as the gateway does for a TLS client.</param>
+    /// <param name="poolSize">The number of backends in transaction mode; null selects session mode.</param>
+    /// <exception cref="CliException">PgBouncer does not start.</exception>
     public static async Task<PgBouncer?> StartAsync(
         BenchCluster cluster, bool usesTls, CancellationToken cancellation, int? poolSize = null)
     {
@@ -47,7 +47,7 @@ internal sealed class PgBouncer : IAsyncDisposable
             return null;
         }
 
-        // "PgBouncer 1.18.0"
+        // The output begins like "PgBouncer 1.18.0".
         string[] words = (await Tool.RunAsync(program, ["--version"], cancellation: cancellation)).Output.Split(' ', '\n');
         var bouncer = new PgBouncer
         {

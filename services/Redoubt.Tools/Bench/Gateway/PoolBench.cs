@@ -52,7 +52,7 @@ internal sealed class PoolBench(BenchRun run, BenchCluster cluster, int clients)
                 continue;
             }
 
-            // An application would have to do without named statements there.
+            // PgBouncer before 1.21 cannot pool named statements, so the baseline uses unnamed ones, as an application would have to.
             bool isUnnamed = protocol == "prepared" && !bouncer!.KeepsStatements;
             using var peerActive = new PgBench(peer).SelectInTurns(Active, isUnnamed ? "extended" : protocol);
             await peerActive.LogInAsync(Cancellation);

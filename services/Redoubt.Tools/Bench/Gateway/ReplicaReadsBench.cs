@@ -17,7 +17,7 @@ internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Me
     {
         await new PgBench(cluster.ConnectionString).InitializeAsync(scale: 1, Cancellation);
 
-        // The primary has the rows in its buffers, so the replica gets them too.
+        // The primary has the rows in its buffers. The scan below puts them into the replica's buffers too.
         string replica = await cluster.AddReplicaAsync();
         await ExecuteAsync(replica, "SELECT sum(abalance) FROM pgbench_accounts");
         List<(Figures Auto, Figures Primary)> rounds = await Turns.AlternateAsync(
@@ -38,7 +38,7 @@ internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Me
         await SetAsync(mode);
         var before = await CountsAsync();
 
-        // The writes last longer than the reads and their second of warm-up.
+        // The writes run two seconds longer, to cover the reads and their second of warm-up.
         var writing = new PgBench(cluster.ConnectionString)
             .WriteRowsAsync(Clients, Options.Seconds + 2, WritesPerSecond, scale: 1, Cancellation);
         var reading = new PgBench(GatewayBench.ConnectionString(GatewayBench.PortOf(cluster), usesTls: !Options.WithoutTls))
@@ -46,7 +46,7 @@ internal sealed class ReplicaReadsBench(BenchRun run, BenchCluster cluster) : Me
         await Task.WhenAll(writing, reading);
         var (whole, latencies) = await reading;
 
-        // With --reads primary the gateway counts nothing.
+        // With --reads primary the gateway counts no reads, so pgbench's own count is used if it is higher.
         var after = await CountsAsync();
         long reads = Math.Max(whole.Transactions, after.All - before.All);
         return new Figures(reads, after.OnReplica - before.OnReplica, latencies, (await writing).Tps);

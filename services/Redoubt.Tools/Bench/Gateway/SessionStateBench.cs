@@ -118,7 +118,7 @@ internal sealed class SessionStateBench(BenchRun run, BenchCluster cluster) : Me
         }
     }
 
-    // The first round is the warm-up.
+    // Runs a round for each of --seconds, after one round of warm-up whose result is dropped.
     private async Task<List<(double, double)>> AlternateAsync(Func<Task<double>> own, Func<Task<double>> baseline) =>
         (await Turns.AlternateAsync(1 + Options.Seconds, own, baseline))[1..];
 

@@ -5,7 +5,7 @@ namespace Redoubt.Tools.Bench.Gateway;
 /// <summary>Times a client's first answer from a sleeping database, against a stock server's start.</summary>
 internal sealed class WakeBench(BenchRun run, BenchCluster cluster, int wakes, int slowRounds) : Measurement(run)
 {
-    /// <summary>Creates what the clients read.</summary>
+    /// <summary>Creates the table that the clients read.</summary>
     public const string Table = "CREATE TABLE notes AS SELECT i, md5(i::text) AS body FROM generate_series(1, 1000) i; "
         + "ALTER TABLE notes ADD PRIMARY KEY (i); ANALYZE notes";
 

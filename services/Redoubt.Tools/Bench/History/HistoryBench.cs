@@ -8,10 +8,10 @@ namespace Redoubt.Tools.Bench.History;
 /// <summary><c>bench history</c>: times the history commands as a user runs them, and measures what a history window costs.</summary>
 internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal_size", "512MB"))
 {
-    /// <summary>Runs of a measurement. A row is their median.</summary>
+    /// <summary>How often a measurement is repeated. The report shows the median.</summary>
     public const int Runs = 3;
 
-    /// <summary>The compute's disk, so that a large database is not stored once more.</summary>
+    /// <summary>The limit of the compute's disk cache, so that a large database is not stored in full a second time.</summary>
     public const int CacheMiB = 1024;
 
     private const string Mistakes = "mistakes", Wal = "wal", Window = "window";
@@ -45,7 +45,7 @@ internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal
         "mistakes: undo and table recovery; wal: history and branches in a long window; "
             + "window: commits and cold reads with a full window and without one.");
 
-    /// <summary>A window that loses nothing during a benchmark.</summary>
+    /// <summary>A history window so large that it drops nothing during a benchmark.</summary>
     public static HistorySpec Unlimited { get; } = new() { Window = "1d", MaxSize = "1Ti" };
 
     public static Benchmark Declaration => new("history", run => new HistoryBench(run).RunAsync())
@@ -77,11 +77,11 @@ internal sealed class HistoryBench(BenchRun run) : Measurement(run.With("max_wal
         Report.Notes.Add($"Storage has {Plural.Of(Options.Copies, "copy", "copies")}. A command's time includes its start.");
     }
 
-    /// <summary>Runs statements in one transaction; the result is its XID.</summary>
+    /// <summary>Runs statements in one transaction, and returns its transaction ID.</summary>
     public static Task<string> CommitAsync(string server, string sql, CancellationToken cancellation) =>
         BenchSql.QueryAsync<string>(server, $"SELECT txid_current()::text; {sql}", cancellation);
 
-    /// <summary>What the first copy's files take on its disk.</summary>
+    /// <summary>The disk space that the files of the first storage copy take.</summary>
     public static async Task<double> StoredBytesAsync(BenchCluster cluster, CancellationToken cancellation) =>
         await Programs.DiskUsageAsync([cluster.Status.Processes.First(p => p.Role == ProcessRoles.Storage).DataDir], cancellation);
 }

@@ -10,8 +10,8 @@ namespace Redoubt.Tools.Bench.History;
 
 /// <summary>Times the undo of a DELETE and the recovery of a dropped table, against point-in-time recovery of a stock server.</summary>
 /// <param name="mib">Size of the table that the rows are deleted from.</param>
-/// <param name="rows">How many are deleted.</param>
-/// <param name="tableMiB">Size of the table that is dropped; 0: none is.</param>
+/// <param name="rows">How many rows are deleted.</param>
+/// <param name="tableMiB">Size of the table that is dropped; 0: no table is dropped.</param>
 internal sealed class MistakeBench(BenchRun run, int mib, int rows, int tableMiB) : Measurement(run)
 {
     private const int PagesPerMiB = 128, RowsPerPage = 58;

@@ -69,7 +69,7 @@ internal sealed class WindowBench(BenchRun run, int fillSeconds, int? limitMiB, 
         string? first = null;
         for (int round = 0; ; round++)
         {
-            // A window reports its limit a tenth before it has to give anything up.
+            // A window reports its size limit a tenth before it drops anything, so its start must have moved too.
             var window = (await sides[0].StatusAsync()).History;
             first ??= window?.FromLsn;
             if (window?.LimitedBy == HistoryLimits.Size && window.FromLsn != first)

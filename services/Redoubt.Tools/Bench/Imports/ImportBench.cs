@@ -8,8 +8,8 @@ using Redoubt.Local.Toolchain;
 namespace Redoubt.Tools.Bench.Imports;
 
 /// <summary>
-/// Moves pgbench's database from a stock server into a new cluster, once with an import and once with <c>pg_dump | pg_restore</c>.
-/// Each side has a source and a cluster of its own, and pgbench writes to the source during both copies.
+/// <c>bench import</c>: moves pgbench's database from a stock server into a new cluster, once with an import and once with <c>pg_dump |
+/// pg_restore</c>. Each side has its own source and its own cluster, and pgbench writes to the source during both copies.
 /// </summary>
 internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_level", "logical"))
 {
@@ -59,7 +59,7 @@ internal sealed class ImportBench(BenchRun run) : Measurement(run.With("wal_leve
         using var load = pgbench.StartAtRate(Clients, LongestSeconds, Value(Rate));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
 
-        // The cutover ends its sessions, and so it fails.
+        // The cutover ends pgbench's sessions, so this task fails, and its error is ignored below.
         Task watching = load.ProgressAsync(end.Token).CountAsync(end.Token).AsTask();
         try
         {

@@ -3,13 +3,13 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Tools.Bench.Layouts;
 
-/// <summary>Fills a cluster on small disks, and records what it holds when it refuses more rows.</summary>
-/// <param name="DataMiB">Committed input of COPY.</param>
-/// <param name="PageMiB">The largest page store.</param>
+/// <summary>Fills a cluster on small disks, and records how much it holds when it refuses more rows.</summary>
+/// <param name="DataMiB">The size of the committed input of COPY.</param>
+/// <param name="PageMiB">The size of the largest page store.</param>
 /// <param name="FreeMiB">Free space on the fullest disk.</param>
 internal sealed record DiskFilling(double DataMiB, double PageMiB, double FreeMiB)
 {
-    /// <summary>One transaction loads this fraction of a disk, which is the resolution of the result.</summary>
+    /// <summary>Each transaction loads the size of a disk divided by this number. That step is the resolution of the result.</summary>
     private const int StepsInDisk = 64;
 
     /// <summary>Loads a new cluster until it answers SQLSTATE 53100 even after a rest, in which it removes WAL and compacts.</summary>

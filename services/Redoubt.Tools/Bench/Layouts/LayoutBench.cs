@@ -6,8 +6,8 @@ using Redoubt.Tools.Bench.Usage;
 namespace Redoubt.Tools.Bench.Layouts;
 
 /// <summary>
-/// Three copies of each page against six full copies, with the same build, settings and TLS. The sides take turns, and a turn ends when
-/// the side's compactions have, so that no side leaves work to another's turn.
+/// <c>bench layout</c>: compares three copies of each page with six full copies, with the same build, settings and TLS. The sides take
+/// turns. A turn ends only when the side's compactions have ended, so that its work does not fall into another side's turn.
 /// </summary>
 internal sealed class LayoutBench(BenchRun run) : Measurement(run)
 {
@@ -43,7 +43,7 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         HasOwnLayouts = true,
     };
 
-    /// <summary>The baseline first.</summary>
+    /// <summary>The options of each side. The first is the baseline, with six full copies.</summary>
     private BenchOptions[] Layouts =>
         [Options, .. Value(Shards).Distinct().Select(shards => Options with { PageCopies = PageLayouts.Holders, PageShards = shards })];
 
@@ -174,7 +174,7 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         int copy = Array.FindLastIndex(before, state => state.Pages() != Protocol.Partitions.None);
         var old = before[copy];
 
-        // Deleting the old files is the drill's work: it returns as the new process starts.
+        // The time to delete the old files is not measured: WipeAsync returns when the new process starts.
         await side.WipeAsync($"storage-{copy}");
         var clock = Stopwatch.StartNew();
         double? started = null;
@@ -223,7 +223,7 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
     private Task<List<T>[]> TakeTurnsAsync<T>(Func<BenchCluster, int, Task<T>> turn) =>
         Turns.TakeAloneAsync(_sides, Value(Rounds), async (side, round) =>
         {
-            // A side that stood still has to reconnect first.
+            // The side was suspended during the other turns, and must reconnect before it is measured.
             await UntilDoneAsync(side, "CHECKPOINT", TimeSpan.FromMinutes(1));
             return await turn(side, round);
         });
@@ -250,7 +250,7 @@ internal sealed class LayoutBench(BenchRun run) : Measurement(run)
         }
     }
 
-    /// <summary>A bulk statement. The CPU time includes the compactions after it.</summary>
+    /// <summary>The cost of one bulk statement. The CPU time includes the compactions after it.</summary>
     private sealed record Write(double CommitSeconds, double AppliedSeconds, double StorageCpuSeconds);
 
     private sealed record Rebuilt(double Seconds, double StartSeconds, long Bytes);

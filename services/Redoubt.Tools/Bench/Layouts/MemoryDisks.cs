@@ -3,12 +3,12 @@ using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Tools.Bench.Layouts;
 
-/// <summary>A tmpfs of one size for each storage copy. Only root can mount one.</summary>
+/// <summary>One tmpfs for each storage copy, all of the same size. Only root can mount them.</summary>
 internal sealed class MemoryDisks : IAsyncDisposable
 {
     private readonly List<string> _folders = [];
 
-    /// <summary>Why these disks cannot be mounted, as a clause; null when they can.</summary>
+    /// <summary>Why such disks cannot be mounted, as a clause for a message; null if they can.</summary>
     public static async Task<string?> ObstacleAsync(int count, int mib)
     {
         long mostMiB = (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20) / 2 / count;
@@ -28,7 +28,7 @@ internal sealed class MemoryDisks : IAsyncDisposable
         }
     }
 
-    /// <exception cref="CliException">This user cannot.</exception>
+    /// <exception cref="CliException">This user may not mount a tmpfs.</exception>
     public static async Task<MemoryDisks> MountAsync(int count, int mib)
     {
         string mount = Tool.Require("mount", "apt-get install mount");

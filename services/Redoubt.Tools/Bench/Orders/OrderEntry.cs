@@ -11,7 +11,7 @@ internal sealed class OrderEntry(string connectionString, int warehouses, Cancel
     private static readonly NumberOption Warehouses =
         new("--warehouses", $"Number of warehouses, of about {MBOfWarehouse} MB each.", 10, DiskOptions.MostMb / MBOfWarehouse);
 
-    /// <summary>Each statement with its share in percent.</summary>
+    /// <summary>The statements of the workload, each with its share of the transactions in percent.</summary>
     private static readonly (string Statement, int Weight)[] Mix =
     [
         ("CALL place_order(:home, :warehouses)", 45),

@@ -43,7 +43,7 @@ internal sealed class SleepingCost(BenchRun run) : Measurement(run)
         }
     }
 
-    /// <returns>Proportional memory, disk and CPU time.</returns>
+    /// <returns>The memory (proportional set size) in MiB, the disk space in MiB, and the CPU time in ms per second.</returns>
     private async Task<double[]> CostAsync(IReadOnlyList<ProcessRoot> roots, IEnumerable<string> folders)
     {
         var before = UsageSnapshot.Take(roots);

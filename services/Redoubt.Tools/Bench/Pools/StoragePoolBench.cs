@@ -93,7 +93,7 @@ internal sealed class StoragePoolBench(BenchRun run) : Measurement(run)
         await CompareCommitsAsync(sides, new Sides(await StartAsync(_pool.Folder), await StartAsync(null)));
         await MeasureAwakeAsync(nodes);
 
-        // The pool's supervisor would start a node again that is only killed.
+        // The pool's supervisor would restart a node that is only killed. An empty node.json keeps the node from starting.
         await File.WriteAllTextAsync(Path.Combine(nodes[0].DataDir, "node.json"), "", Cancellation);
         ProcessTree.Kill(nodes[0].Pid!.Value);
         _ = await sides.Dedicated.Supervisor.Drills.RunAsync("stop", "storage-0", 0);

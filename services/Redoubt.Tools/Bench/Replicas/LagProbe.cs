@@ -3,13 +3,13 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Replicas;
 
-/// <summary>Commits on the primary, and polls a replica until it has replayed that commit.</summary>
+/// <summary>Measures replication lag: it commits on the primary, and polls a replica until the replica has replayed that commit.</summary>
 internal static class LagProbe
 {
     private const string Stage = "SELECT (pg_last_wal_receive_lsn() >= $1::pg_lsn)::int + (pg_last_wal_replay_lsn() >= $1::pg_lsn)::int";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Takes samples until the load ends, and one at least.</summary>
+    /// <summary>Takes samples until the load ends, and at least one.</summary>
     public static async Task<List<LagSample>> RunAsync(string primary, string replica, Task load, CancellationToken cancellation)
     {
         await using var writing = await BenchSql.ConnectAsync(primary, cancellation);
@@ -19,7 +19,7 @@ internal static class LagProbe
         await using var end = new NpgsqlCommand("SELECT pg_current_wal_flush_lsn()::text", writing);
         await using var read = new NpgsqlCommand(Stage, reading) { Parameters = { position } };
 
-        // A session's first statement reads the catalogs, which is no lag.
+        // A session's first statement reads the catalogs. Running it now keeps that time out of the samples.
         await end.ExecuteScalarAsync(cancellation);
         await read.ExecuteScalarAsync(cancellation);
         var samples = new List<LagSample>();
@@ -34,7 +34,7 @@ internal static class LagProbe
             double elapsed = 0;
             for (int stage = 0; stage < 2;)
             {
-                // Null until a standby has begun to stream.
+                // The result is null until a standby has begun to stream.
                 stage = await read.ExecuteScalarAsync(cancellation) as int? ?? 0;
                 elapsed = Stopwatch.GetElapsedTime(acknowledged).TotalMilliseconds;
                 received ??= stage > 0 ? elapsed : null;

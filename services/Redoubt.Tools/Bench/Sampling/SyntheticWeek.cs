@@ -14,7 +14,7 @@ internal sealed class SyntheticWeek(string path, TimeProvider time) : ILoadCopy
     private readonly LoadFolder _folder = new(path, time);
     private readonly Random _random = new(56);
 
-    /// <summary>The size of its files, each rounded up to a block of 4 KiB.</summary>
+    /// <summary>The total size of the files, each rounded up to a block of 4 KiB.</summary>
     public long Bytes => new DirectoryInfo(path).GetFiles().Sum(file => (file.Length + 4095) / 4096 * 4096);
 
     /// <param name="isHostile">

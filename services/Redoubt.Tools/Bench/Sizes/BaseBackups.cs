@@ -41,7 +41,7 @@ internal sealed partial class BaseBackups(BenchRun run, BenchCluster cluster, Vo
         await ArchiveBench.CaughtUpAsync(archive, cluster, Cancellation);
     }
 
-    /// <summary>The pages that all base backups so far have read, by the logs of storage.</summary>
+    /// <summary>The pages that all base backups so far have read, summed from the logs of the storage processes.</summary>
     public long PagesRead() => cluster.Status.Processes.Where(p => p.Role == ProcessRoles.Storage)
         .SelectMany(p => Read().Matches(File.ReadAllText(cluster.Paths.LogOf(p.Name))))
         .Sum(line => long.Parse(line.Groups[1].ValueSpan, CultureInfo.InvariantCulture));

@@ -8,7 +8,7 @@ internal sealed class GarbageBench(BenchRun run, int denseMiB) : Measurement(run
 {
     private const int Clients = 4, Periods = 6;
 
-    /// <summary>The share of the table's size that must return.</summary>
+    /// <summary>The share of the dropped table's size that must be freed to end the measurement.</summary>
     private const double Returned = 0.9;
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 

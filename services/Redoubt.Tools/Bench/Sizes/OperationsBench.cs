@@ -104,7 +104,7 @@ internal sealed class OperationsBench(BenchRun run) : Measurement(run)
         int? gateway = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Gateway).Pid;
         UsageSnapshot Take() => UsageSnapshot.Take([.. processes.Where(p => p.Pid != gateway)]);
 
-        // Storage collects the load's garbage a minute or two after it.
+        // The first period is not measured, because storage collects the load's garbage a minute or two after the load.
         await Task.Delay(period, Cancellation);
         var before = Take();
         await Task.Delay(period, Cancellation);

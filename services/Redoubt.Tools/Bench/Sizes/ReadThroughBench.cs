@@ -67,7 +67,7 @@ internal sealed class ReadThroughBench(BenchRun run, int denseMiB) : Measurement
         return new Figure($"undo of {Rows} rows, {Bases} base backups ago, without a history window", "s", seconds);
     }
 
-    /// <summary>The rows are far apart and descending, so that none is read ahead.</summary>
+    /// <summary>Reads single rows. They are far apart and in descending order, so that none is prefetched.</summary>
     private async Task<Figure> ReadRowsAsync(NpgsqlConnection session)
     {
         List<double> seconds = [];

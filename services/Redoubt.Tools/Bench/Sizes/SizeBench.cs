@@ -37,7 +37,7 @@ internal sealed class SizeBench(BenchRun run) : Measurement(run.With("max_wal_si
         Example = "--part tables --tables 200,2000",
         Options = [Sizes, TableCounts, ArchiveSizes, TableSize, HotSeconds, Seconds, Part],
 
-        // Six copies would load the default sizes for an hour.
+        // With six copies, loading the default sizes would take an hour.
         Copies = 1,
     };
 

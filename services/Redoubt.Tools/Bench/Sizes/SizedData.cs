@@ -8,7 +8,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
 {
     public const int PagesPerMiB = 128;
 
-    /// <summary>Rows of <c>dense</c> in a MiB.</summary>
+    /// <summary>The rows of <c>dense</c> per MiB, at seven rows per page.</summary>
     public const int DenseRows = 7 * PagesPerMiB;
     private const int DenseRowBytes = 1100, TablesInSchema = 100, MiBInStatement = 1024;
 
@@ -18,7 +18,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
 
     public Task RunAsync(string sql) => ExecuteAsync(server, sql);
 
-    /// <summary>Creates <c>sparse</c>, whose row <c>id</c> is alone in its page.</summary>
+    /// <summary>Creates the table <c>sparse</c>, in which every row is alone in its page.</summary>
     public async Task CreateSparseAsync(int mib)
     {
         await RunAsync("CREATE TABLE sparse (id serial PRIMARY KEY, n int DEFAULT 0, note text) "
@@ -50,7 +50,7 @@ internal sealed class SizedData(BenchRun run, string server) : Measurement(run)
         await copy.CompleteAsync(Cancellation);
     }
 
-    /// <summary>Creates a schema for each tenant, with this many empty tables in all.</summary>
+    /// <summary>Creates this many empty tables, in one schema for every 100 tables.</summary>
     public async Task CreateTenantsAsync(int tables)
     {
         foreach (var (tenant, numbers) in Enumerable.Range(0, tables).Chunk(TablesInSchema).Index())

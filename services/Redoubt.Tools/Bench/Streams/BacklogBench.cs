@@ -7,7 +7,7 @@ internal sealed class BacklogBench(BenchRun run) : Measurement(run)
 {
     private const int LargeTransaction = 1000;
 
-    /// <summary>The backlog of single-row transactions has this many times fewer rows.</summary>
+    /// <summary>The backlog of single-row transactions has the number of rows divided by this.</summary>
     private const int SmallShare = 5;
 
     private long _nextId = 1;

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>A change stream of all tables of a benchmark's cluster, into a folder that is deleted with the cluster.</summary>
+/// <summary>A change stream of all tables of a benchmark's cluster. It writes to a folder that is deleted with the cluster.</summary>
 internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
 {
     private const string Name = "bench";
@@ -15,10 +15,10 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
     private readonly ControlServer _control = new(cluster.Supervisor, cluster.Paths.ControlSocket);
     private readonly string _folder = Path.Combine(cluster.Paths.Folder, "events", Name);
 
-    /// <summary>The events of <see cref="StreamBench.Table"/>.</summary>
+    /// <summary>The file with the events of the table orders (<see cref="StreamBench.Table"/>), one per line.</summary>
     public string OrdersPath => Path.Combine(_folder, OrdersFile);
 
-    /// <summary>Returns when the stream has its starting point; its snapshot may still run.</summary>
+    /// <summary>Creates the stream, and returns when it has its starting position. Its snapshot may still be running.</summary>
     public Task CreateAsync(CancellationToken cancellation) => StreamClient.CreateAsync(
         cluster.Paths,
         new StreamDefinition { Name = Name, Id = Guid.NewGuid(), Database = "postgres", TopicPrefix = Name, Folder = _folder },
@@ -27,15 +27,15 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
     /// <summary>Runs a drill, such as stop or start, on the stream's process.</summary>
     public Task DrillAsync(string kind) => cluster.Supervisor.Drills.RunAsync(kind, $"stream-{Name}", 0);
 
-    /// <exception cref="CliException">It has stopped.</exception>
+    /// <exception cref="CliException">The stream has stopped.</exception>
     public async Task<StreamListing> StatusAsync(CancellationToken cancellation)
     {
         var stream = (await StreamClient.ListAsync(cluster.Paths, cancellation)).Single();
         return stream.State == StreamStates.Stopped ? throw new CliException($"The stream has stopped: {stream.Message}") : stream;
     }
 
-    /// <summary>Waits until everything that the primary has flushed is in the folder.</summary>
-    /// <returns>The end of that WAL.</returns>
+    /// <summary>Waits until the folder has the events of all WAL that the primary has flushed so far.</summary>
+    /// <returns>The LSN at which that WAL ends.</returns>
     public async Task<Lsn> CatchUpAsync(CancellationToken cancellation)
     {
         var end = Lsn.Parse(
@@ -48,7 +48,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         return end;
     }
 
-    /// <summary>The durable length of <see cref="OrdersPath"/>, as a consumer learns it.</summary>
+    /// <summary>The durable length of <see cref="OrdersPath"/>. Like any consumer, this reads it from committed.json.</summary>
     public long CommittedBytes()
     {
         string path = Path.Combine(_folder, "committed.json");
@@ -62,7 +62,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
         return lengths.RootElement.TryGetProperty(OrdersFile, out var length) ? length.GetInt64() : 0;
     }
 
-    /// <summary>The events between two committed lengths of <see cref="OrdersPath"/>.</summary>
+    /// <summary>Counts the events, which are lines, between two byte offsets of <see cref="OrdersPath"/>.</summary>
     public long CountEvents(long from, long to)
     {
         if (from == to)

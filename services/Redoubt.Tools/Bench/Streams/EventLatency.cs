@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Redoubt.Tools.Bench.Streams;
 
-/// <summary>Times a single-row transaction from when it is sent until its event is durable in the folder.</summary>
+/// <summary>Times single-row transactions, each from when the client sends it until its event is durable in the stream's folder.</summary>
 internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
 {
     private const int WarmUpSeconds = 2;
@@ -55,7 +55,7 @@ internal sealed class EventLatency(BenchRun run, int rate) : Measurement(run)
             await stream.CatchUpAsync(Cancellation);
         }
 
-        // A thread of its own: timers are coarser than a millisecond.
+        // Polls the folder every millisecond. It runs on its own thread, because Task.Delay is coarser than that.
         void Watch()
         {
             long read = 0;

@@ -6,7 +6,7 @@ namespace Redoubt.Tools.Bench.Streams;
 /// <summary>Measures the memory of a stream and of its reader while they publish one large transaction.</summary>
 internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement(run)
 {
-    /// <summary>A row has a note of 1 KiB, which PostgreSQL neither compresses nor moves out of line.</summary>
+    /// <summary>Each row has a note of 1 KiB, which PostgreSQL neither compresses nor moves to a TOAST table.</summary>
     private const int RowsPerMiB = 1024;
     private const int NoteParts = 32;
 
@@ -15,7 +15,7 @@ internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement
         long rows = (long)mib * RowsPerMiB;
         Say($"memory: one transaction of {mib} MiB");
 
-        // WAL and pages on each copy and on both computes, the reader's spill files, and the folder.
+        // The space is for WAL and pages on each copy and on both computes, for the reader's spill files, and for the events.
         RequireFree(mib * ((3L * Options.Copies) + 8), "--mb or --copies");
         await using var cluster = await StartRedoubtAsync();
         await using var stream = new BenchStream(cluster);
@@ -54,6 +54,6 @@ internal sealed class LargeTransactionBench(BenchRun run, int mib) : Measurement
         }
     }
 
-    /// <summary>The proportional set size of a process and all below it, which counts PostgreSQL's shared buffers once.</summary>
+    /// <summary>The proportional set size of a process and its descendants, which counts PostgreSQL's shared buffers only once.</summary>
     private static double TreeMiB(int? root) => root is { } top ? UsageSnapshot.Take([new ProcessRoot(top, _ => "")]).MemoryMiB() : 0;
 }

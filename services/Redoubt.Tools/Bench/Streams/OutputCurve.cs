@@ -3,10 +3,10 @@ using System.Diagnostics;
 namespace Redoubt.Tools.Bench.Streams;
 
 /// <summary>A consumer's cumulative output over time.</summary>
-/// <param name="Points">Seconds since the start and the amount, at each growth.</param>
+/// <param name="Points">For each time that the output grew: the seconds since the start, and the total amount by then.</param>
 internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> Points)
 {
-    /// <summary>The share of the output that counts as start-up.</summary>
+    /// <summary>The first share of the output, which counts as start-up and is left out of <see cref="Rate"/>.</summary>
     private const double StartUp = 0.1;
 
     /// <summary>False if the output came in one piece, or nearly so; then <see cref="Rate"/> includes the start-up.</summary>
@@ -23,7 +23,7 @@ internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> 
         long last = 0;
         while (true)
         {
-            // Read before the amount, so that the last point has all of the output.
+            // The completion is checked before the amount is read, so that the last point has all of the output.
             bool isDone = working.IsCompleted;
             long now = amount();
             if (now > last)

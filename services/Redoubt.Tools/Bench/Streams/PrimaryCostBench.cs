@@ -95,7 +95,7 @@ internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(r
         await StreamBench.UntilAsync(() => connection.ScalarAsync<bool>(sql, Cancellation), "the slot to advance", Cancellation);
     }
 
-    /// <summary>The CPU time, in µs, of one backend that moves the unread slot over all turns.</summary>
+    /// <summary>Advances the unread slot over the WAL of all turns, and returns the CPU time of the backend that does it, in µs.</summary>
     private async Task<double> AdvanceAsync(BenchCluster cluster)
     {
         await using var connection = await BenchSql.ConnectAsync(cluster.ConnectionString, Cancellation);
@@ -117,7 +117,7 @@ internal sealed class PrimaryCostBench(BenchRun run, int rounds) : Measurement(r
 
         public async Task BeginAsync(CancellationToken cancellation) => _begin = await LookAsync(cancellation);
 
-        /// <summary>What the agent and its PostgreSQL have used for each transaction.</summary>
+        /// <summary>The CPU time of the agent and its PostgreSQL, and the WAL, per transaction since <see cref="BeginAsync"/>.</summary>
         public async Task<(double CpuMicroseconds, double WalBytes)> EndAsync(CancellationToken cancellation)
         {
             var (usage, logEnd) = await LookAsync(cancellation);

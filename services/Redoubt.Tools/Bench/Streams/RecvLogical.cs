@@ -29,7 +29,7 @@ internal sealed class RecvLogical : IDisposable
         _errors = _process.StandardError.ReadToEndAsync();
     }
 
-    /// <summary>Publishes all tables for the baseline.</summary>
+    /// <summary>Creates the publication of all tables that the baseline reads.</summary>
     public static Task PublishAsync(BenchCluster cluster, CancellationToken cancellation) =>
         BenchSql.ExecuteAsync(cluster.ConnectionString, $"CREATE PUBLICATION {Publication} FOR ALL TABLES", cancellation);
 

@@ -5,7 +5,7 @@ namespace Redoubt.Tools.Bench.Streams;
 /// <summary><c>bench stream</c>: measures a change stream's throughput, latency and memory, and its cost to the primary.</summary>
 internal sealed class StreamBench(BenchRun run) : Measurement(run.With("wal_level", "logical"))
 {
-    /// <summary>The table of all parts but <see cref="Cost"/>.</summary>
+    /// <summary>Creates the table that all parts except <see cref="Cost"/> use.</summary>
     public const string Table = "CREATE TABLE orders "
         + "(id bigint PRIMARY KEY, customer int NOT NULL, amount numeric(12, 2) NOT NULL, placed timestamptz NOT NULL, note text NOT NULL)";
 

@@ -87,7 +87,7 @@ internal sealed class UpgradeBench(BenchRun run) : Measurement(run)
             "-b", old.Primary.BinFolder, "-B", bin, "-d", old.Primary.DataFolder, "-D", next.DataFolder,
         ];
 
-        // A socket's path is short, and the benchmark's folder may not be.
+        // A Unix socket's path must be short, and the benchmark's folder may be too long. The mode 0777 lets PostgreSQL's account in.
         using var sockets = new TempFolder("redoubt-bench-");
         File.SetUnixFileMode(sockets.Path, (UnixFileMode)0b111_111_111);
         var clock = Stopwatch.StartNew();

@@ -21,10 +21,10 @@ internal sealed class ZoneNetwork : IDisposable
         _probe.Start();
     }
 
-    /// <summary>The ports that lead from zone to zone.</summary>
+    /// <summary>The local ports that forward traffic from one zone to another, with the delay.</summary>
     public ZoneLinks Links { get; }
 
-    /// <summary>Ends the probe, which has taken one sample at least.</summary>
+    /// <summary>Stops the probe, and returns the round trips that it has measured. There is at least one.</summary>
     public LatencyFigures EndProbe()
     {
         _stop.Set();

@@ -176,7 +176,7 @@ extern struct pool_api
     long (*hash_get_num_entries)(void *table);
 } px;
 
-/* A member whose offset differs between major versions. */
+/* Accesses a member whose offset differs between major versions: MEMBER(int, s, NUM_PARAMS) is the int at ABI_NUM_PARAMS_AT in s. */
 #define MEMBER(type, source, name) (*(type *) ((char *) (source) + ABI_##name##_AT(pg_major)))
 
 static inline struct abi_value *value_of(struct abi_setting *setting) { return &MEMBER(struct abi_value, setting, VALUE); }
@@ -207,9 +207,9 @@ struct span { char *data; int len; };
 /* api.c. find_essential_api finds what raise_error, refuse_file_backups and parameters need, or ends the server. */
 void find_essential_api(void);
 int find_session_api(void);
-/* The format has at most one %s. */
+/* Like ereport, at level ERROR or higher. The format has at most one %s. */
 _Noreturn void raise_error(int level, const char *sqlstate, const char *format, const char *argument);
-/* Makes SQL call another C function for a built-in one, which has_builtin() has found, and returns the original. */
+/* Makes SQL call another C function in place of a built-in one, and returns the original. Check the name with has_builtin() first. */
 abi_function replace_builtin(const char *name, abi_function replacement);
 int has_builtin(const char *name);
 int is_replaced_builtin(uint32_t function);
@@ -224,7 +224,7 @@ void add_field(struct abi_text *out, const char *text);
 void add_bytes(struct abi_text *out, const char *bytes, size_t length);
 /* Takes the next field off a line, and unescapes it in place; NULL at the end. */
 char *next_field(char **line);
-/* FNV-1a; begin with 0. */
+/* Adds bytes to an FNV-1a hash. Pass 0 to begin a new one. */
 uint64_t add_to_hash(uint64_t hash, const void *bytes, size_t length);
 /* Takes the next decimal number off a text, with whatever precedes it; 0 at the end. */
 int next_number(char **text, int64_t *number);
@@ -238,7 +238,7 @@ void *find_table(struct abi_context *parent, const char *name);
 /* Begins a transaction of pgshim's own, unless one is open. */
 void need_transaction(void);
 void end_transaction(void);
-/* Returns whether it ended without an error. An error is not reported, and rolls that transaction back. */
+/* Runs the work, and returns whether it ended without an error. An error is not reported, and rolls the transaction back. */
 int attempt(void (*work)(void));
 /* SipHash under a key that lasts as long as the postmaster. */
 uint64_t sign(const void *bytes, size_t length);
@@ -247,14 +247,14 @@ uint64_t sign_for_cluster(const void *bytes, size_t length);
 
 /* Begins to read the next message if it has arrived and has this type; returns whether it has. */
 int begin_message_of(char type);
-/* A text that outlives messages. It begins as zeros, and is cleared before its first use. */
+/* These work on a StringInfo in TopMemoryContext. It begins as zeros, and must be cleared or set before its first use. */
 void clear_text(struct abi_text *);
 void set_text(struct abi_text *, const void *bytes, int length);
 int has_text(const struct abi_text *, const void *bytes, int length);
-/* With its zero byte. */
+/* Appends a string with its zero byte. */
 void add_string(struct abi_text *out, const char *string);
 void add_section(struct abi_text *out, char tag, const void *bytes, int length);
-/* Each raises an error if the bytes end early. */
+/* These take something off the front of a span. Each raises an error if the span ends early. */
 char *take_bytes(struct span *from, int length);
 char *take_string(struct span *from);
 void take_value(struct span *from, void *value, int size);

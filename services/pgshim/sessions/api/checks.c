@@ -63,7 +63,7 @@ static int knows_text(void)
     return buffer.text.len == 4 && !strcmp(buffer.text.data, "four");
 }
 
-/* A node begins with its type. */
+/* Parses two commands, and checks their positions. A node begins with its type, so the query of PREPARE must begin as the SELECT does. */
 static int knows_statements(void)
 {
     const struct abi_list *commands = probe.raw_parser("SELECT;PREPARE p AS SELECT;", 0);
@@ -76,7 +76,7 @@ static int knows_statements(void)
     return query && *query == *(int *) select->stmt;
 }
 
-/* That function sets three pointers in a row. */
+/* setup_parse_variable_parameters sets three adjacent pointers, of which p_coerce_param_hook is the middle one. */
 static int knows_parse_state(void)
 {
     void *state = probe.make_parsestate(NULL), **hook = &MEMBER(void *, state, COERCE_PARAM_HOOK);
@@ -87,7 +87,7 @@ static int knows_parse_state(void)
     return hook[-1] && hook[0] && hook[1];
 }
 
-/* The plan of an empty query, which is alone in the ring once it is saved. */
+/* Checks the members of CachedPlanSource on an empty query. Once saved, it is alone in PostgreSQL's ring of saved plans. */
 static int knows_plans(void)
 {
     uint32_t types[] = { TEXT_TYPE, ABI_UNKNOWNOID };
@@ -105,7 +105,7 @@ static int knows_plans(void)
     return known;
 }
 
-/* A slot's nulls follow its values. */
+/* Checks the second column of a tuple descriptor, and that a slot's array of nulls follows its array of values. */
 static int knows_rows(void)
 {
     void *description = pg.CreateTemplateTupleDesc(2);

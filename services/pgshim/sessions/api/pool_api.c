@@ -59,7 +59,7 @@ int find_pool_api(void)
 
 /* ---- transactions ---- */
 
-/* Under the session's own isolation level, the snapshot might have to wait. */
+/* The transaction is READ COMMITTED, because under the session's own isolation level the snapshot might have to wait. */
 void need_transaction(void)
 {
     if (px.IsTransactionOrTransactionBlock()) return;
@@ -78,7 +78,7 @@ void end_transaction(void)
     context_before_transaction = NULL;
 }
 
-/* PG_TRY, with interrupts held: a late cancel request is not meant for this. */
+/* Does what PG_TRY does. Interrupts are held, because a late cancel request is meant for the client's statement, not for this work. */
 int attempt(void (*work)(void))
 {
     sigjmp_buf jump;

@@ -40,7 +40,7 @@ static struct
     abi_function inet_in;
 } pa;
 
-/* It lasts as long as PostgreSQL's own snapshot of the backends. */
+/* The gateways' sessions. The list lasts as long as PostgreSQL's own snapshot of the backends. */
 static struct list snapshot;
 static _Bool has_snapshot;
 
@@ -60,7 +60,7 @@ static int next_session(const char **at, const char *end, struct session *sessio
     return 1;
 }
 
-/* A server without an agent has no gateways. */
+/* Asks the agent for one session, or with 0 for all. A server without an agent has no gateways, so its empty list is complete. */
 static struct list read_list(int id)
 {
     struct list list = { .is_complete = 1 };
@@ -122,7 +122,7 @@ static void take_snapshot(void *first_backend)
     pg.errfinish(__FILE__, __LINE__, __func__);
 }
 
-/* Only the agent reaches the Unix socket, and it counts backends. */
+/* Whether this session is the agent's, which must see only real backends. Only the agent can reach the Unix socket. */
 static int is_agent(void)
 {
     struct sockaddr_storage address;
@@ -150,14 +150,14 @@ static int column(const char *name)
     return number - 1;
 }
 
-/* 0 stands for null. */
+/* Sets a column of the row. A value of 0 makes it null. */
 static void set(const char *name, uintptr_t value)
 {
     int at = column(name);
     row.values[at] = value, row.nulls[at] = !value;
 }
 
-/* A text has its client's encoding, and may be cut within a character. */
+/* Sets a text column to the valid prefix of the text, which has its client's encoding, and may be cut within a character. */
 static void set_string(const char *name, const char *text)
 {
     int length = text ? pa.pg_encoding_verifymbstr(pa.GetDatabaseEncoding(), text, (int) strlen(text)) : 0;

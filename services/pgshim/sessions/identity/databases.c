@@ -3,7 +3,7 @@
 
 #include "identity.h"
 
-/* Five seconds for clients that are leaving, as in CountOtherDBBackends. */
+/* Clients that are leaving get five seconds, as in CountOtherDBBackends. */
 #define TRIES 20
 #define PAUSE_US 250000
 
@@ -27,7 +27,7 @@ static void require_unused(uint32_t database)
                     pg.get_database_name(database));
 }
 
-/* The caller is the database's owner, and has a lock that keeps new sessions out. */
+/* The object access hook. By now PostgreSQL has checked that the user owns the database, and holds a lock that keeps new sessions out. */
 static void on_access(int access, uint32_t catalog, uint32_t object, int part, void *argument)
 {
     if (next_access) next_access(access, catalog, object, part, argument);
@@ -38,7 +38,7 @@ static void on_access(int access, uint32_t catalog, uint32_t object, int part, v
     for (const int *id = to_terminate; *id; id++) signal_at_gateway(*id, NO_SIGNAL); /* checks the privilege */
 }
 
-/* A node begins with its type. */
+/* Whether the statement is a RENAME. A node begins with its type, which is compared with that of a sample statement. */
 static int is_rename(const int *node)
 {
     return *node == *(int *) ((struct abi_raw_statement *) pg.pg_parse_query("ALTER DATABASE a RENAME TO b")->elements[0])->stmt;

@@ -7,9 +7,9 @@
 
 /* signals.c. The numbers are those of SessionSignal.cs. */
 enum { NO_SIGNAL, CANCEL_SIGNAL, TERMINATE_SIGNAL, LIST_SESSIONS };
-/* Returns the connection to the agent, or -1. */
+/* Sends the agent a request about a session. Returns the connection, which the caller closes, or -1. */
 int send_request(int id, int signal);
-/* Returns whether a gateway has that session, or raises an error if the caller may not signal it. */
+/* Signals a session through its gateway, and returns whether a gateway has it. Raises an error if the caller may not signal it. */
 int signal_at_gateway(int id, int signal);
 /* Passes a termination on to the gateways without waiting: the session may have left the backend that got the signal. */
 void confirm_termination(int id);

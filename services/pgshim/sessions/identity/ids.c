@@ -52,7 +52,7 @@ static int id_of(int pid)
     return former && !pg.BackendPidGetProc(pid) ? former : pid;
 }
 
-/* An ID without a backend stays as it is. */
+/* Maps a session's ID to its backend's PID; an ID without a backend stays as it is. With `signals`, the slot is marked SIGNALLED. */
 static int pid_of(int id, int signals)
 {
     for (int i = 0, used = id >= FIRST_ID ? used_slots() : 0; i < used; i++)
@@ -92,7 +92,7 @@ static int try_to_take(int id)
     return 1;
 }
 
-/* In sequence from a random start, because a session without a backend has no slot that would protect its ID. */
+/* IDs are given out in sequence from a random start. A session without a backend has no slot, so no check could find its ID in use. */
 static int new_id(void) { return FIRST_ID + (int) (__atomic_add_fetch(&shared->last_id, 1, __ATOMIC_RELAXED) % (INT32_MAX - FIRST_ID)); }
 
 int was_signalled(void) { return (slot_at(*pg.MyProcNumber) & SIGNALLED) != 0; }
@@ -129,7 +129,7 @@ static uintptr_t id_datum(uintptr_t pid) { return (uintptr_t) id_of((int) pid); 
 
 static uintptr_t returns_pid(abi_function original, struct abi_call *call) { return id_datum(original(call)); }
 
-/* The executor sets a constant argument only once. */
+/* Calls the function with a PID in place of one argument. The argument is put back, because the executor sets a constant only once. */
 static uintptr_t call_with(abi_function original, struct abi_call *call, int at, int pid)
 {
     uintptr_t given = call->args[at].value, result;
@@ -217,7 +217,7 @@ static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other, vo
 
 static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call), 0, NULL); }
 
-/* PostgreSQL takes -1 for all. */
+/* PostgreSQL takes -1 or NULL to mean all backends. */
 static uintptr_t stores_activity(abi_function original, struct abi_call *call)
 {
     uintptr_t result = takes_pid(original, call);
@@ -228,7 +228,7 @@ static uintptr_t stores_activity(abi_function original, struct abi_call *call)
     return result;
 }
 
-/* The parameters follow pid, datid and relid. One of CREATE INDEX is current_locker_pid. */
+/* The progress parameters begin at column 4, after pid, datid and relid. For CREATE INDEX, one of them is current_locker_pid. */
 static uintptr_t stores_progress(abi_function original, struct abi_call *call)
 {
     int is_of_index = !strcasecmp(pg.text_to_cstring((void *) call->args[0].value), "CREATE INDEX");
@@ -248,7 +248,7 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
     return id == pid ? row : (uintptr_t) pg.heap_modify_tuple_by_cols(&tuple, description, 1, &column, &id, &is_null)->t_data;
 }
 
-/* By their names in C, with the first major version in which each shows or takes a PID. */
+/* The built-in functions that show or take a PID: the first major version that has each, its name in C, and its wrapper above. */
 #define FUNCTIONS(F) \
     F(17, pg_backend_pid, returns_pid) F(17, pg_stat_get_backend_pid, returns_pid) \
     F(17, pg_cancel_backend, cancels) F(17, pg_terminate_backend, terminates) F(17, pg_log_backend_memory_contexts, takes_pid) \
@@ -291,7 +291,7 @@ static int sender_of(int pid, const char *channel)
     return id;
 }
 
-/* A NotificationResponse has its sender, its channel and its payload. */
+/* Replaces the sender's PID in a NotificationResponse, whose body is that PID, the channel and the payload. */
 static int put_message(char type, const char *body, size_t length)
 {
     uint32_t sender;

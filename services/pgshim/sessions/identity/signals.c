@@ -13,7 +13,7 @@
 
 #include "identity.h"
 
-/* The agent gives up before that. */
+/* The agent's own timeout is shorter. */
 #define TIMEOUT_S 5
 
 int send_request(int id, int signal)
@@ -33,7 +33,7 @@ int send_request(int id, int signal)
     return -1;
 }
 
-/* Returns whether a gateway has the session. */
+/* Sends a request, and returns whether a gateway has the session. The agent answers with the session's role, or with nothing. */
 static int ask(int id, int signal, char role[static ABI_NAMEDATALEN])
 {
     int agent = send_request(id, signal);
@@ -45,7 +45,7 @@ static int ask(int id, int signal, char role[static ABI_NAMEDATALEN])
     return length > 0;
 }
 
-/* PostgreSQL's rule for a backend. A role that is gone counts as a superuser. */
+/* Applies PostgreSQL's rule for signalling a backend of that role. A role that is gone counts as a superuser. */
 static int may_signal(const char *name)
 {
     uint32_t caller = pg.GetUserId(), role = pg.get_role_oid(name, 1);

@@ -28,10 +28,10 @@ static uint64_t reported_digest, reported_commit;
 static struct { int idle_timeout, has_replica_transactions; } reported_options;
 static _Bool reported_private, reported_unflushed;
 
-/* What only a query can find out, and whether it may have changed. */
+/* The obstacles that only a query can find, and whether each may have changed since that query last ran. */
 static _Bool listens, has_temporary, has_slot, may_listen, may_have_temporary, may_have_slot, is_unreadable;
 
-/* The body of the last ParameterStatus for each parameter. */
+/* The body of the last ParameterStatus for each parameter, and the sum of their hashes. */
 static struct abi_text parameters[MAX_PARAMETERS];
 static uint64_t digest;
 
@@ -107,7 +107,7 @@ static const char *text_at(struct abi_call *call, int at)
 
 static void on_notify(struct abi_call *call) { note_sender(text_at(call, 0), text_at(call, 1)); }
 
-/* By their names in C. */
+/* The built-in functions that can change a session's state, by their names in C, each with what to call before it. */
 #define FUNCTIONS(F) \
     F(set_config_by_name, on_set_config) F(pg_notify, on_notify) F(pg_prepared_statement, on_statement_list) \
     F(pg_create_physical_replication_slot, on_slot) F(pg_create_logical_replication_slot, on_slot) \
@@ -163,7 +163,7 @@ static void add_obstacles(struct abi_text *lines, int holds_lock)
     if (px.hash_get_num_entries(portals)) add_line(lines, 'x', "cursor");
 }
 
-/* A session outlives a crash only if its asynchronous commits do. */
+/* Reports the end of the last commit until it is flushed, because a session outlives a crash only if its asynchronous commits do. */
 static void report_commit(void)
 {
     if (last_commit_end == reported_commit && !reported_unflushed) return;
@@ -218,7 +218,7 @@ static void make_report(void)
         add_section(&out, 'X', scratch.data, scratch.len);
     }
 
-    /* These leave traces that another session could see. */
+    /* Each of these leaves traces that another session could see, so the gateway must close the backend instead of handing it over. */
     if (!reported_private && (temporary_schema() || *px.NLocBuffer || has_used_dblink() || was_signalled() || should_retire()))
     {
         reported_private = 1;
@@ -284,7 +284,7 @@ static void take_generation(struct span line)
     report_generation();
 }
 
-/* The gateway sends D before S. */
+/* Applies the handover's sections, whose letters Sections.cs explains. The gateway sends the defaults (D) before the settings (S). */
 static void take_over(void)
 {
     struct span section, defaults = { 0 }, sequences = { 0 }, reservations = { 0 }, modules = { 0 }, meaning = { 0 };
@@ -437,7 +437,7 @@ static int flush(void)
 
 /* ---- start ---- */
 
-/* A parallel worker gets its leader's value. */
+/* The check hook of redoubt.pooled, which makes the backend a pooled one at the login. A parallel worker inherits its leader's value. */
 static _Bool check_pooled(_Bool *value, void **extra, int source)
 {
     (void)extra;

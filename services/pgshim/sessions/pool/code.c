@@ -43,7 +43,7 @@ void note_compiled_text(void *parse_state)
 {
     const char *text = ((struct abi_parse_state *) parse_state)->p_sourcetext;
 
-    /* A function's plan has no definition that would tell its time. */
+    /* The text is a function's, not the client's. Unlike a prepared statement, its plan has no record of the time of its analysis. */
     if (text && text != *pg.debug_query_string && may_depend_on_time(text)) is_private = 1;
 }
 
@@ -160,7 +160,7 @@ static void around_call(int event, struct abi_function_info *function, uintptr_t
     depth++;
 }
 
-/* A login trigger runs under settings that no report shows. */
+/* The first session's code starts out private, because a login trigger runs under settings that no report shows. */
 void begin_code(void)
 {
 #define WATCH(name, in_17, in_18) \

@@ -12,12 +12,14 @@
 
 #define MAX_SOURCES 2048
 
+/* An item is a definition or a directory. A definition's note is that of its plan source; NULL while it has none. */
 struct item { int64_t id; struct span bytes; struct note *note; };
 struct header { uint32_t statement_bytes, slots; };
 struct entry { int64_t definition, prepared_at; uint32_t taken_in; char name[]; } __attribute__((packed));
 
 _Bool is_binding;
 
+/* The hash table of all items by ID, and the present session's directory. */
 static void *items;
 static struct span directory;
 static uint32_t handover_number; /* counts handovers; an entry that has this number is bound or deallocated */
@@ -30,7 +32,7 @@ static struct item *find_item(int64_t id)
     return item;
 }
 
-/* A second name for one definition gets a source of its own. */
+/* Binds a statement: enters it into PostgreSQL's table under its name. A second name for one definition gets a source of its own. */
 static void bind_statement(struct item *item, const char *name, int64_t prepared_at)
 {
     struct note *note = item->note;
@@ -52,6 +54,8 @@ static void bind_statement(struct item *item, const char *name, int64_t prepared
     if (found) refuse_malformed();
     prepared->plansource = note->source;
     prepared->prepare_time = prepared_at;
+
+    /* The definition's second string begins with "q" for a PREPARE (notes.c). */
     prepared->from_sql = item->bytes.data[strlen(item->bytes.data) + 1] == 'q';
     enter_note(note, name, item->bytes.len);
 }
@@ -79,7 +83,10 @@ static struct entry *find_entry(const char *name)
     return NULL;
 }
 
-/* As in a handover, an error is FATAL: the session must not go on without its statement. */
+/*
+ * Binds the entry's statement unless that is done or the entry is NULL. As in a handover, an error is FATAL, because the session must not
+ * go on without its statement.
+ */
 static void provide(struct entry *entry)
 {
     void *handler = *px.PG_exception_stack;
@@ -104,6 +111,7 @@ static void provide(struct entry *entry)
     is_binding = 0;
 }
 
+/* Replaces the hash function of PostgreSQL's table of statements, so that each lookup first binds the name. */
 static uint32_t hash_name(const void *name, size_t size)
 {
     if (!is_binding) provide(find_entry(name));
@@ -125,7 +133,7 @@ void deallocate_unbound(void)
 
 /* ---- handovers ---- */
 
-/* Leaves at most three quarters of MAX_SOURCES, so that this walk is rare. */
+/* Drops the least recently bound sources. It leaves at most three quarters of MAX_SOURCES, so that this walk is rare. */
 static void drop_unused_sources(void)
 {
     for (struct note *note = notes.newest, *older; note; note = older)

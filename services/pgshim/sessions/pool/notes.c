@@ -13,13 +13,16 @@
 
 struct notes notes;
 
+/* The named statements that were too large to report. */
 static long unreported_count;
+
+/* What the next report must cover: new sources, the loss of the unnamed statement, and the sections of deallocated statements. */
 static _Bool has_fresh, is_unnamed_gone;
 static struct abi_text removals, scratch;
 
 /* ---- analyses ---- */
 
-/* The library no longer has the note, and the next report says that its statement is gone. */
+/* Takes a note out of the library, and has the next report say that its statement is gone. */
 static void withdraw(struct note *note)
 {
     if (note->place) *note->place = NULL;
@@ -29,7 +32,7 @@ static void withdraw(struct note *note)
     unbind_note(note);
 }
 
-/* It is reported as a new statement, and other sessions no longer get its source. */
+/* Called when a statement's analysis has changed. It is reported as a new statement, and other sessions no longer get its source. */
 static void redefine(struct abi_plan_source *source)
 {
     struct note *note = note_of(source);
@@ -39,8 +42,9 @@ static void redefine(struct abi_plan_source *source)
 }
 
 /*
- * The session has not asked for this, so what its statements mean stays as it is. An analysis without a basis could not be repeated. It is
- * the session's own, so it stays valid, and loses only its plan.
+ * Drops all cached plans. The session has not asked for that, so its statements must keep their meaning: their next analysis is deferred
+ * (statements/analysis.c). A sensitive analysis without a basis could not be repeated. It is the session's own, so it stays valid, and
+ * loses only its plan.
  */
 void drop_plans(void)
 {
@@ -75,6 +79,7 @@ void unbind_note(struct note *note)
 
 void report_removal(const char *name) { add_section(&removals, '-', name, (int) strlen(name) + 1); }
 
+/* The reset callback of a source's memory context, which runs when PostgreSQL drops the source. */
 static void forget(void *argument)
 {
     struct note *note = argument;
@@ -110,7 +115,7 @@ static struct note *note_now(struct abi_plan_source *source)
     return attach(analysis_of(source));
 }
 
-/* Right after a Parse or a PREPARE. */
+/* Call it right after a Parse or a PREPARE. */
 void note_last_statement(void)
 {
     if (last_statement() && !note_of(last_statement())) note_now(last_statement());
@@ -123,7 +128,7 @@ static struct abi_plan_source *make_empty_source(void)
     return source;
 }
 
-/* PostgreSQL makes its table for the first statement. */
+/* Finds PostgreSQL's table of statements. That is made only for the first statement, so a dummy one is stored and dropped. */
 int begin_statement_notes(void)
 {
     const char name[] = "redoubt probe";
@@ -218,7 +223,10 @@ int report_statements(struct abi_text *out)
 
 /* ---- handovers ---- */
 
-/* NULL for an empty query. What precedes a PREPARE is blanked, so that positions in errors stay the same. */
+/*
+ * Parses a definition's text; NULL for an empty query. `place` is the definition's second string. What precedes a PREPARE is blanked, so
+ * that positions in errors stay the same.
+ */
 static struct abi_raw_statement *parse(const char *text, char *place, const char *settings)
 {
     int64_t location = 0, length = 0;
@@ -231,7 +239,7 @@ static struct abi_raw_statement *parse(const char *text, char *place, const char
     if (length) own[location + length] = 0;
     int level = adopt_settings(settings);
 
-    /* The text was accepted under the client_encoding of its own time. */
+    /* The text was accepted once, under the client_encoding of that time, so the present encoding must not refuse its backslashes. */
     if (strchr(text, '\\'))
         pg.set_config_option_ext("backslash_quote", "on", ABI_PGC_USERSET, ABI_PGC_S_SESSION, pg.GetOuterUserId(), ABI_GUC_ACTION_SAVE, 1,
                                  ABI_ERROR, 0);
@@ -249,9 +257,9 @@ static struct abi_raw_statement *parse(const char *text, char *place, const char
 }
 
 /*
- * Turns the source of an empty query into a statement as an invalidation leaves it, with its old parameters and columns. PostgreSQL never
- * analyzes a utility command again, and analyzing one here looks nothing up. A failed transaction cannot look up the columns' types,
- * and only asks whether there are columns.
+ * Turns the source of an empty query into the defined statement, in the state that an invalidation leaves: with its old parameters and
+ * columns, to be analyzed at its next use. PostgreSQL never analyzes a utility command again, so that is analyzed here, which looks nothing
+ * up. A failed transaction cannot look up the columns' types, but it only asks whether there are columns; complete_columns adds them later.
  */
 static struct note *fill(struct abi_plan_source *source, struct span definition)
 {

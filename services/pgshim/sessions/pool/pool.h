@@ -10,7 +10,7 @@
 /* notes.c */
 int begin_statement_notes(void);
 void note_last_statement(void);
-/* Returns whether some are too large to report. */
+/* Returns whether some statements are too large to report. */
 int report_statements(struct abi_text *out);
 void drop_plans(void);
 /* After DISCARD PLANS, with all statements bound. */
@@ -23,7 +23,7 @@ int begin_library(void);
 void unbind_statements(void);
 /* Applies one of the handover's sections Z, l, x and m. */
 void take_library(char tag, struct span section);
-/* Before PostgreSQL lists its table of statements, and after it has emptied it. */
+/* Call the first before PostgreSQL lists its table of statements, and the second after it has emptied that table. */
 void bind_all_statements(void);
 void deallocate_unbound(void);
 
@@ -41,7 +41,7 @@ int should_retire(void);
 void note_other_settings(void);
 void report_meaning(struct abi_text *out);
 void take_meaning(struct span digest);
-/* Whether the server's configuration has given the session, since the handover, what it had on its last server. */
+/* Whether the parameters that affect a read's result have the values of the session's last server, with no reload since the handover. */
 int has_sessions_meaning(void);
 
 /* settings.c */

@@ -28,8 +28,8 @@ enum { ACCEPTED = 'A', BEHIND = 'B', UNSUITABLE = 'U', TOO_RELAXED = 'C' };
 enum { NO_STOP, BY_USER, BY_TIMEOUT };
 
 /*
- * For READ, the numbers are a floor and the primary's time. For SKIP, they are the start of the transaction and the replica's proof of it.
- * With a stop, the first query after so many completed commands is cancelled.
+ * The present order and verdict. For READ, `number` is the floor and `second` the primary's time. For SKIP, they are the start of the
+ * transaction and the replica's signature of it. With a stop, the first query after stop_after completed commands is cancelled.
  */
 static struct { uint64_t number; uint8_t kind, level, stop; uint32_t stop_after; uint64_t second; } __attribute__((packed))
     order = { .level = NO_FLOOR };
@@ -142,7 +142,7 @@ static _Bool on_permissions(void *range_table, struct abi_list *permissions, _Bo
     return !next_permissions || next_permissions(range_table, permissions, raises);
 }
 
-/* in_hot_standby is how a client can ask where it reads. */
+/* Refuses current_setting for parameters that describe the server. in_hot_standby is allowed, so that a client can ask where it reads. */
 static void check_setting(struct abi_call *call)
 {
     if (!is_guarded) return;
@@ -189,7 +189,7 @@ static void leave_lock_wait(void)
     kill(getpid(), port && !*px.InterruptHoldoffCount ? SIGINT : SIGTERM);
 }
 
-/* Not by lock_timeout, which is the session's own. */
+/* Starts a periodic timer for leave_lock_wait. lock_timeout cannot serve, because that belongs to the session. */
 static void watch_locks(void)
 {
     if (!lock_timer) lock_timer = pr.RegisterTimeout(ABI_USER_TIMEOUT, leave_lock_wait);
@@ -257,7 +257,7 @@ static int reaches(uint64_t floor)
     return 1;
 }
 
-/* A direct client can send an order too, so the clock moves only as far as clocks may differ. */
+/* Sets the backend's clock to the primary's time. A direct client can send an order too, so a difference above MAX_SKEW_US is refused. */
 static int takes_clock(int64_t time)
 {
     static int64_t offset;

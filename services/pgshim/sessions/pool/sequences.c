@@ -8,11 +8,15 @@
 #define MAX_VALUES 1024
 #define TABLE "Sequence values"
 
+/* What currval returns for a sequence. is_last marks the one that lastval returns. */
 struct value { uint32_t sequence, is_last; int64_t number; uint64_t signature; };
 
 struct reservation { uint32_t sequence, file; int64_t last, cached, increment; uint64_t signature; };
 
-/* The reservations are as the gateway has them. Of those that the last handover restored, a sequence of 0 has been used since. */
+/*
+ * Arrays of the session's values and reservations as the gateway has them, and of the reservations that the last handover restored. In
+ * `restored`, an item's sequence is set to 0 once that reservation has been used.
+ */
 static struct abi_text values, reservations, restored, scratch;
 static _Bool has_too_many, was_discarded;
 static abi_function original_currval, original_lastval, original_setval, original_setval3;
@@ -48,7 +52,10 @@ static struct reservation *find_restored(uint32_t sequence)
     return NULL;
 }
 
-/* Any use of a sequence that has been altered gives up the reservation. Only nextval makes a new one. */
+/*
+ * Whether the entry still is an unused reservation from the handover. Any use of a sequence that has been altered gives up the reservation,
+ * and only nextval makes a new one.
+ */
 static int is_as_restored(const struct abi_sequence *entry)
 {
     struct reservation *was = find_restored(entry->relid);
@@ -56,7 +63,10 @@ static int is_as_restored(const struct abi_sequence *entry)
     return was && was->sequence;
 }
 
-/* A new entry's increment is uninitialized. Only nextval and setval make the entry valid: one sets the increment, and one clears it. */
+/*
+ * Whether nextval was called for the entry since the handover. Only nextval and setval make an entry valid. nextval sets its increment, and
+ * set_value clears it, because a new entry's increment is uninitialized.
+ */
 static int is_advanced(const struct abi_sequence *entry) { return entry->last_valid && entry->increment && !is_as_restored(entry); }
 
 /* Returns how many sequences nextval was called for, and one of them. */
@@ -82,7 +92,7 @@ static uintptr_t replaced_currval(struct abi_call *call)
     struct abi_sequence *entry = value ? find_entry(sequence) : NULL;
     if (!value || (entry && entry->last_valid)) return original_currval(call);
 
-    /* PostgreSQL's own function raises the errors. */
+    /* If the value cannot be trusted or shown, PostgreSQL's own function raises the error. */
     if (value->signature != signature_of(value) || !pg.get_rel_name(sequence)) return original_currval(call);
     px.GetUserIdAndSecContext(&role, &context);
     if (px.pg_class_aclcheck(sequence, role, ABI_ACL_SELECT | ABI_ACL_USAGE) != ABI_ACLCHECK_OK) return original_currval(call);
@@ -139,7 +149,7 @@ static void call_as_superuser(abi_function function, uintptr_t argument)
 
 static void call_lastval(void) { call_as_superuser(original_lastval, 0); }
 
-/* A crash may take a sequence back, so the signature must not outlast one. */
+/* A crash may move a sequence back, so the signature includes the generation of unlogged relations, which a crash changes. */
 static uint64_t signature_of_reservation(struct reservation reservation)
 {
     uint64_t facts[] = { *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), (uint64_t) session_id, unlogged_generation() };
@@ -163,7 +173,10 @@ static void report_reservations(struct abi_text *out, void *table)
     set_text(&reservations, scratch.data, scratch.len);
 }
 
-/* Only a use of a sequence makes PostgreSQL's table. Whoever holds a conflicting lock is altering it, which ends reservations. */
+/*
+ * Puts a reservation into PostgreSQL's table. Only the use of a sequence creates that table, so one is read if necessary. A conflicting
+ * lock means that the sequence is being altered, which ends reservations.
+ */
 static void restore(const struct reservation *reservation)
 {
     void *table = find_table(*px.TopMemoryContext, TABLE);
@@ -181,7 +194,10 @@ static void restore(const struct reservation *reservation)
     pg.appendBinaryStringInfo(&restored, reservation, sizeof *reservation);
 }
 
-/* PostgreSQL's pointer is private, but lastval marks the entry that it reads. Rather than wait for a lock, lastval is undefined. */
+/*
+ * Finds the sequence that lastval refers to, or 0. PostgreSQL's pointer to it is private, but a call of lastval marks the entry that it
+ * reads by setting lxid. If that would have to wait for a lock, the result is 0, and lastval becomes undefined.
+ */
 static uint32_t find_last(void *table)
 {
     uint32_t last = 0;

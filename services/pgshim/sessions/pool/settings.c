@@ -17,13 +17,15 @@
 #define AUTHORIZATION "session_authorization"
 #define ROLE "role"
 
+/* PostgreSQL's hash table of all parameters. */
 static void *table;
 static struct abi_node *ring; /* guc_nondef_list: all parameters whose source is not the default */
 
-/* The server's values before the login overrode them, in the format of the defaults, and the time of their reload. */
+/* The server's values from before the login overrode them, in the format of the defaults, and PgReloadTime as of then. */
 static struct abi_text covered;
 static int64_t covered_at;
 
+/* A placeholder is a custom parameter that no loaded module defines, such as app.tenant. */
 static struct abi_text defaults, settings, placeholders, scratch, sorted;
 static long table_size;
 static int placeholder_count;
@@ -38,7 +40,7 @@ static int next_record(struct span *list, struct record *record)
     return 1;
 }
 
-/* The value is NULL if there is none. */
+/* Finds a record by kind and name. The result's value is NULL if there is none. */
 static struct record find_record(struct span list, char kind, const char *name)
 {
     for (struct record record; next_record(&list, &record);)
@@ -57,7 +59,7 @@ static void add_record(struct abi_text *out, int kind, const char *name, const c
     add_string(out, name), add_string(out, value);
 }
 
-/* SHOW rounds to six digits. */
+/* Returns the parameter's value as text. A real is printed here, because SHOW rounds it to six digits. */
 static const char *value_now(struct abi_setting *s)
 {
     static char real[32];
@@ -77,7 +79,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp((*(struct abi_setting *const *) a)->name, (*(struct abi_setting *const *) b)->name);
 }
 
-/* Equal states must be equal bytes, in whatever order they came about. */
+/* Sorts the parameters in `sorted` by name, so that equal states have equal bytes, in whatever order they came about. */
 static struct abi_setting **sort(int *count)
 {
     *count = sorted.len / (int) sizeof(void *);
@@ -87,7 +89,9 @@ static struct abi_setting **sort(int *count)
 
 /* ---- start ---- */
 
-/* The ring's head is the one node that belongs to no parameter. */
+/*
+ * Finds PostgreSQL's private ring and table of parameters, and checks them. The ring's head is the one node that belongs to no parameter.
+ */
 int check_settings(void)
 {
     int count, linked = 0, heads = 0;
@@ -111,7 +115,7 @@ int check_settings(void)
     return check_that(POOLING, heads == 1 && node == start && table && px.hash_get_num_entries(table) == count, "table of parameters");
 }
 
-/* The gateway's option comes first, so no other has been applied yet. */
+/* Records the server's own values. redoubt.pooled is the first option of the login, so no other has been applied yet. */
 void begin_settings(void)
 {
     clear_text(&covered), clear_text(&defaults), clear_text(&settings);
@@ -137,7 +141,10 @@ static int can_follow(const struct abi_setting *s)
         && strcmp(s->name, "default_transaction_read_only") != 0;
 }
 
-/* Adds it to the defaults if a handover can set it, and to the pool's key unless every session of the role may have it set so. */
+/*
+ * Adds a login's default to `defaults` if a handover can set it, and to the pool's key unless every session of the role may have it set so.
+ * A value that the role may not see goes into the key only as a signature.
+ */
 static void add_default(struct abi_setting *s, struct abi_text *key)
 {
     int is_visible = pg.ConfigOptionIsVisible(s), kind = '0' + s->reset_source;
@@ -190,7 +197,7 @@ static struct abi_setting **find_placeholders(int *count)
 
 static void describe_roles(char text[static 32]) { snprintf(text, 32, "%u %u", pg.GetSessionUserId(), pg.GetOuterUserId()); }
 
-/* It looks at the values themselves, so it does not matter what has set them, or what was rolled back. */
+/* Compares the values themselves with the last report, so it does not matter what has set them, or what was rolled back. */
 const char *report_settings(struct abi_text *out)
 {
     int count;
@@ -240,7 +247,10 @@ static void set(const char *name, const char *value, int source, int level)
     if (source == ABI_PGC_S_SESSION && s->context == ABI_PGC_SUSET && pg.pg_parameter_aclcheck(name, role, ABI_ACL_SET) != ABI_ACLCHECK_OK)
         role = pg.GetOuterUserId();
 
-    /* PostgreSQL cuts that name first and escapes it then, so its value may be four times as long as it accepts. */
+    /*
+     * PostgreSQL truncates application_name first and escapes it afterwards, so its value may be four times as long as it accepts.
+     * Truncation is turned off for that value.
+     */
     int cuts = value && strlen(value) < 4 * ABI_NAMEDATALEN && !strcmp(s->name, "application_name") ? s->flags & ABI_GUC_IS_NAME : 0;
     s->flags &= ~cuts;
     pg.set_config_option_ext(name, value, ABI_PGC_USERSET, source, role, ABI_GUC_ACTION_SET, 1, level, 0);
@@ -256,7 +266,10 @@ static void reset(const char *name)
                                  ABI_ERROR, 0);
 }
 
-/* A source gives way only to a higher one, so it is lowered first, as a reload does for a line that has left the file. */
+/*
+ * Changes what RESET gives. PostgreSQL lets a value replace only one from no higher source, so the source is lowered first, as a reload
+ * does for a line that has left the file.
+ */
 static void set_default(const char *name, const char *value, int source)
 {
     struct abi_setting *s = pg.find_option(name, 1, 0, ABI_ERROR);
@@ -314,14 +327,17 @@ static void take_setting(struct span wanted, struct record record)
     }
 }
 
-/* The list is known only if a report has followed the last handover. */
+/* Whether the backend has exactly the wanted placeholders. That is known only if a report has followed the last handover. */
 static int has_placeholders(struct span wanted)
 {
     return table_size && wanted.len > placeholders.len && has_text(&placeholders, wanted.data, placeholders.len)
         && wanted.data[placeholders.len] != 'e';
 }
 
-/* SQL cannot remove one, but PostgreSQL does so itself in MarkGUCPrefixReserved. Outside a transaction nothing else points to it. */
+/*
+ * Creates the wanted placeholders, and removes the others. SQL cannot remove one, but PostgreSQL does so itself in MarkGUCPrefixReserved.
+ * Outside a transaction nothing else points to a placeholder.
+ */
 static void take_placeholders(struct span wanted)
 {
     int count;

@@ -1,9 +1,9 @@
 /*
- * Gives the primary's agent the facts for a safe read on a replica (docs/internals/replica-reads.md): which exclusive locks a replica
- * must have replayed, and which commits it may have replayed although the primary does not show them yet.
+ * Gives the primary's agent the facts for a safe read on a replica (docs/internals/replica-reads.md): which exclusive locks a replica must
+ * have replayed, and which commits it may have replayed although the primary does not show them yet.
  *
- * From before its commit record until others can see the commit, a process has a mark in the page that it shares with the agent: an LSN
- * before that record's end. The first mark counts the processes that have found no free one. The reader is LogPage.VisibleUpTo.
+ * From before its commit record until others can see the commit, a process keeps a mark in the page that it shares with the agent: an LSN
+ * before that record's end. marks[0] is no LSN, but counts the processes that have found no free mark. The reader is LogPage.VisibleUpTo.
  */
 #include <string.h>
 
@@ -64,20 +64,20 @@ static void before_commit(int event, void *argument)
     if (stays_marked || pg.GetTopTransactionIdIfAny()) mark();
 }
 
-/* Unlike the callbacks of a transaction, this comes after the catalogs' invalidations are sent. */
+/* Removes the mark. Unlike the callbacks of a transaction, this one runs after the catalogs' invalidations are sent. */
 static void after_release(int phase, _Bool is_commit, _Bool is_top, void *argument)
 {
     (void)is_commit, (void)argument;
     if (phase == ABI_RESOURCE_RELEASE_LOCKS && is_top && !stays_marked) unmark(0, 0);
 }
 
-/* PostgreSQL logs an exclusive lock, but flushes it only with the commit. */
+/* PostgreSQL logs an exclusive lock, but flushes that record only with the commit. So its end is published as if it were a commit's. */
 static void note_locks(void)
 {
     if (*pc.MyXactFlags & ABI_XACT_FLAGS_ACQUIREDACCESSEXCLUSIVELOCK) note_commit_end(*pc.XactLastRecEnd);
 }
 
-/* DDL changes the catalogs before it scans or rewrites a table. */
+/* Notes locks when an object is created, dropped or altered, which DDL does before it scans or rewrites a table. */
 static void on_access(int access, uint32_t catalog, uint32_t object, int part, void *argument)
 {
     if (access <= ABI_OAT_POST_ALTER) note_locks();

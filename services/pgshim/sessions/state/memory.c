@@ -13,14 +13,14 @@
 
 #define MAX_USED 32
 
-/* Their functions keep nothing for a session but caches and settings. First PostgreSQL's own, then those of other projects. */
+/* Libraries whose functions keep nothing for a session but caches and settings: first PostgreSQL's own, then those of other projects. */
 static const char known_stateless[] =
     "plpgsql,amcheck,autoinc,file_fdw,insert_username,lo,moddatetime,pageinspect,pg_buffercache,pg_freespacemap,pg_logicalinspect,"
     "pg_prewarm,pg_stash_advice,pg_stat_statements,pg_surgery,pg_trgm,pg_visibility,pg_walinspect,pgcrypto,pgrowlocks,pgstattuple,pgxml,"
     "postgres_fdw,sslinfo,tablefunc,tcn,unaccent,uuid-ossp,"
     "pg_cron,pg_uuidv7,pgaudit,postgis,postgis_raster,postgis_topology,timescaledb,vector";
 
-/* The languages and libraries that the session has used, other than those. */
+/* The languages and libraries that the session has used, except those in known_stateless. */
 static char used[MAX_USED][ABI_NAMEDATALEN];
 static int used_count;
 static char *stateless;
@@ -106,8 +106,8 @@ static void note_function(uint32_t function)
 }
 
 /*
- * PostgreSQL asks before it calls a function that is not built in, the handler of a DO block included. JIT asks about built-in ones too,
- * and would call their C symbols directly unless the answer is yes.
+ * The needs_fmgr_hook, which PostgreSQL calls before it uses a function that is not built in, the handler of a DO block included. JIT calls
+ * it for built-in functions too, and would bypass a replaced one unless the answer is yes.
  */
 static _Bool before_function(uint32_t function)
 {

@@ -14,7 +14,7 @@ struct modules { struct module all[MAX_MODULES]; int count; };
 static struct modules used, loaded;
 static _Bool has_changed;
 
-/* Returns whether it is new. */
+/* Adds a module unless the set has it, and returns whether it is new. */
 static int add(struct modules *to, struct module module)
 {
     for (int i = 0; i < to->count; i++)
@@ -53,7 +53,7 @@ static void load_wanted(void)
     end_transaction();
 }
 
-/* One that cannot be loaded is forgotten: its extension is dropped, or the session's own call has failed too. */
+/* A module that cannot be loaded is forgotten: its extension was dropped, or the session's own call has failed too. */
 void take_modules(struct span brought)
 {
     used.count = 0;

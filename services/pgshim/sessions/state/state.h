@@ -7,7 +7,7 @@
 
 /* modules.c. A function of 0 stands for PL/pgSQL. */
 void note_module(uint32_t function, const char *path);
-/* Returns whether they are too many to report. */
+/* Returns whether the modules are too many to report. */
 int report_modules(struct abi_text *out);
 void take_modules(struct span brought);
 

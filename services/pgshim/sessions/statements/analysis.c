@@ -28,7 +28,7 @@ static struct
 static struct abi_node *ring; /* saved_plan_list; a new source goes to its end */
 static _Bool was_sensitive;   /* the analysis that ended last */
 
-/* The outermost analysis of a prepared statement. It has a level if it is deferred. */
+/* The outermost analysis of a prepared statement that is under way. A deferred one has a GUC nesting level for its settings. */
 static struct { void *parse_state; struct analysis *analysis; int level; uint32_t subtransaction; int64_t began; } running;
 
 static const char *next_string(const char *string) { return string + strlen(string) + 1; }
@@ -45,7 +45,7 @@ static void keep_basis(struct analysis *analysis, const char *basis)
     analysis->basis = copy;
 }
 
-/* The first ones are the given strings, and the others the present values. */
+/* Stores the analysis's settings: the first given_count from the given strings, and the others from the present values. */
 static void keep_settings(struct analysis *analysis, const char *given, int given_count)
 {
     const char *values[LITERAL_SETTINGS];
@@ -80,7 +80,7 @@ void outdate_analysis(struct analysis *analysis)
     if (analysis->on_change) analysis->on_change(analysis->source);
 }
 
-/* The session's own backend would have analyzed it now. */
+/* Gives the analysis the present time and settings, because the session's own backend would have analyzed the statement again now. */
 static void renew(struct analysis *analysis)
 {
     make_sensitive(analysis);
@@ -102,7 +102,10 @@ int adopt_settings(const char *values)
 
 static void set_time(int64_t began) { pg.SetParallelStartTimestamps(began, pg.GetCurrentStatementStartTimestamp()); }
 
-/* Another analysis can begin within this one, as in a domain's constraint. That one is never deferred. */
+/*
+ * The statement's parser setup hook, which runs when PostgreSQL analyzes it again. Another analysis can begin within this one, as in a
+ * domain's constraint. That inner one is never deferred.
+ */
 static void begin_analysis(void *parse_state, void *argument)
 {
     struct analysis *analysis = argument;
@@ -141,7 +144,10 @@ static void after_transaction(int event, void *argument)
     if (event == ABI_XACT_EVENT_ABORT) leave_analysis();
 }
 
-/* One that began within the analysis, as in a domain's constraint, has a higher number. */
+/*
+ * Only the abort of an enclosing subtransaction ends the analysis. One that began within it, as in a domain's constraint, has a higher
+ * number.
+ */
 static void after_subtransaction(int event, uint32_t own, uint32_t parent, void *argument)
 {
     (void)parent, (void)argument;
@@ -170,7 +176,7 @@ struct analysis *analysis_of(struct abi_plan_source *source)
 
 static struct abi_plan_source *source_at(struct abi_node *node) { return (void *) ((char *) node - ABI_NODE_AT(pg_major)); }
 
-/* Only prepared statements have a fixed result. */
+/* The newest saved plan source, if it is a prepared statement's. Only those have a fixed result. */
 struct abi_plan_source *last_statement(void)
 {
     return ring->prev != ring && MEMBER(_Bool, source_at(ring->prev), FIXED_RESULT) ? source_at(ring->prev) : NULL;
@@ -205,7 +211,7 @@ struct analysis *restore_analysis(struct abi_plan_source *source, char *time, co
 
 #define FIND(name) check_symbol(SESSION_MOVES, &pa.name, #name)
 
-/* The postmaster has no saved plan, so the probe's neighbour is the ring's head. */
+/* Finds the head of the ring of saved plans. The postmaster has no saved plan, so the head is the neighbour of a probe. */
 int start_analyses(void)
 {
     for (int i = 0; i < PARSE_SETTINGS; i++)

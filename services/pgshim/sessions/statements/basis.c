@@ -13,7 +13,7 @@
 enum kind { RELATION, FUNCTION, ALL_PLANS, ROLES };
 enum rows { OF_OBJECT, OF_DATABASE, OF_USERS, ALL }; /* which rows of a catalog count; OF_USERS: all that are not built in */
 
-/* Each catalog is named by an index whose first column is an OID. */
+/* The catalogs whose rows go into each kind of digest. Each is named by an index whose first column is an OID. */
 static const struct { enum kind kind; enum rows rows; const char *index; } catalogs[] = {
     { RELATION, OF_OBJECT, "pg_class_oid_index" },
     { RELATION, OF_OBJECT, "pg_attribute_relid_attnum_index" },
@@ -110,7 +110,7 @@ static uint64_t digest_environment(const struct abi_search_path *path, _Bool has
     return has_row_security ? add_number(add_number(hash, role), row_security) : hash;
 }
 
-/* A plan source has only the hash of a function's OID. That is murmurhash32, whose steps can be undone. */
+/* Recovers a function's OID from its hash, which is all that a plan source has. The hash is murmurhash32, whose steps can be inverted. */
 static uint32_t unhash(uint32_t hash)
 {
     hash = (hash ^ hash >> 16) * 0x7ED1B41D;
@@ -135,12 +135,12 @@ char *take_basis(struct abi_plan_source *source)
     pg.appendStringInfo(&basis, "%llu %d %llu%s", (unsigned long long) own, analysis->dependsOnRLS,
                         (unsigned long long) digest_rows(objects.data, analysis->dependsOnRLS), objects.data);
 
-    /* The rows may be newer than the analysis. */
+    /* The rows that were just read may be newer than the analysis. If so, a pending invalidation now marks the source invalid. */
     pb.AcceptInvalidationMessages();
     return MEMBER(_Bool, source, IS_VALID) ? basis.data : OUTDATED_BASIS;
 }
 
-/* As RevalidateCachedQuery, it waits for the relations' locks only if nothing has changed yet. */
+/* Like RevalidateCachedQuery, this waits for the relations' locks only if nothing has changed yet, and then checks again. */
 int basis_holds(char *basis)
 {
     int64_t environment, has_row_security, rows, kind, object;

@@ -1,6 +1,6 @@
 /*
- * Notices the literals whose value depends on the time or on a setting, by the input functions that the parser calls for them. Arrays,
- * ranges, rows and domains call those of their parts.
+ * Notices "sensitive" literals, whose value depends on the time or on a setting, such as 'now' or '01/02/2026'. It does so by wrapping the
+ * input functions that the parser calls for them. Arrays, ranges, rows and domains call those of their parts.
  */
 #define _GNU_SOURCE
 #include <ctype.h>
@@ -24,7 +24,7 @@ static int has_sign(const char *value) { return value && strchr(value, '-'); }
 
 static int has_null(const char *value) { return value && strcasestr(value, "null"); }
 
-/* By their names in C. */
+/* The input functions, by their names in C, each with the test of whether a literal is sensitive. */
 #define FUNCTIONS(F) \
     F(date_in, always) F(time_in, always) F(timetz_in, always) F(timestamp_in, always) F(timestamptz_in, always) F(cash_in, always) \
     F(xml_in, always) F(interval_in, has_sign) F(array_in, has_null)
@@ -34,7 +34,7 @@ static int is_converting(void) { return *error_context_stack && (*error_context_
 
 static void note_literal(void) { sensitive_text = ((struct abi_parse_callback *) (*error_context_stack)->arg)->pstate->p_sourcetext; }
 
-/* An extension's input function says by its label whether it depends on anything. */
+/* An extension's input function counts as sensitive unless it is IMMUTABLE. */
 static _Bool before_function(uint32_t function)
 {
     if (is_converting() && func_volatile(function) != 'i') note_literal();

@@ -16,7 +16,7 @@ static struct period *periods;
 static int period_count;
 static char *unnamed_settings;
 
-/* The named statements that the list has so far, in the memory of its query. */
+/* The named statements that have been listed so far, in the memory of the query that lists them. */
 struct named { struct abi_plan_source *source; struct named *next; };
 static struct named *named;
 static size_t named_count;
@@ -257,7 +257,7 @@ void *read_columns(char *text)
     return description;
 }
 
-/* Returns the columns behind it. */
+/* Restores an analysis from its lines: the time, the settings and the basis. Returns the columns, which follow them. */
 static char *read_analysis(struct abi_plan_source *source, char *time)
 {
     char *rest = time, *basis = NULL;

@@ -34,17 +34,17 @@ struct analysis
 #define LITERAL_SETTINGS 10 /* the first of parse_settings: PostgreSQL does not analyze a statement again when they change */
 extern struct abi_setting *parse_settings[];
 int start_analyses(void);
-/* As the SET clauses of a function: AtEOXact_GUC with the result takes them back, and so does an error. */
+/* Puts these settings in force, as the SET clauses of a function do. AtEOXact_GUC with the result takes them back, and so does an error. */
 int adopt_settings(const char *values);
 void end_analysis(void *parse_state);
-/* Right after a Parse or a PREPARE, its statement. */
+/* Returns the statement that a Parse or a PREPARE has just made. */
 struct abi_plan_source *last_statement(void);
 /* The first call must come right after the preparation. */
 struct analysis *analysis_of(struct abi_plan_source *);
 /* For DISCARD PLANS. */
 void outdate_analysis(struct analysis *);
 void outdate_analyses(void);
-/* Adds the time, the settings and the basis, each with this end. It needs a transaction if the statement is sensitive. */
+/* Appends the time, the settings and the basis, each followed by `end`. It needs a transaction if the statement is sensitive. */
 void describe_analysis(struct abi_text *out, struct analysis *, char end);
 /* The settings follow the time. The basis of a statement that is not sensitive is empty. */
 struct analysis *restore_analysis(struct abi_plan_source *, char *time, const char *basis);
